@@ -61,7 +61,7 @@ _RELEASED: dict[str, str] = {
 }  # fmt: skip
 #: later bindings. A keymap may have given their keys to other actions already, so these defaults give way
 _ADDED: dict[str, str] = {
-    "leave": "q",
+    "leave": "q", "start.open": "enter",
     "hosts.down": "down", "hosts.first": "home", "hosts.last": "end", "hosts.left": "left", "hosts.open": "enter",
     "hosts.page-down": "pagedown", "hosts.page-up": "pageup", "hosts.right": "right", "hosts.up": "up",
     "reach.connect": "c", "reach.watch": "w",

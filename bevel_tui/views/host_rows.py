@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from itertools import takewhile
 
 from bevel_tui.records.checks import HOST_FACT, CheckResult, split_target
-from bevel_tui.views.checks import CELL, about, place
+from bevel_tui.views.checks import CELL, about, is_leader, place
 
 HERE = "here"
 #: states of a cell besides those of a check: its result has not arrived; it does not apply to the name
@@ -97,9 +97,15 @@ def find_worst_state(states: Iterable[str], default: str = "skipped") -> str:
     return min((state for state in states if state), key=_WORST_FIRST.index, default=default)
 
 
-def list_rows_by_origin(checks: Sequence[CheckResult], *, is_running: bool = False) -> dict[str, list[HostRow]]:
-    """The rows from `HERE` and from each cluster whose pod has reported. Problems come first, grouped by cluster."""
-    by_origin: dict[str, list[CheckResult]] = {}
+def list_rows_by_origin(
+    checks: Sequence[CheckResult], *, is_running: bool = False, planned: Collection[tuple[str, str]] = ()
+) -> dict[str, list[HostRow]]:
+    """The rows from `HERE` and from each cluster whose pod has reported. Problems come first, grouped by cluster.
+
+    While the checks run, each `planned` pair of a cluster and a host has a row before its first result.
+    """
+    awaited = planned if is_running else ()
+    by_origin: dict[str, list[CheckResult]] = {HERE: []} if awaited else {}
     for check in sorted(checks, key=lambda check: (check.vantage != HERE, check.vantage, check.cluster, place(check))):
         if check.id != "ledger-works":
             by_origin.setdefault(check.vantage, []).append(check)
@@ -107,6 +113,8 @@ def list_rows_by_origin(checks: Sequence[CheckResult], *, is_running: bool = Fal
     for origin, results in by_origin.items():
         if origin == HERE:
             rows = _list_local_rows(results, is_running)
+            begun = {row.key for row in rows}
+            rows += [HostRow(*key, PENDING, "", ("skipped",) * len(STAGES)) for key in awaited if key not in begun]
         else:
             local_rows = {row.key: row for row in rows_by_origin.get(HERE, ())}
             rows = [_complete_pod_row(row, local_rows.get(row.key), results) for row in _list_pod_rows(results)]
@@ -206,11 +214,11 @@ def _shorten_answer(answer: CheckResult, checks: Sequence[CheckResult]) -> str:
     if "block" in facts:
         # nodes are asked when they have started, so their heights in one deployment cannot be compared
         is_growing = any(check.id == "ledger-grows" and check.status == "ok" for check in checks)
-        return f"chain {facts.get('chain-id', '?')}, " + ("new blocks" if is_growing else f"block {facts['block']}")
-    if "consenters" in facts:  # "channel:is leader/active/size" for each channel
-        return "healthy, leader" if ":1/" in facts["consenters"] else "healthy, follower"
+        return "new blocks arrive" if is_growing else f"healthy, block {facts['block']}"
+    if "consenters" in facts:
+        return "healthy, leader" if is_leader(answer) else "healthy, follower"
     if heights := re.findall(r":(\d+)", facts.get("last-heights", "")):
-        return f"healthy, height {max(map(int, heights))}"
+        return f"healthy, block {max(0, max(map(int, heights)) - 1)}"  # the first block is block 0
     if answer.target.startswith("tcp://"):
         return f"port {split_target(answer.target)[1]} is open"
     if answer.target.startswith(("ws://", "wss://")):

@@ -5,6 +5,7 @@ The order is the same everywhere: the answer, the table, then problems in words.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from itertools import groupby
@@ -25,7 +26,7 @@ from bevel_tui.views.host_rows import (
 )
 from bevel_tui.views.problems import draw_problem, from_check
 from bevel_tui.views.state_labels import Line, Span, glyph, join_words, plural, style
-from bevel_tui.views.text_width import Canvas, wrap
+from bevel_tui.views.text_width import Canvas, draw_headline, wrap
 
 RowsByOrigin = Mapping[str, Sequence[HostRow]]
 #: cells of the columns; the name and the answer share the rest
@@ -81,7 +82,7 @@ def state_answer(rows_by_origin: RowsByOrigin, *, is_running: bool = False) -> t
         start = f"{plural(len(reached), 'host name')} can be reached, but " if reached else ""
         return "failed", f"{start}{plural(len(others), 'check')} failed"
     if is_running:
-        return "running", f"Checking: {plural(len(reached), 'host name')} reached so far"
+        return "running", f"Checking: {len(reached)} of {plural(len(names), 'host name')} reached so far"
     if not reached:
         return (
             "skipped",
@@ -100,6 +101,8 @@ def _describe_failure(rows_by_origin: RowsByOrigin, count: str) -> str:
     origins, answers = [*dict.fromkeys(origin for origin, _ in failed)], {row.answer for _, row in failed}
     targets = {row.cluster for _, row in failed}
     cause = f": {answers.pop()}" if len(answers) == 1 and len(failed[0][1].answer) < 30 else ""
+    if HERE not in origins and targets == set(origins) and all(origin != row.cluster for origin, row in failed):
+        return f"Pods in {_name_origins(origins)} cannot reach each other{cause}"
     if HERE not in origins and len(targets) == 1 and targets.isdisjoint(origins):
         return f"Pods in {_name_origins(origins)} cannot reach {targets.pop()}{cause} ({count})"
     return f"{count} cannot be reached from {_name_origins(origins)}{cause}"
@@ -111,28 +114,37 @@ def _name_origins(origins: Sequence[str]) -> str:
     return join_words([name_origin(HERE), *named] if HERE in origins else named)
 
 
-def draw_answer(rows_by_origin: RowsByOrigin, canvas: Canvas, *, is_running: bool = False) -> list[Line]:
+def draw_answer(
+    rows_by_origin: RowsByOrigin, canvas: Canvas, *, is_running: bool = False, has_badge: bool = False
+) -> list[Line]:
     """`state_answer` with its sign."""
     state, sentence = state_answer(rows_by_origin, is_running=is_running)
-    sign = (f"{glyph(state, unicode=canvas.unicode)} ", style(state))
-    return wrap(canvas, sign, (sentence, style(state) if state == "failed" else "bold"))
+    badge = {"ok": "Reachable", "failed": "Failed", "running": "Running"}.get(state, "") if has_badge else ""
+    return draw_headline(canvas, state, sentence, badge=badge)
 
 
-def draw_origin(origin: str, rows: Sequence[HostRow], canvas: Canvas) -> Span:
-    """The name of an origin after the sign of its state."""
+def draw_origin(origin: str, rows: Sequence[HostRow], canvas: Canvas, *, is_brief: bool = False) -> Span:
+    """The name of an origin after the sign of its state. Unless `is_brief`, it says if pods have only tested gateways."""
     state = judge_origin(rows)
     state = _SHOWN_AS.get(state, state)
-    scope = " (gateways only)" if state == "ok" and any(row.answer == GATEWAY_ONLY for row in rows) else ""
+    scope = (
+        " (gateways only)" if state == "ok" and not is_brief and any(row.answer == GATEWAY_ONLY for row in rows) else ""
+    )
     return (f"{glyph(state, unicode=canvas.unicode)} {name_origin(origin)}{scope}", style(state))
 
 
 def draw_table(rows: Sequence[HostRow], canvas: Canvas) -> list[TableLine]:
-    """The line of column titles, then each cluster's heading and rows."""
+    """The line of column titles, then each cluster's heading and rows. A cluster that is folded to one row has no heading."""
     domains = {cluster: find_domain(cluster, list(group)) for cluster, group in groupby(rows, lambda row: row.cluster)}
-    labelled = [
-        (f"{row.size} host names" if row.size > 1 else row.host.removesuffix(f".{domains[row.cluster]}"), row)
-        for row in rows
-    ]
+    counts = Counter(row.cluster for row in rows)
+    folded = {row.cluster for row in rows if row.size > 1 and counts[row.cluster] == 1 and row.state == "ok"}
+
+    def name_row(row: HostRow) -> str:
+        if row.cluster in folded:
+            return f"{row.cluster}, {row.size} names"
+        return f"{row.size} host names" if row.size > 1 else row.host.removesuffix(f".{domains[row.cluster]}")
+
+    labelled = [(name_row(row), row) for row in rows]
     stage_titles = _choose_gap(canvas).join(STAGES) + "  "
     room = canvas.width - _SIGN - len(stage_titles) - _TIME - 2
     name_width = max(4, min(max((len(label) for label, _ in labelled), default=0), room - _LEAST_ANSWER))
@@ -140,11 +152,17 @@ def draw_table(rows: Sequence[HostRow], canvas: Canvas) -> list[TableLine]:
     time_title = "Time" if any(row.seconds for row in rows) else ""
     titles = f"{'':<{_SIGN}}{'Host':<{name_width}}  {stage_titles}{'Answer':<{answer_width}}{time_title:>{_TIME}}"
     table = [TableLine(canvas.fit((titles.rstrip(), "dim")))]
+    has_heading = False
     for cluster, group in groupby(labelled, lambda pair: pair[1].cluster):
         addresses = dict.fromkeys(address for row in rows if row.cluster == cluster for address in row.addresses)
         domain = f"  *.{domains[cluster]}" if domains[cluster] else ""
         target = canvas.arrow + " ".join(addresses) if addresses and domain else ""
-        table.append(TableLine(canvas.fit(" ", (cluster, "bold"), (domain + target, "dim"))))
+        if cluster not in folded:
+            table.append(TableLine(canvas.fit(" ", (cluster, "bold"), (domain + target, "dim"))))
+            has_heading = True
+        elif has_heading:  # otherwise these rows would seem to belong to the cluster above
+            table.append(TableLine(canvas.fit(" ", ("other clusters", "bold"))))
+            has_heading = False
         table += [TableLine(_draw_row(label, row, name_width, answer_width, canvas), row) for label, row in group]
     return table
 
@@ -221,6 +239,8 @@ def explain_row(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
             problem if is_bad(check.status) else replace(problem, severity="info"), canvas, evidence=False
         )
     sign = (f"{glyph(row.state, unicode=canvas.unicode)} ", style(row.state))
+    if not row.checks:
+        return [*wrap(canvas, sign, (row.host, "bold")), *wrap(canvas, "  Its checks have not begun yet.")]
     if row.size > 1:
         return wrap(
             canvas, sign, (f"{row.size} host names in {row.cluster}: {row.answer}.", "bold"), " Enter lists them."
@@ -241,7 +261,7 @@ def explain_row(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
 def explain_path(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
     """The selected row at length: its problem with the evidence, then each link on the way to the name."""
     problem = row.problem
-    if problem is None and (origin != HERE or not row.host or row.size > 1):
+    if problem is None and (origin != HERE or not row.host or not row.checks or row.size > 1):
         return explain_row(row, origin, canvas)
     lines = [*wrap(canvas, (row.host, "bold")), ()] if row.host else []
     if problem is not None:

@@ -121,9 +121,16 @@ def list_running_nodes(snapshot: Snapshot, row: OrganizationRow, diagnosis: Diag
             e.release for e in network.endpoints if (e.cluster, e.organization) == (place.cluster, place.organization)
         }
         # a pod that is not ready may only be waiting, which `_judge_node` tells apart
+        health = judge_health(snapshot, network)
         broken = {
+            state.node.release: "warning"
+            for state in health.nodes
+            if state.state == "ready" and state.node.organization == place.organization
+            if any(state.cluster in cut for cut in health.cuts)
+        }
+        broken |= {
             one.state.node.release: "warning" if one.link == "blocks" else "failed"
-            for one in judge_health(snapshot, network).broken_links
+            for one in health.broken_links
             if one.link != "pod" and one.state.node.organization == place.organization
         }
         for step in network.steps:

@@ -12,9 +12,11 @@ from typing import NamedTuple
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.records.checks import split_target
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.objects import Object, get_name, get_spec, get_status
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+from bevel_tui.views.checks import is_leader
 from bevel_tui.views.network_drawings import list_running_nodes
 from bevel_tui.views.objects import ScreenSubject, find_pods
 from bevel_tui.views.overview import OrganizationRow, Overview
@@ -70,6 +72,7 @@ def _list_rows(
     snapshot: Snapshot, network: NetworkFacts, organization: OrganizationRow, diagnosis: Diagnosis
 ) -> Iterator[NodeRow]:
     place, health = organization.place, judge_health(snapshot, network)
+    leaders = {split_target(check.target)[0] for check in snapshot.checks if is_leader(check)}
     for release, node in list_running_nodes(snapshot, organization, diagnosis):
         identity = (place.cluster, place.organization, release)
         state = next((s for s in health.nodes if (s.cluster, s.node.organization, s.node.release) == identity), None)
@@ -88,10 +91,13 @@ def _list_rows(
         pods = find_pods(snapshot, workloads[0]) if workloads else []
         statuses = [status for pod in pods for status in get_status(pod).get("containerStatuses") or ()]
         endpoints = [e for e in network.endpoints if (e.cluster, e.organization, e.release) == identity]
+        condition = _judge_condition(node.state, pods, state, health)
+        if condition.state == "ok" and leaders.intersection(endpoint.host for endpoint in endpoints):
+            condition = condition._replace(words="leader")
         yield NodeRow(
             release,
             organization,
-            _judge_condition(node.state, pods, state, health),
+            condition,
             _read_version(pods, network.platform, node.role),
             max((each.height for each in figures if each.height is not None), default=None),
             min((each.peers for each in figures if each.peers is not None), default=None),

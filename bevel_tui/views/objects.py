@@ -127,7 +127,8 @@ def list_events(snapshot: Snapshot, subject: ScreenSubject) -> list[Line]:
             continue
         when = str(event.get("lastTimestamp") or event.get("eventTime") or "")
         times = f" ({event.get('count')} x)" if int(event.get("count") or 1) > 1 else ""
-        text = f"{event.get('reason')}{times}: {event.get('message')}"
+        reason, message = str(event.get("reason")), str(event.get("message"))
+        text = f"{message}{times}" if message.startswith(reason) else f"{reason}{times}: {message}"
         sign, words = _mark("warning" if event.get("type") == "Warning" else "info", text)
         dated_lines.append((when, (sign, (f"{_format_age(cluster.now, when):>4}  ", "dim"), words)))
     return [line for _, line in sorted(dated_lines, reverse=True)]

@@ -44,7 +44,9 @@ def from_finding(finding: Finding, place: str | None = None) -> Problem:
     from bevel_tui.diagnosis.short_findings import list_new_evidence, split_cause
     from bevel_tui.views.finding_subject import name_subject
 
-    if place is None:
+    if place is None and finding.kind == "Ledger":  # it has no place in one cluster
+        place = f"network {finding.name}"
+    elif place is None:
         place = f"{'/'.join(filter(None, (finding.cluster, finding.namespace)))} {name_subject(finding)}"
     cause, *details = split_cause(finding)
     return Problem(

@@ -41,21 +41,21 @@ def draw_connection_help(
 def endpoints(
     found: Iterable[EndpointSummary], platform: str, canvas: Canvas, loopbacks: Mapping[str, str] | None = None
 ) -> list[Line]:
-    """Endpoints by organization, each kind with an example call. Those that are reachable from outside come first."""
+    """Endpoints by organization, each with an example call for its first one. Those that applications use come first."""
     lines: list[Line] = []
     groups: dict[tuple[str, str], list[EndpointSummary]] = {}
     for endpoint in found:
         groups.setdefault((endpoint.cluster, endpoint.organization), []).append(endpoint)
     for (cluster, organization), organization_endpoints in groups.items():
         lines += [(), ((f"{organization}", "bold"), (f"  in {cluster}", "dim"))]
-        shown_kinds: set[str] = set()
-        for endpoint in sorted(organization_endpoints, key=lambda e: not e.exposed):
-            name = "/".join(endpoint.id.removeprefix(f"{cluster}/").split("/")[-2:])
+        ordered = sorted(organization_endpoints, key=lambda each: (not each.exposed, not each.is_main))
+        names = ["/".join(each.id.removeprefix(f"{cluster}/").split("/")[-2:]) for each in ordered]
+        width = min(max(map(len, names)), canvas.width - 4 - max(len(each.url) for each in ordered))
+        for name, endpoint in zip(names, ordered, strict=True):
             inside = ("  inside the cluster only", "dim") if not endpoint.exposed else ("", "")
-            lines += wrap(canvas, (f"  {name}  ", "dim"), endpoint.url, inside, hang=4)
-            kind = name.rpartition("/")[2]
-            if endpoint.exposed and kind not in shown_kinds:
-                shown_kinds.add(kind)  # the same call works for the others
+            address = (endpoint.url, "bold" if endpoint.is_main else "")
+            lines += wrap(canvas, (f"  {name.ljust(width)}  ", "dim"), address, inside, hang=4)
+            if endpoint.exposed and endpoint is ordered[0]:
                 text = call(endpoint, platform, loopbacks)
                 has_room = max(map(len, text.split())) + 8 <= canvas.width
                 lines += (

@@ -9,12 +9,14 @@ from dataclasses import dataclass
 
 from rich.cells import cell_len, set_cell_size
 
-from bevel_tui.views.state_labels import Line, Span, clean
+from bevel_tui.views.state_labels import Line, Span, clean, glyph, style
 
 #: a word of a shell command; it may contain quoted spaces
 _WORD = re.compile(r"""(?:[^\s'"]|'[^']*'|"(?:\\.|[^"\\])*"|['"])+""")
 
 _OPTION = re.compile(r"--?[\w-]+")
+#: cells from which a badge leaves room for the usual sentences
+_BADGE_FROM = 98
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,6 +75,16 @@ def wrap(canvas: Canvas, *spans: Span | str, hang: int = 2) -> list[Line]:
         break_on_hyphens=False,
     ) or [""]
     return _restore_styles(full_text, pieces, clean_spans, hang)
+
+
+def draw_headline(canvas: Canvas, state: str, sentence: str, *, badge: str = "") -> list[Line]:
+    """The answer of a view, after the sign of its state. A wide canvas has the sign in a badge with this word."""
+    sign = glyph(state, unicode=canvas.unicode)
+    if badge and canvas.width >= _BADGE_FROM:
+        mark = f" {sign} {badge.upper()} "
+        return wrap(canvas, (mark, f"reverse {style(state)}"), (f"  {sentence}", "bold"), hang=len(mark) + 2)
+    emphasis = style(state) if state in ("failed", "warning") else "bold"
+    return wrap(canvas, (f"{sign} ", style(state)), (sentence, emphasis))
 
 
 def draw_frame(

@@ -26,7 +26,8 @@ from textual.pilot import Pilot
 
 from tests.ui import picture as pictures
 
-SIZES = ((80, 24), (120, 40), (200, 60))
+#: one size for each layout: the smallest terminal, and one with room for a second column
+SIZES = ((80, 24), (120, 40))
 FOLDER = Path(__file__).parent / "snapshots"
 
 

@@ -32,13 +32,14 @@ class Terminal:
 
     def wait(self, *words: str, patience: float = PATIENCE) -> str:
         """Until all of this is shown."""
-        end = time.monotonic() + patience
+        end, pause = time.monotonic() + patience, 0.05
         while True:
             shown = self.screen()
             if all(word in shown for word in words):
                 return shown
             assert time.monotonic() < end, f"{words} are not shown:\n{self.run('capture-pane', '-p')}"
-            time.sleep(0.1)
+            time.sleep(pause)
+            pause = min(2 * pause, 0.5)  # each look starts a process
 
     def keys(self, *keys: str) -> None:
         """Press keys, by tmux's names."""

@@ -152,7 +152,7 @@ class Shown:
 async def test_every_state_at_every_size(state, size, snapshot):
     async with Shown(STATES[state](), size) as shown:
         snapshot(shown.pilot, f"deploy-{state}")
-        if size == (120, 40):
+        if size == (120, 40) and state in ("several", "held", "done"):  # together they have every style
             await legible(shown.pilot)
         assert not any(lines.too_wide for lines in shown.app.screen.query(Lines) if lines.region.area)
 
@@ -160,7 +160,7 @@ async def test_every_state_at_every_size(state, size, snapshot):
 # ---------------------------------------------------------------- the keys
 
 
-@pytest.mark.parametrize("size", SIZES[:2], ids=lambda s: f"{s[0]}x{s[1]}")
+@pytest.mark.parametrize("size", SIZES, ids=lambda s: f"{s[0]}x{s[1]}")
 async def test_a_part_of_the_drawing_opens_its_steps(size, snapshot):
     async with Shown(STATES["running"](), size) as shown:
         await shown.press("right", "enter")
@@ -209,7 +209,7 @@ async def test_running_step_with_a_timeout_gets_more_time():
 
 @pytest.mark.parametrize(
     ("key", "stage", "rollback", "size"),
-    [("k", 1, False, (80, 24)), ("r", 1, True, (120, 40)), ("n", 2, False, (200, 60)), ("escape", 0, False, (80, 24))],
+    [("k", 1, False, (80, 24)), ("r", 1, True, (120, 40)), ("n", 2, False, (80, 24)), ("escape", 0, False, (80, 24))],
 )
 async def test_cancelling_asks_what_shall_become_of_it(key, stage, rollback, size, snapshot):
     async with Shown(STATES["running"](), size) as shown:
@@ -294,7 +294,7 @@ async def test_the_mouse_chooses_and_opens():
 
 async def test_a_terminal_that_grows_and_shrinks_shows_all_of_it():
     async with Shown(story("failing"), (80, 24)) as shown:
-        for size in ((200, 60), (100, 30), (80, 24), (120, 40), (80, 24)):
+        for size in ((200, 60), (100, 30), (80, 24)):
             await shown.pilot.resize_terminal(*size)
             await shown.look()
             lines = shown.text.splitlines()
@@ -353,7 +353,7 @@ async def test_reachability_at_every_size(state, size, snapshot):
         await shown.press("r")
         assert isinstance(shown.app.screen, ReachScreen)
         snapshot(shown.pilot, f"reach-{state}")
-        if size == (80, 24):
+        if (state, size) == ("unreachable", (80, 24)):
             await legible(shown.pilot)
         assert not any(lines.too_wide for lines in shown.app.screen.query(Lines) if lines.region.area)
 

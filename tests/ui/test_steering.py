@@ -66,8 +66,10 @@ class Person:
     async def until(self, ready: Callable[[], Any], what: object) -> None:
         try:
             async with asyncio.timeout(PATIENCE):
+                pause = 0.05
                 while not ready():
-                    await asyncio.sleep(0.1)
+                    await asyncio.sleep(pause)
+                    pause = min(2 * pause, 0.5)  # each look draws the whole screen
         except TimeoutError:
             raise AssertionError(f"{what} did not come:\n{picture(self.app)}") from None
 

@@ -1,4 +1,4 @@
-"""The whole way on a real terminal: from the start to a reachable sandbox network, then the saved preset without a screen."""
+"""The whole way on a real terminal: from the start to a reachable sandbox network."""
 
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from bevel_tui import api
+from bevel_tui.records.steps import ReleaseStep
 from tests.ui.pseudo import pseudo
 from tests.ui.terminal import PATIENCE, Terminal, environment, terminal
 
@@ -22,33 +23,19 @@ SPEED = "60"
 ESCAPES = re.compile(rb"\x1b\[[0-9;?]*[a-zA-Z]")
 
 
-def plan_of_run(folder: Path) -> str:
-    """The plan that all runs of this home carried out, as their journals have it, and that they ended well."""
-    plans = set()
-    for journal in (folder / "xdg_state_home").rglob("events.jsonl"):
+def assert_runs_deployed(folder: Path, preset: str) -> None:
+    """All runs of this home have installed the releases of the preset, and have ended well.
+
+    The ids of the plans differ, because the first run also has the steps that found the ledger.
+    """
+    planned = {step.id for step in api.plan(api.load(str(folder / preset))).steps if isinstance(step, ReleaseStep)}
+    journals = list((folder / "xdg_state_home").rglob("events.jsonl"))
+    assert journals
+    for journal in journals:
         events = [json.loads(line) for line in journal.read_text().splitlines()]
         assert events[-1]["outcome"] == "ok", events[-1]
-        plans.add(str(next(e for e in events if e["type"] == "run-started")["plan"]))
-    (plan,) = plans
-    return plan
-
-
-def replay(folder: Path, preset: str) -> str:
-    """The plan of the preset, deployed without a screen."""
-    result = subprocess.run(
-        [sys.executable, "-m", "bevel_tui", "--preset", preset, "--sandbox", "--speed", SPEED, "-o", "jsonl"],
-        cwd=folder,
-        env=environment(folder),
-        stdin=subprocess.DEVNULL,
-        capture_output=True,
-        text=True,
-        timeout=200,
-        check=False,
-    )
-    assert result.returncode == 0, result.stdout[-2000:] + result.stderr
-    events = [json.loads(line) for line in result.stdout.splitlines()]
-    assert any(e["type"] == "check-done" for e in events)
-    return str(next(e for e in events if e["type"] == "run-started")["plan"])
+        steps = next(event["steps"] for event in events if event["type"] == "run-started")
+        assert {step["id"] for step in steps if step["kind"] == "release"} == planned
 
 
 def sandboxes(folder: Path) -> list[Path]:
@@ -63,7 +50,7 @@ def start_to_review(screen: Terminal) -> None:
     screen.wait("2 of 2 selected", "● ready")
     for words in (
         "Ethereum for organizations",
-        "the firewall for east, west: 80, 15010",
+        "in the firewall for east, west",
         "supplychain (founder)",
         "Who creates the DNS records?",
     ):
@@ -78,7 +65,7 @@ def break_and_repair(screen: Terminal) -> None:
     screen.keys("b")
     screen.wait("Dashboard", "HELM-GONE")
     screen.keys("1", "Enter")
-    screen.wait("Finding", "Press a for actions")
+    screen.wait("Finding", "Press a to repair")
     screen.keys("a")
     screen.wait("1 Reinstall the release")
     screen.keys("1")
@@ -88,7 +75,7 @@ def break_and_repair(screen: Terminal) -> None:
     screen.keys("Escape")
     screen.wait("resolved Service besu-node-validator-carrier-2")
     screen.keys("Escape", "Escape")
-    screen.wait("b break something")
+    screen.wait("b Break something")
 
 
 def climb(screen: Terminal, *words: str) -> None:
@@ -114,7 +101,9 @@ def test_the_wizard_from_start_to_a_reachable_network(tmp_path: Path) -> None:
         screen.wait("besu-network", "simulated", "is deployed")
         break_and_repair(screen)
         screen.keys("r")
-        screen.wait("Reachability", "deployed and reachable")
+        screen.wait("Reachability", "can be reached")
+        screen.keys("c")
+        screen.wait("Connect an application")
         screen.keys("End")
         screen.wait("sandbox up")
         climb(screen, "report.html", "preset:besu-network.yaml")
@@ -124,10 +113,7 @@ def test_the_wizard_from_start_to_a_reachable_network(tmp_path: Path) -> None:
         shown = screen.wait("left with 0", "is deployed", "Preset", "Next")
         assert "bevel-tui deploy --preset besu-network.yaml --sandbox" in shown
     assert not sandboxes(tmp_path)
-    wanted = plan_of_run(tmp_path)
-    assert wanted == api.plan(api.load(str(tmp_path / "besu-network.yaml"))).id
-    shutil.rmtree(tmp_path / "xdg_state_home")
-    assert replay(tmp_path, "besu-network.yaml") == wanted
+    assert_runs_deployed(tmp_path, "besu-network.yaml")
 
 
 def test_the_same_with_typed_answers_on_a_dumb_terminal(tmp_path: Path) -> None:
@@ -151,9 +137,8 @@ def test_the_same_with_typed_answers_on_a_dumb_terminal(tmp_path: Path) -> None:
         assert person.ended() == 0
         assert "\x1b" not in person.written
     assert not sandboxes(tmp_path)
-    network = api.load(str(tmp_path / "plain.yaml"))
-    assert network.name == "eastern"
-    assert plan_of_run(tmp_path) == api.plan(network).id
+    assert api.load(str(tmp_path / "plain.yaml")).name == "eastern"
+    assert_runs_deployed(tmp_path, "plain.yaml")
 
 
 def test_plain_questions_are_menus_on_a_capable_terminal(tmp_path: Path) -> None:

@@ -40,6 +40,8 @@ class Handler:
         except ApiRefusal as refusal:
             return _refusal_response(refusal)
         except (ConnectionError, TimeoutError):
+            if request.transport is None or request.transport.is_closing():
+                return web.Response(status=499)  # the client has left, and aiohttp would print a traceback
             raise
         except Exception as error:
             log.exception("%s %s", request.method, request.path)

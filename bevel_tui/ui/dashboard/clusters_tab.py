@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from rich.text import Text
 from textual.app import ComposeResult
 from textual.containers import Vertical
 from textual.content import Content
@@ -13,9 +14,10 @@ from bevel_tui.diagnosis.health.judge import judge_links
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.help import with_help
+from bevel_tui.ui.widgets.facts import FactList
 from bevel_tui.ui.widgets.table import Row, Table, plain_cell, state_cell
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview, matrix
-from bevel_tui.views.state_labels import clean, plural
+from bevel_tui.views.state_labels import clean, glyph, plural, style
 
 
 class ClustersTab(Vertical):
@@ -50,7 +52,9 @@ class ClustersTab(Vertical):
     def on_data_table_row_highlighted(self) -> None:
         """Describe the row under the cursor."""
         row = self.selected
-        self.query_one("#about-place", Static).update(Content(describe_place(row) if row is not None else ""))
+        self.query_one("#about-place", Static).update(
+            FactList(Content(""), _list_facts(row) if row is not None else ())
+        )
 
 
 class ConnectionsTab(Vertical):
@@ -78,10 +82,7 @@ class ConnectionsTab(Vertical):
         table.set_columns(["From / to", *names])
         rows: list[Row] = []
         for name in names:
-            cells = (
-                state_cell(states[name, to]) if (name, to) in states else plain_cell("not tested", "dim")
-                for to in names
-            )
+            cells = (_draw_link(states.get((name, to)), is_own=to == name, is_brief=len(names) > 4) for to in names)
             rows.append((name, (plain_cell(name, "bold"), *cells)))
         table.fill(rows)
         table.display = bool(states)
@@ -102,6 +103,12 @@ class ConnectionsTab(Vertical):
             names = [cluster.cluster for cluster in snapshot.clusters]
             if (check := matrix(snapshot.checks).get((names[row], names[column - 1]))) is not None:
                 self.app.push_screen(CheckScreen(check))
+
+
+def _draw_link(state: str | None, *, is_own: bool, is_brief: bool) -> Text:
+    if state is None:
+        return plain_cell("-" if is_own else glyph("planned") if is_brief else "not tested", "dim")
+    return plain_cell(glyph(state), style(state)) if is_brief and state == "ok" else state_cell(state)
 
 
 def find_row(overview: Overview | None, key: str | None) -> ClusterRow | OrganizationRow | None:
@@ -175,23 +182,25 @@ def _ledger_text(row: OrganizationRow) -> str:
 
 def describe_place(row: ClusterRow | OrganizationRow) -> str:
     """The facts of a cluster or an organization, on one line."""
+    return " · ".join(f"{label} {text}" for label, text in _list_facts(row))
+
+
+def _list_facts(row: ClusterRow | OrganizationRow) -> list[tuple[str, str]]:
     if isinstance(row, OrganizationRow):
-        place = row.place
-        facts = [
-            f"network {place.network}",
-            f"namespace {', '.join(place.namespaces) or '-'}",
-            *([plural(row.errors, "error")] if row.errors else []),
-            *([plural(row.warnings, "warning")] if row.warnings else []),
-        ]
+        counts = ((row.errors, "error"), (row.warnings, "warning"))
+        facts = {
+            "network": row.place.network,
+            "namespace": ", ".join(row.place.namespaces),
+            "findings": ", ".join(plural(count, name) for count, name in counts if count),
+        }
     else:
-        facts = [
-            f"context {row.context}",
-            *([f"{_format_share(row.nodes)} Kubernetes nodes ready"] if row.nodes[1] else []),
-            *([f"Kubernetes {row.version}"] if row.version else []),
-            *([row.note] if row.note else []),
-            *([f"gateway {', '.join(row.addresses)}"] if row.addresses else []),
-            *([f"DNS checks {_format_share(row.dns)}"] if row.dns[1] else []),
-            *([f"connection checks {_format_share(row.reach)}"] if row.reach[1] else []),
-            *([f"between clusters {_format_share(row.matrix)}"] if row.matrix[1] else []),
-        ]
-    return clean(" · ".join(facts))
+        nodes = f"{_format_share(row.nodes)} nodes ready" if row.nodes[1] else ""
+        checks = ((row.dns, "DNS"), (row.reach, "connections"), (row.matrix, "between clusters"))
+        facts = {
+            "context": row.context,
+            "problem": row.note,
+            "Kubernetes": ", ".join(filter(None, (row.version, nodes))),
+            "gateway": ", ".join(row.addresses),
+            "checks": ", ".join(f"{name} {_format_share(pair)}" for pair, name in checks if pair[1]),
+        }
+    return [(label, clean(text)) for label, text in facts.items() if text]

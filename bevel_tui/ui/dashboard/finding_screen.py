@@ -6,6 +6,7 @@ from typing import ClassVar
 
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
+from textual.content import Content
 
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
@@ -18,6 +19,7 @@ from bevel_tui.views.findings import finding_lines
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.state_labels import clean
 from bevel_tui.views.text_width import Canvas
+from bevel_tui.views.verdict import name_cause
 
 
 class FindingScreen(SourceScreen):
@@ -25,7 +27,7 @@ class FindingScreen(SourceScreen):
 
     heading = "Finding"
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("a", "act", "Action", id="dashboard.act", tooltip="Choose an action. It runs only after you confirm"),
+        Binding("a", "act", "Repair", id="dashboard.act", tooltip="Choose an action. It runs only after you confirm"),
         Binding("o", "object", "Object", id="dashboard.object", tooltip="Show the object: YAML, events, logs"),
         *INSPECT,
         Binding("u", "root", "Root cause", id="dashboard.root", tooltip="Show the cause of this finding"),
@@ -38,8 +40,9 @@ class FindingScreen(SourceScreen):
 
     def body(self) -> ComposeResult:
         box = Lines(id="finding", classes="panel")
-        box.border_title = clean(self.finding.code)
-        yield with_help(box, "Press a for actions, o for the object, or u for the root cause.")
+        box.border_title = Content(name_cause(self.finding))
+        box.border_subtitle = Content(clean(self.finding.code))
+        yield with_help(box, "Press a to repair, o for the object, or u for the root cause.")
 
     def on_mount(self) -> None:
         super().on_mount()

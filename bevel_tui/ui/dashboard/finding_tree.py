@@ -14,7 +14,7 @@ from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.ui.widgets.outline import Outline, OutlineBranch
 from bevel_tui.views.finding_subject import is_lost_organization
 from bevel_tui.views.problems import from_finding, merge_equal
-from bevel_tui.views.state_labels import clean, glyph, plural, style
+from bevel_tui.views.state_labels import clean, few, glyph, plural, style
 from bevel_tui.views.verdict import name_cause
 
 #: the most cells of the columns for the cause and the place
@@ -58,18 +58,23 @@ class Findings(Outline[Finding]):
 
 
 def group_by_cause(findings: Sequence[Finding]) -> list[list[Finding]]:
-    """The findings, with those together that the problem's layout merges."""
+    """The findings, with those together that have one cause."""
     groups: list[list[Finding]] = []
     for finding in findings:
-        problem = from_finding(finding)
-        equal = (
-            g for g in groups if g[0].code == finding.code and len(merge_equal([from_finding(g[0]), problem])) == 1
-        )
-        if (group := next(equal, None)) is None:
+        if (group := next((each for each in groups if _has_same_cause(each[0], finding)), None)) is None:
             groups.append([finding])
         else:
             group.append(finding)
     return groups
+
+
+def _has_same_cause(one: Finding, other: Finding) -> bool:
+    """Warnings about whole clusters count as equal, although each sentence has the name and figures of its cluster."""
+    if one.code != other.code:
+        return False
+    if all(each.severity != "error" and each.name in (None, "", each.cluster) for each in (one, other)):
+        return True
+    return len(merge_equal([from_finding(one), from_finding(other)])) == 1
 
 
 def finding_label(group: Sequence[Finding], widths: tuple[int, int] = (0, 0), room: int = 200) -> Text:
@@ -92,7 +97,7 @@ def finding_label(group: Sequence[Finding], widths: tuple[int, int] = (0, 0), ro
 def _name_places(group: Sequence[Finding]) -> str:
     first = group[0]
     if len(group) > 1:
-        return clean(f"{plural(len(group), 'place')} in {', '.join(dict.fromkeys(each.cluster for each in group))}")
+        return clean(f"{plural(len(group), 'place')} in {few(list(dict.fromkeys(each.cluster for each in group)))}")
     if first.kind == "Ledger":
         return clean(f"network {first.name}")
     name = first.namespace if is_lost_organization(first) else first.name

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from dataclasses import replace
 
 from textual.app import ComposeResult
 from textual.containers import Vertical
@@ -66,13 +67,19 @@ class FindingsTab(Vertical):
         group = next((group for group in groups if group[0].id == finding.id), [finding])
         is_tall = self.app.size.height >= 30  # a low terminal has room for cause and remedy only
         problem = merge_equal(map(from_finding, group))[0]
+        if finding.code in str(tree.cursor_node.label):
+            problem = replace(problem, code="")
         lines = draw_problem(problem, canvas, evidence=is_tall)
         kinds = Counter(below.kind for each in group for below in diagnosis.consequences(each))
         actions = () if self._source.readonly else self._source.actions(finding)
+        is_partition = finding.code == "NET-PARTITION" and not self._source.readonly  # this machine sees nothing of it
         facts = {
-            "affects": ", ".join(f"{count} {kind}" for kind, count in kinds.items())
-            + (". Space lists them" if kinds else ""),
-            "press a": actions[0].title if actions else "",
+            "affects": ", ".join(
+                plural(count, kind, f"{kind}es" if kind[-1:] == "s" else None) for kind, count in kinds.items()
+            )
+            + (". Press Space for the list" if kinds else ""),
+            "press a": actions[0].title.removesuffix("?") if actions and not is_partition else "",
+            "press t": "Test the connections from a pod in each cluster" if is_partition else "",
         }
         lines += [()] if is_tall else []
         lines += [canvas.fit((f"  {label + ':':<9}", "dim"), (text, "bold")) for label, text in facts.items() if text]

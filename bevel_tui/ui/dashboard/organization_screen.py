@@ -46,7 +46,7 @@ class PlaceScreen(SourceScreen):
         tree.border_title = "Releases and objects"
         yield with_help(
             tree,
-            "Releases in plan order, with their objects. Press Enter to view an object, or Space to expand or collapse a row.\n\n"
+            "Space shows the objects of a release. Enter opens an object.\n\n"
             "Required objects that do not exist are marked `missing`.",
         )
         findings = Findings(id="place-findings")
@@ -84,6 +84,7 @@ class PlaceScreen(SourceScreen):
                 OutlineBranch(subject, _object_text(obj, min(names, 60)), subject) for subject, obj in objects
             )
             label = _release_text(row, several, width)
+            label = label if below else Text("  ") + label  # in place of the mark that opens a row
             branches.append(OutlineBranch(release, label, release, below, expanded=row.health.state != "ok"))
         self.query_one("#releases", Outline).fill(branches)
 
@@ -136,7 +137,10 @@ def _release_name(row: ReleaseRow, several: bool) -> str:
 
 def _release_text(row: ReleaseRow, several: bool, width: int) -> Text:
     revision = f", revision {row.revision}" if row.revision > 1 else ""
-    return _row_text(row.health.state, _release_name(row, several), row.health.note + revision, width, bold=True)
+    workload = next((obj for obj in row.objects if obj.kind in _WORKLOADS[:3]), None)
+    pods = f" · {workload.kind} {workload.health.note}" if workload is not None else ""
+    note = row.health.note + revision + pods
+    return _row_text(row.health.state, _release_name(row, several), note, width, bold=True)
 
 
 def _object_text(row: ObjectRow, width: int) -> Text:

@@ -46,7 +46,7 @@ from bevel_tui.views.node_rows import NodeRow
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
 from bevel_tui.views.state_labels import glyph
-from bevel_tui.views.time_formats import time_of_day
+from bevel_tui.views.time_formats import duration, time_of_day
 
 #: the id of each tab's widget, and its title
 _TABS = {
@@ -91,6 +91,7 @@ class DashboardScreen(NetworkScreen):
         self._tab = "findings"
         self._is_tab_chosen = False
         self._usage_seen = 0
+        self._expiry = ""
         #: whether there are findings and networks. The keys in the footer depend on that
         self._offers = (False, False)
 
@@ -119,6 +120,7 @@ class DashboardScreen(NetworkScreen):
         if self.source.problem is not None and self.source.snapshot is None:
             self.query_one(FindingsTab).draw()
         super().redraw()
+        self._show_footnote()
         if self.is_current and self._usage_seen != self.source.usage_revision:
             self._usage_seen = self.source.usage_revision
             self.query_one(NodesTab).draw()
@@ -182,14 +184,23 @@ class DashboardScreen(NetworkScreen):
         if snapshot is not None:
             causes = len(group_by_cause(self.source.diagnosis.roots))
             titles["findings"] += f" ({causes})" if causes else ""
-            titles["checks"] += f" {glyph('failed')}" if any(c.status == "failed" for c in snapshot.checks) else ""
+            has_failed = any(check.status == "failed" and check.id != "ledger-works" for check in snapshot.checks)
+            titles["checks"] += f" {glyph('failed')}" if has_failed else ""
             titles["matrix"] += f" {glyph('failed')}" if "failed" in judge_links(snapshot).values() else ""
             if certificates := expiry(snapshot).certificates:
                 left = certificates[0].left
-                panel.border_subtitle = (
-                    f"The first certificate expires in {remaining(left)}" if left > 0 else "A certificate has expired"
+                self._expiry = (
+                    f"first certificate expires in {remaining(left)}" if left > 0 else "a certificate has expired"
                 )
         panel.show_tabs(list(titles.values()), list(_TABS).index(self._tab))
+
+    def _show_footnote(self) -> None:
+        """The age grows in steps, because each change paints the whole panel."""
+        age = self.source.age_of_checks
+        checked = "" if age is None else "checked just now" if age < 10 else f"checked {duration(age // 10 * 10)} ago"
+        panel, text = self.query_one("#below", TabbedBox), " · ".join(filter(None, (checked, self._expiry)))
+        if (panel.border_subtitle or "") != text:
+            panel.border_subtitle = text
 
     # ------------------------------------------------------------ tabs
 

@@ -118,6 +118,7 @@ class SnapshotSource:
         self.watch: Watch | None = None
         #: results of pods that the user has started
         self._pod_checks: tuple[CheckResult, ...] = ()
+        self._checked_at: float | None = None
         self._has_snapshot = asyncio.Event()
         self._entering = watch
         self.kubeconfig = kubeconfig
@@ -181,10 +182,17 @@ class SnapshotSource:
     def _store_snapshot(self, snapshot: Snapshot, diagnosis: Diagnosis) -> None:
         if self.snapshot is not None:
             self.timeline.extend(changes(self.snapshot, snapshot, self.diagnosis, diagnosis))
+        if snapshot.checks and (self.snapshot is None or snapshot.checks != self.snapshot.checks):
+            self._checked_at = self._clock()
         self.snapshot, self.diagnosis = snapshot, diagnosis
         self.overview = overview(snapshot, diagnosis)
         self.revision += 1
         self._has_snapshot.set()
+
+    @property
+    def age_of_checks(self) -> float | None:
+        """Seconds since the last result of a check; None before the first one. Objects are watched, and have no age."""
+        return None if self._checked_at is None else self._clock() - self._checked_at
 
     def network(self, name: str) -> Network | None:
         """The network of this name, from its clusters or from a preset."""

@@ -75,11 +75,13 @@ class ReachabilityPanel(Lines):
         self._row_at: dict[int, HostRow] = {}
         self._origin_at: dict[str, range] = {}
 
-    def show_checks(self, checks: Sequence[CheckResult], *, is_running: bool = False) -> None:
-        """Show these results. `is_running`: more will arrive."""
+    def show_checks(
+        self, checks: Sequence[CheckResult], *, is_running: bool = False, planned: Sequence[tuple[str, str]] = ()
+    ) -> None:
+        """Show these results. `is_running`: more will arrive, for the `planned` pairs of a cluster and a host."""
         if (tuple(checks), is_running) != self._source:
             self._source = (tuple(checks), is_running)
-            self.rows_by_origin = list_rows_by_origin(checks, is_running=is_running)
+            self.rows_by_origin = list_rows_by_origin(checks, is_running=is_running, planned=planned)
             self._draw()
 
     def toggle_problems(self) -> None:
@@ -192,7 +194,11 @@ class ReachabilityPanel(Lines):
 
     def _draw_origins(self, canvas: Canvas) -> Line:
         """The origins as tabs. If they do not fit, the line starts near the selected one."""
-        tabs = {name: host_table.draw_origin(name, rows, canvas) for name, rows in self.rows_by_origin.items()}
+        is_brief = 30 * len(self.rows_by_origin) > canvas.width
+        tabs = {
+            name: host_table.draw_origin(name, rows, canvas, is_brief=is_brief)
+            for name, rows in self.rows_by_origin.items()
+        }
         names, current = list(tabs), self.origin
         spans: list[Span] = [(" Checked from ", "dim")]
         first, last = 0, names.index(current)
@@ -249,7 +255,7 @@ class ReachabilityPanel(Lines):
             self._unfolded.add(row.cluster)
             self._key = next(each.key for each in self.rows if (each.cluster, each.state) == (row.cluster, row.state))
             self._draw()
-        elif row is not None:
+        elif row is not None and row.checks:
             self.app.push_screen(CheckScreen(*row.checks, title=row.host))
 
     def on_click(self, event: events.Click) -> None:

@@ -14,7 +14,7 @@ from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.checks import ledger, ordered
+from bevel_tui.views.checks import cells, ledger, ordered
 from bevel_tui.views.deployment.run_drawing import describe_reachability
 from bevel_tui.views.deployment.run_panels import ledger_line
 from bevel_tui.views.drawing import draw
@@ -66,7 +66,7 @@ class ReachScreen(_SessionScreen):
     ReachScreen #answer { padding: 0 0 0 1; overflow-y: hidden; background: $background; }
     ReachScreen #hosts { margin: 0 1; }
     ReachScreen.-narrow #hosts { margin: 0; }
-    ReachScreen.-tall #answer { margin-top: 1; }
+    ReachScreen.-tall #answer { margin: 1 0; }
     """
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("k", "recheck", "Check again", id="reach.again", tooltip="Run all checks again, also from pods"),
@@ -107,7 +107,8 @@ class ReachScreen(_SessionScreen):
         if not self.is_current or not self.is_mounted or state == self._drawn:
             return
         self._drawn = state
-        self.query_one(ReachabilityPanel).show_checks(view.checks, is_running=view.finished is None)
+        planned = self.session.list_planned_hosts() if view.finished is None else ()
+        self.query_one(ReachabilityPanel).show_checks(view.checks, is_running=view.finished is None, planned=planned)
         answer, lines = self.query_one("#answer", Lines), self._draw_answer()
         answer.styles.height = len(lines)
         answer.show(lines)
@@ -121,8 +122,9 @@ class ReachScreen(_SessionScreen):
         view, (width, height) = self._checked.view, self.app.size
         canvas = Canvas(max(20, width - 2))
         rows_by_origin = self.query_one(ReachabilityPanel).rows_by_origin
-        lines = draw_answer(rows_by_origin, canvas, is_running=view.finished is None)
-        lines += ledger_line(ledger(view.checks), canvas)
+        lines = draw_answer(rows_by_origin, canvas, is_running=view.finished is None, has_badge=True)
+        has_failed = any(row.state == "failed" for rows in rows_by_origin.values() for row in rows)
+        lines += ledger_line(ledger(view.checks), canvas, is_explained=has_failed)
         if view.finished is not None and view.finished.error and not view.checks:
             lines += draw_problem(from_run(view.finished), canvas)
         if view.finished is None and (nodes := [step for step in view.steps.values() if step.is_node]):
@@ -132,7 +134,8 @@ class ReachScreen(_SessionScreen):
             drawing = describe_reachability(self.session.view, view.checks)
             lines += [(), *draw(drawing, Canvas(canvas.width, max(5, height // 7))).lines]
         elif 2 < len(view.clusters) < height // 3 - 2 and (paths := draw_paths(view.checks, canvas)):
-            lines += [(), *paths]
+            is_path_broken = any("failed" in row.values() for row in cells(view.checks).values())
+            lines += [(), *paths] if is_path_broken or not has_failed else []  # ticks would contradict the answer
         return lines
 
     # ------------------------------------------------------------ actions

@@ -70,11 +70,12 @@ class DeployScreen(BaseScreen):
 
     /* the tree of steps stands beside the problems and the details; above them on a narrow terminal */
     DeployScreen.-steps #map, DeployScreen.-steps #activity { display: none; }
-    DeployScreen.-steps #tree { display: block; width: 11fr; }
+    DeployScreen.-steps #tree { display: block; width: 11fr; margin-left: 1; }
     DeployScreen.-steps #side { width: 9fr; }
-    DeployScreen.-steps #detail { display: block; }
+    DeployScreen.-steps #detail { display: block; margin: 0 1; }
     DeployScreen.-steps.-narrow #panels { layout: vertical; }
-    DeployScreen.-steps.-narrow #tree { width: 1fr; height: 11fr; }
+    DeployScreen.-steps.-narrow #tree { width: 1fr; height: 11fr; margin: 0; }
+    DeployScreen.-steps.-narrow #detail { margin: 0; }
     DeployScreen.-steps.-narrow #side { width: 1fr; height: 10fr; }
     DeployScreen.-steps.-narrow.-low #needs { display: none; }
     DeployScreen.-steps.-narrow.-low.-needs-first #needs { display: block; height: 1fr; }
@@ -203,7 +204,7 @@ class DeployScreen(BaseScreen):
         header = self.header
         header.network, header.simulated = self.session.network, bool(view.simulated)
         progress = self.query_one("#progress", Lines)
-        lines = draw_progress(view, current_time, Canvas(max(20, self.app.size.width - 2)))
+        lines = draw_progress(view, current_time, Canvas(max(20, self.app.size.width - 2)), has_badge=True)
         progress.styles.height = len(lines)
         progress.show(lines)
         needed_lines = self._draw_needs()
@@ -229,9 +230,8 @@ class DeployScreen(BaseScreen):
             view, canvas, keys=repair_keys, dns_keys=self._draw_keys({"copy": "Copy the records"})
         )
         result = run_panels.draw_result(view, canvas, example=self._write_example_call(), keys=self._draw_next_keys())
-        lines = (
-            [*result, *problems] if view.finished is not None and view.finished.exit_code == 0 else [*problems, *result]
-        )
+        is_deployed = view.finished is not None and view.finished.outcome in ("ok", "unreachable")
+        lines = [*result, *problems] if is_deployed else [*problems, *result]
         self.set_class(bool(lines), "-needed")
         self.set_class(bool(lines) and (self._tab == "needs" or not self._chose_tab), "-needs-first")
         self.set_class(view.finished is not None, "-ended")

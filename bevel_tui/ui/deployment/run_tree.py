@@ -21,7 +21,7 @@ class RunTree(Lines):
     """Shows a `RunView`. Posts `Chosen` when another row is selected."""
 
     help_text = (
-        "The cursor follows the most urgent step. After you move the cursor, press f to resume following.\n\n"
+        "The cursor follows the most urgent step until you move it. Press f to resume.\n\n"
         "The tree shows clusters, organizations, steps and each step's objects, with their states. "
         "To expand or collapse a row, press Space or Enter, or use Right and Left. "
         "The panel beside the tree shows details of the selected row. Press 1, 2 or 3 to choose which details to show, or u to show problems."

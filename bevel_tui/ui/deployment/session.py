@@ -13,7 +13,7 @@ from __future__ import annotations
 import asyncio
 import dataclasses
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
-from contextlib import AbstractAsyncContextManager, AsyncExitStack, aclosing
+from contextlib import AbstractAsyncContextManager, AsyncExitStack, aclosing, suppress
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -21,6 +21,8 @@ from typing import TYPE_CHECKING, Any
 from bevel_tui.api.simulation import read_loopback_routes
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.events import AnyEvent, RunFinished, RunOutcome
+from bevel_tui.records.steps import CheckStep
+from bevel_tui.records.text.address_names import is_placeholder
 from bevel_tui.views.deployment.preparation import Preparation
 from bevel_tui.views.endpoint_commands import find_loopbacks
 from bevel_tui.views.next_steps import NextStep, after
@@ -133,6 +135,7 @@ class Session:
         #: where this machine reaches the endpoints of simulated clusters, by their URLs
         self.loopbacks: dict[str, str] = {}
         self._used = used if used is not None else []
+        self._planned_hosts: list[tuple[str, str]] | None = None
         self._clock = clock
         self._stack = AsyncExitStack()
         self._task = asyncio.create_task(self._apply_events(begin(self.control, self._stack)), name="session")
@@ -154,6 +157,27 @@ class Session:
             self.view.command == "deploy" and self.view.finished is not None and self.view.finished.exit_code == 0
         )
         return self._used[-1] if has_succeeded and self._used else None
+
+    def list_planned_hosts(self) -> list[tuple[str, str]]:
+        """The names that this machine will check, as (cluster, host). Names that depend on an address are left out."""
+        from bevel_tui import api
+
+        if self.deployment is None or not self.view.steps or (self.deployment.is_stored and not self._used):
+            return []
+        if self._planned_hosts is None:
+            self._planned_hosts = []
+            with suppress(BevelError):  # the run reports it
+                network = self._used[-1][0] if self._used else self.deployment.network
+                named = {each.name for each in network.clusters if each.domain and not is_placeholder(each.domain)}
+                hosts = (
+                    (endpoint.cluster, endpoint.host)
+                    for step in api.plan(network).steps
+                    if isinstance(step, CheckStep) and step.managed and step.cluster in named
+                    for endpoint in step.endpoints
+                    if endpoint.exposed and endpoint.address is None
+                )
+                self._planned_hosts = list(dict.fromkeys(hosts))
+        return self._planned_hosts
 
     def checked_again(self) -> Session:
         """Start a run that repeats the reachability checks. Raises ValueError if this session was no deployment."""

@@ -31,7 +31,11 @@ _GIVE_WAY = (
 )
 #: the action that leads on comes first and is highlighted
 _MAIN = "next"
-_PALETTE, _QUIT = "command_palette", "quit"
+#: every footer has room for these actions
+_KEPT = ("back", "help", "quit")
+#: actions of many screens follow the screen's own ones, always in this order
+_LAST = ("checks", "shell", "open_filter", "go", "jump", *_KEPT)
+_PALETTE = "command_palette"
 #: below this width, the keys of the screen need the room of the palette's key
 _PALETTE_FROM = 100
 
@@ -79,13 +83,14 @@ class KeyFooter(Widget):
 
         def place(active: ActiveBinding) -> int:
             """Sort keys: first those of the focused widget, then of the screen, then of the application."""
-            if active.binding.action.rpartition(".")[2] == _MAIN:
+            action = active.binding.action.rpartition(".")[2]
+            if action == _MAIN:
                 return -2
+            if action in _LAST:  # of two keys for one action, the footer shows the first
+                return len(screen_actions) + 1 + _LAST.index(action) + (active.binding.key == "ctrl+q")
             if active.node is screen:
                 return screen_actions.index(active.binding.id)
-            if active.node is self.app:  # of two keys for one action, the footer shows the first
-                return len(screen_actions) + len(active.binding.key)
-            return -1
+            return len(screen_actions) if active.node is self.app else -1
 
         for _, binding, enabled, tooltip in sorted(screen.active_bindings.values(), key=place):
             action = binding.action.rpartition(".")[2]
@@ -106,7 +111,7 @@ class KeyFooter(Widget):
         fitting = list(self._keys)
         givers = [key for name in _GIVE_WAY for key in self._keys if key.action.partition("(")[0] == name]
         while sum(key.width for key in fitting) > room and fitting:
-            last = next((key for key in reversed(fitting) if key.action != _QUIT), fitting[-1])
+            last = next((key for key in reversed(fitting) if key.action not in _KEPT), fitting[-1])
             fitting.remove(next((key for key in givers if key in fitting), last))
         return fitting
 

@@ -40,5 +40,5 @@ class Header(Widget):
             " " * gap,
             (note, "$warning"),
             (right, "bold"),
-            (mark, "bold $background on $warning") if mark else "",
+            (mark, "bold $background on $primary") if mark else "",
         )

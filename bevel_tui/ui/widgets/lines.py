@@ -171,6 +171,8 @@ class Lines(ScrollView, can_focus=True):
 
     def style_of(self, kind: str) -> Style:
         """The theme's style for a style of `views.state_labels`."""
+        if kind.startswith("reverse "):
+            return self.style_of(kind.removeprefix("reverse ")) + Style(reverse=True, bold=True)
         if kind not in self._styles_known:
             component_style = self.get_component_rich_style(_CLASSES.get(kind, "lines--plain"), partial=True)
             self._styles_known[kind] = self._muted_style() if kind == "dim" else component_style

@@ -91,10 +91,11 @@ def _step_name(step: Step) -> str:
 def list_firewall_tasks(plan: Plan) -> list[str]:
     """The ports that the user must open, with one sentence for the clusters that have the same ones."""
     ports = {step.cluster: step.ports for step in plan.steps if isinstance(step, AddressStep)}
-    tasks = [
-        f"Open in the firewall for {few([name for name in ports if ports[name] == opened])}: {_format_ranges(opened)}"
-        for opened in dict.fromkeys(ports.values())
-    ]
+    tasks = []
+    for opened in dict.fromkeys(ports.values()):
+        names = [name for name in ports if ports[name] == opened]
+        clusters = f"all {len(names)} clusters" if len(names) == len(ports) > 2 else few(names)
+        tasks.append(f"Open TCP {_format_ranges(opened)} in the firewall for {clusters}")
     node_ports = {endpoint.port for endpoint in plan.endpoints if endpoint.node_port}
     return tasks or ([f"Open these node ports: {_format_ranges(node_ports)}"] if node_ports else [])
 

@@ -56,6 +56,8 @@ _TITLE_WIDTH = 26
 class StartList(DescribedOptions):
     """The entries. The first click on a network only selects it, so that the mouse can reach its keys in the footer."""
 
+    BINDINGS: ClassVar[list[BindingType]] = [Binding("enter", "select", "Open", id="start.open")]
+
     def on_click(self, event: events.Click) -> None:
         """Select the clicked network, unless it is selected already."""
         index = event.style.meta.get("option")
@@ -126,13 +128,12 @@ class StartScreen(BaseScreen):
 
     def _list_options(self) -> list[Option]:
         options = [_make_heading("Your networks", is_first=True)] if self._networks else []
+        name_width = max((len(network.facts.name) + 4 for network in self._networks), default=0)
         for network in self._networks:
             headline = network.headline
             state_style = theme_style(style(headline.state))
             title = Content.assemble((f"{glyph(headline.state)} ", state_style), (clean(network.facts.name), "bold"))
-            prompt = Content.assemble(
-                "  ", title, " " * max(2, _TITLE_WIDTH - title.cell_length), (headline.word, state_style)
-            )
+            prompt = Content.assemble("  ", title, " " * (name_width - title.cell_length), (headline.word, state_style))
             if self.app.size.width < 100:
                 below = (
                     (clean(network.attention), state_style) if network.attention else (network.details, "$text-muted")
@@ -200,7 +201,7 @@ class StartScreen(BaseScreen):
                 title, lines = clean(network.facts.name), start_preview.draw_network(network, canvas)
             elif name in WAYS:
                 way = self._describe_way(str(name))
-                title, lines = f"{way.title}: {way.help}", start_preview.draw_way(way, canvas)
+                title, lines = f"{way.title} · {way.help}", start_preview.draw_way(way, canvas)
             else:
                 path = self._recent[int(str(name).removeprefix("recent-"))]
                 title, lines = str(path), start_preview.draw_recent(path, canvas)

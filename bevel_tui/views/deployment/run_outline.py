@@ -23,6 +23,8 @@ Kind = Literal["cluster", "organization", "step", "resource"]
 
 #: states by urgency; the most urgent state of the children is the parent's
 _LOUDEST = ("failed", "timed-out", "running", "planned", "cancelled", "skipped", "ok", "unchanged")
+#: cells below which the beginning of a detail says nothing
+_LEAST_DETAIL = 20
 
 
 @dataclass(frozen=True, slots=True)
@@ -204,7 +206,8 @@ def _step_line(step: StepView, indent: int, lead: list[Span | str], now: float, 
     if step.state in ("planned", "skipped"):
         return canvas.fit(*spans)
     spans.append((f" {clock(step.elapsed(now)):>5}", "dim"))
-    return canvas.fit(*spans, "  ", _step_detail(step))
+    has_room = canvas.width - indent - name - 21 >= _LEAST_DETAIL  # the panel beside the tree has it, too
+    return canvas.fit(*spans, *(("  ", _step_detail(step)) if has_room else ()))
 
 
 def _step_detail(step: StepView) -> Span:

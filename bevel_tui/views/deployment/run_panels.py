@@ -17,8 +17,8 @@ from bevel_tui.views.host_table import list_check_problems, state_answer
 from bevel_tui.views.problems import draw_problem, draw_problem_frame, from_finding
 from bevel_tui.views.run_parts import BAD, ClusterView, StepView, refused
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Line, clean, glyph, plural, style, word
-from bevel_tui.views.text_width import Canvas, command, draw_frame, wrap
+from bevel_tui.views.state_labels import Line, glyph, plural, style, word
+from bevel_tui.views.text_width import Canvas, command, draw_frame, measure, wrap
 from bevel_tui.views.time_formats import clock, duration, time_of_day
 
 
@@ -28,10 +28,12 @@ def draw_needs(view: RunView, canvas: Canvas, *, keys: Line = (), dns_keys: Line
     `keys` and `dns_keys` stand in the lower edge of these frames.
     """
     problems = list_run_problems(view)
-    if view.finished is not None:
-        problems += list_check_problems(view.checks)[:3]
-    evidence = len(problems) == 1 and canvas.height > 14
+    # the result has the Ledger line, which only sums up the other checks
+    checks = [check for check in view.checks if check.id != "ledger-works"] if view.finished is not None else []
+    failed_checks = list_check_problems(checks)[:3]
+    evidence = len(problems) + len(failed_checks) == 1 and canvas.height > 14
     lines = [line for each in problems for line in draw_problem_frame(each, canvas, evidence=evidence, keys=keys)]
+    lines += [line for each in failed_checks for line in draw_problem_frame(each, canvas, evidence=evidence)]
     domains = view.list_awaited_domains() if view.finished is None else view.list_missing_domains()
     return [*lines, *draw_records(view, domains, canvas, keys=dns_keys)]
 
@@ -52,7 +54,13 @@ def draw_result(view: RunView, canvas: Canvas, *, example: str = "", keys: Line 
     addresses = _list_addresses(view, inner, example) if finished.exit_code == 0 else []
     if verified := _list_verified(view, inner):
         note = "simulated: no containers were started" if view.simulated else ""
-        lines += draw_frame(verified, canvas, [("Verified", "bold")], note=note, foot=() if addresses else keys)
+        lines += draw_frame(
+            verified,
+            canvas,
+            [("Checks" if finished.exit_code else "Verified", "bold")],
+            note=note,
+            foot=() if addresses else keys,
+        )
     if addresses:
         lines += draw_frame(addresses, canvas, [("Connect", "bold")], foot=keys)
     return lines if verified or addresses or not keys else [*lines, keys]
@@ -63,9 +71,13 @@ def _list_verified(view: RunView, canvas: Canvas) -> list[Line]:
         return []
     state, sentence = state_answer(list_rows_by_origin(view.checks))
     lines = wrap(canvas, (f"{glyph(state)} ", style(state)), sentence)
+    if state == "failed":
+        return [*lines, *ledger_line(ledger(view.checks), canvas, is_explained=True)]
     if (line := ledger(view.checks)) is not None:
-        state = choose_ledger_state(line)
-        lines += wrap(canvas, (f"{glyph(state)} ", style(state)), f"Ledger: {line.summary}")
+        state, (answer, *proofs) = choose_ledger_state(line), line.summary.split("; ")
+        lines += wrap(canvas, (f"{glyph(state)} ", style(state)), f"Ledger {answer}")
+        for proof in proofs if canvas.height > 14 else proofs[:1]:
+            lines += wrap(canvas, (f"  - {proof}", "dim"), hang=4)
     return lines
 
 
@@ -83,13 +95,22 @@ def _list_addresses(view: RunView, canvas: Canvas, example: str) -> list[Line]:
     return [*lines, (), *command(canvas, example, indent=0)] if lines and example and is_tall else lines
 
 
-def ledger_line(found: CheckResult | None, canvas: Canvas, name: str = "Ledger") -> list[Line]:
-    """Whether the ledger works, and between which nodes. Empty if no node was asked."""
+def ledger_line(found: CheckResult | None, canvas: Canvas, *, is_explained: bool = False) -> list[Line]:
+    """Whether the ledger works, with as many of its proofs as fit the same line. Empty if no node was asked.
+
+    `is_explained`: the view shows the cause elsewhere, so a reason that does not fit is left out.
+    """
     if found is None:
         return []
-    state = choose_ledger_state(found)
-    sign = (f"{glyph(state, unicode=canvas.unicode)} ", style(state))
-    return wrap(canvas, (f"{name} ", "bold"), sign, clean(found.summary), hang=len(name) + 3)
+    state, (answer, *proofs) = choose_ledger_state(found), found.summary.split("; ")
+    if is_explained and len(f"! Ledger {answer}") > canvas.width:
+        answer = answer.partition(": ")[0]
+    spans = [(f"{glyph(state, unicode=canvas.unicode)} ", style(state)), (f"Ledger {answer}", "")]
+    for proof in proofs:
+        if measure(spans) + len(canvas.dot + proof) > canvas.width:
+            break
+        spans.append((canvas.dot + proof, "dim"))
+    return wrap(canvas, *spans)
 
 
 def problem(finding: Finding, canvas: Canvas) -> list[Line]:

@@ -11,8 +11,8 @@ from bevel_tui.records.events import RunFinished
 from bevel_tui.views.deployment.run_topics import CHECKS, CLUSTER, DNS, GATEWAY, SETUP, assign_topics, order_titles
 from bevel_tui.views.run_parts import BAD, DONE, StepView, refused
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Line, Span, glyph, join_words, plural, style, word
-from bevel_tui.views.text_width import Canvas, wrap
+from bevel_tui.views.state_labels import Line, Span, join_words, plural, style, word
+from bevel_tui.views.text_width import Canvas, draw_headline, measure
 from bevel_tui.views.time_formats import clock, duration
 
 _DONE = {"deploy": "deployed", "destroy": "removed", "check": "checked"}
@@ -21,10 +21,10 @@ _IN_A_SENTENCE = {GATEWAY: "gateways", DNS: "DNS", SETUP: "the setup", "CAs": "C
 
 
 def state_run(view: RunView) -> tuple[str, str]:
-    """The state of the run, and a sentence about it."""
+    """The state of the run, and a sentence about it. The view names the network elsewhere."""
     noun = _NOUNS.get(view.command, "Run")
     if view.finished is not None:
-        return state_result(view, view.finished)
+        return state_result(view, view.finished, names_network=False)
     if view.rolling_back:
         return "cancelled", "Rolling back what this run has created"
     if view.interrupted:
@@ -36,7 +36,7 @@ def state_run(view: RunView) -> tuple[str, str]:
     if view.list_awaited_domains():
         domains = view.list_awaited_domains()
         if any(event.mode == "manual" and event.cluster not in view.simulated for event in domains):
-            return "warning", "Action needed: the deployment is waiting for DNS records"
+            return "warning", f"{noun} is waiting for DNS records: create them"
         return "running", f"{noun} is waiting for DNS records"
     return "running", _describe_work(view)
 
@@ -55,13 +55,13 @@ def _describe_work(view: RunView) -> str:
     return f"{'Removing' if view.command == 'destroy' else 'Deploying'} {subjects}"
 
 
-def state_result(view: RunView, finished: RunFinished) -> tuple[str, str]:
+def state_result(view: RunView, finished: RunFinished, *, names_network: bool = True) -> tuple[str, str]:
     """The state of a run that has ended, and the sentence that begins its summary."""
     took, done = duration(view.elapsed()), _DONE.get(view.command, "done")
     subject = f"Network {view.network} ({view.platform})" if view.platform else f"Network {view.network}"
+    subject = subject if view.network and names_network else "The network"
     if any(notice.code == OTHERS_STAY for notice in view.notices):
         subject = f"Your part of network {view.network}"
-    subject = subject if view.network else "The network"
     state = "ok" if finished.exit_code == 0 else "cancelled" if finished.outcome == "interrupted" else "failed"
     if refused(finished):
         if finished.outcome == "interrupted":
@@ -77,8 +77,8 @@ def state_result(view: RunView, finished: RunFinished) -> tuple[str, str]:
         is_reachable = view.command == "deploy" and any(c.status == "ok" and c.id == "protocol" for c in view.checks)
         return state, f"{subject} is {done}{' and reachable' if is_reachable else ''}, after {took}."
     if finished.outcome == "unreachable":
-        failed = sum(check.status == "failed" for check in view.checks)
-        return state, f"{subject} is {done}, but some checks failed{f': {failed} failed' if failed else ''}."
+        failed = sum(check.status == "failed" and check.id != "ledger-works" for check in view.checks)
+        return state, f"{subject} is {done}, but {plural(max(1, failed), 'check')} failed."
     reasons = {"failed": "the run failed", "timed-out": "the time limit was reached", "interrupted": "interrupted"}
     if finished.outcome not in reasons:
         return state, f"{subject} is not {done}."
@@ -106,11 +106,10 @@ def count_steps(steps: Iterable[StepView], *, has_ended: bool = False) -> list[S
     return spans
 
 
-def draw_progress(view: RunView, now: float, canvas: Canvas) -> list[Line]:
+def draw_progress(view: RunView, now: float, canvas: Canvas, *, has_badge: bool = False) -> list[Line]:
     """The sentence about the run. Below it are a bar, the counts and the time, unless the run has succeeded."""
     state, sentence = state_run(view)
-    sign = (f"{glyph(state, unicode=canvas.unicode)} ", style(state))
-    lines = wrap(canvas, sign, (sentence, style(state) if state in ("failed", "warning") else "bold"))
+    lines = draw_headline(canvas, state, sentence, badge=_name_badge(view, state) if has_badge else "")
     if view.finished is not None and (view.finished.exit_code == 0 or not view.steps):
         return lines
     seconds_left = view.estimate_time_left(now)
@@ -122,10 +121,17 @@ def draw_progress(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     busy = count_steps(step for step in view.steps.values() if step.state == "running" or step.state in BAD)
     counts = [(f"{done} of {plural(len(view.steps), 'step')} done", ""), *([(", ", "dim"), *busy] if busy else [])]
     # the bar has a steady width, and gives way to the longest counts and times
-    cells = max(0, min(40, canvas.width - 68))
+    cells = max(0, min(40, canvas.width - 64 - 2 * len(str(len(view.steps)))))
+    cells = min(cells, max(0, canvas.width - measure(counts) - len(time) - 5))
     left = ["  ", *_draw_bar(view, cells, canvas), " " if cells else "", *counts]
     used = sum(cell_len(span if isinstance(span, str) else span[0]) for span in left)
     return [*lines, canvas.fit(*left, " " * max(2, canvas.width - used - len(time)), (time, "dim"))]
+
+
+def _name_badge(view: RunView, state: str) -> str:
+    if view.finished is None and state in ("failed", "warning"):
+        return "Action needed"
+    return {"ok": "Done", "warning": "Partly done", "waiting": "Paused"}.get(state, word(state))
 
 
 def _draw_bar(view: RunView, cells: int, canvas: Canvas) -> list[Span]:
