@@ -24,8 +24,10 @@ _NODE_SIGNS = {
 }  # fmt: skip
 #: states by urgency
 _WORST_FIRST = ("failed", "timed-out", "unknown", "warning", "running", "waiting", "cancelled", PLANNED, "absent", "skipped", "ok", "stopped")  # fmt: skip
-#: cells: the narrowest and the widest box, the arrows between two boxes, and the line that joins more boxes
-_NARROWEST, _WIDEST, _ARROWS, _MARGIN = 18, 48, 9, 1
+#: cells: the narrowest and the widest box, and the arrows between two boxes
+_NARROWEST, _WIDEST, _ARROWS = 18, 48, 9
+#: cells inside a box from which organizations have their notes
+_NOTES_FROM = 24
 #: cells that a box needs for a topic and its note, such as a domain
 _TOPIC_BOX = 36
 #: cells between clusters that are drawn as words
@@ -205,18 +207,17 @@ def _draw_table(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) 
 def _draw_boxes(drawing: Drawing, width: int, detail: _Detail, selected: DrawingPart | None) -> Picture:
     clusters = drawing.clusters
     is_pair = len(clusters) == 2 and width >= 2 * _NARROWEST + _ARROWS and not drawing.topics
-    has_bus = len(clusters) > 1 and not is_pair and not drawing.topics
-    gap, margin = (_ARROWS if is_pair else 1), (_MARGIN if has_bus else 0)
-    row_count = -(-len(clusters) // max(1, (width - margin + gap) // (_NARROWEST + gap)))
+    gap = _ARROWS if is_pair else 1
+    row_count = -(-len(clusters) // max(1, (width + gap) // (_NARROWEST + gap)))
     per_row = -(-len(clusters) // row_count)
-    box_width = min(width if drawing.fills_width else _WIDEST, (width - margin - gap * (per_row - 1)) // per_row)
+    box_width = min(width if drawing.fills_width else _WIDEST, (width - gap * (per_row - 1)) // per_row)
     if drawing.topics and per_row > 1:  # the last box ends where the frames below it end
         gap = (width - per_row * box_width) // (per_row - 1)
-    left = max(0, (width - margin - per_row * box_width - gap * (per_row - 1)) // 2)
+    left = max(0, (width - per_row * box_width - gap * (per_row - 1)) // 2)
     rows = [clusters[start : start + per_row] for start in range(0, len(clusters), per_row)]
 
     picture = Picture([], {})
-    for number, row in enumerate(rows):
+    for row in rows:
         inner = Canvas(box_width - 4)
         contents = [
             _list_phases(cluster, drawing.topics, inner)
@@ -227,7 +228,7 @@ def _draw_boxes(drawing: Drawing, width: int, detail: _Detail, selected: Drawing
         height, top = max(map(len, contents)) + 2, len(picture.lines)
         boxes = []
         for index, (cluster, content) in enumerate(zip(row, contents, strict=True)):
-            start = left + margin + index * (box_width + gap)
+            start = left + index * (box_width + gap)
             columns = range(start, start + box_width)
             picture.places[DrawingPart(cluster.name)] = (range(top, top + height), columns)
             for line, (_, part) in enumerate(content, start=top + 1):
@@ -235,32 +236,18 @@ def _draw_boxes(drawing: Drawing, width: int, detail: _Detail, selected: Drawing
                     first_line = picture.places[part][0].start if part in picture.places else line
                     picture.places[part] = (range(first_line, line + 1), columns)
             is_selected = selected is not None and selected.cluster == cluster.name and selected not in picture.places
-            boxes.append(
-                _frame_box(
-                    cluster,
-                    content,
-                    Canvas(box_width, height),
-                    is_selected or selected == DrawingPart(cluster.name),
-                    has_bus,
-                )
-            )
+            is_marked = is_selected or selected == DrawingPart(cluster.name)
+            boxes.append(_frame_box(cluster, content, Canvas(box_width, height), is_marked))
         between = _draw_arrows(drawing, height) if is_pair else [((" " * gap, ""),)] * height
         for line in range(height):
-            spans: list[Span] = [(" " * left, ""), (("│" if number else " ") * margin, "dim")]
+            spans: list[Span] = [(" " * left, "")]
             for index, box in enumerate(boxes):
                 spans += [*(between[line] if index else ()), *box[line]]
             picture.lines.append(tuple(span for span in spans if span[0]))
-        if has_bus:
-            corner = " " if len(rows) == 1 else "╭" if number == 0 else "╰" if number == len(rows) - 1 else "├"
-            picture.lines.append(
-                ((" " * left, ""), (corner, "dim"), *_draw_bus(drawing, row, box_width + gap, is_alone=len(rows) == 1))
-            )
     return picture
 
 
-def _frame_box(
-    cluster: ClusterBox, content: Sequence[_Inner], canvas: Canvas, is_selected: bool, has_bus: bool
-) -> list[Line]:
+def _frame_box(cluster: ClusterBox, content: Sequence[_Inner], canvas: Canvas, is_selected: bool) -> list[Line]:
     edge = {"failed": "bold red", "warning": "yellow", "unknown": "yellow", "running": "cyan"}.get(cluster.state, "dim")
     title = Canvas(canvas.width - 6).fit(_sign_state(cluster.state), (cluster.name, "match" if is_selected else "bold"))
     if cluster.phases:  # the lines tell the state, so a bright frame would only look like the focus
@@ -284,7 +271,7 @@ def _frame_box(
             lines.append(draw_border("├─", (), "┤"))
         else:
             lines.append((("│ ", edge), *inner, (" " * (canvas.width - 4 - measure(inner)), ""), (" │", edge)))
-    return [*lines, draw_border("╰┬" if has_bus else "╰─", foot, "╯")]
+    return [*lines, draw_border("╰─", foot, "╯")]
 
 
 def _list_content(cluster: ClusterBox, canvas: Canvas, detail: _Detail, selected: DrawingPart | None) -> list[_Inner]:
@@ -302,7 +289,7 @@ def _list_content(cluster: ClusterBox, canvas: Canvas, detail: _Detail, selected
         if detail is _Detail.ORGANIZATIONS:
             content.append((_spread(canvas, name, _draw_nodes(organization.nodes, canvas.width // 2)), part))
             continue
-        has_room = cell_len(organization.name) + len(organization.note) + 3 <= canvas.width
+        has_room = max(_NOTES_FROM, cell_len(organization.name) + len(organization.note) + 3) <= canvas.width
         content.append((_spread(canvas, name, ((organization.note, "dim"),) if has_room else ()), part))
         content += [(line, part) for line in _draw_roles(organization.nodes, canvas, detail)]
     return [*content, *gap] if content else [(canvas.fit(("no organization", "dim")), None)]
@@ -364,21 +351,15 @@ def _draw_arrows(drawing: Drawing, height: int) -> list[Line]:
     return lines
 
 
-def _draw_bus(drawing: Drawing, row: Sequence[ClusterBox], pitch: int, *, is_alone: bool) -> Line:
-    """The line below a row of boxes. Below each gateway it has the worst result of the connections to that cluster."""
-    stroke = "─" if drawing.links else "┄"
-    spans: list[Span] = [(" " if is_alone else stroke, "dim")]
-    for index, cluster in enumerate(row):
-        states = [state for (start, end), state in drawing.links.items() if end == cluster.name != start]
-        joint = "╯" if index == len(row) - 1 else "╰" if is_alone and not index else "┴"
-        state = find_worst(states)
-        spans += [(stroke * (pitch - 1) if index else "", "dim"), (glyph(state) if states else joint, style(state))]
-    return tuple(span for span in spans if span[0])
-
-
 def _list_captions(drawing: Drawing, canvas: Canvas) -> list[Line]:
-    broken = [f"{start} → {end}" for (start, end), state in drawing.links.items() if state == "failed"]
-    captions = [canvas.fit((f"✗ no connection: {', '.join(broken)}", "bold red"))] if broken else []
+    """Two clusters have arrows. Lines between more of them would be a tangle, so a caption tells their links."""
+    links = drawing.links if len(drawing.clusters) > 2 else {}
+    captions = []
+    if broken := [f"{start} → {end}" for (start, end), state in links.items() if state == "failed"]:
+        captions.append(canvas.fit((f"✗ no connection: {', '.join(broken)}", "bold red")))
+    elif working := sum(state == "ok" for state in links.values()):
+        count = len(drawing.clusters) * (len(drawing.clusters) - 1)
+        captions.append(canvas.fit(("✓ ", "green"), (f"{working} of {count} links between the clusters work", "dim")))
     captions += [canvas.fit((drawing.caption, "dim"))] if drawing.caption else []
     return [((" " * ((canvas.width - measure(line)) // 2), ""), *line) for line in captions]
 

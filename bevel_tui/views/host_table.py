@@ -114,13 +114,9 @@ def _name_origins(origins: Sequence[str]) -> str:
     return join_words([name_origin(HERE), *named] if HERE in origins else named)
 
 
-def draw_answer(
-    rows_by_origin: RowsByOrigin, canvas: Canvas, *, is_running: bool = False, has_badge: bool = False
-) -> list[Line]:
+def draw_answer(rows_by_origin: RowsByOrigin, canvas: Canvas) -> list[Line]:
     """`state_answer` with its sign."""
-    state, sentence = state_answer(rows_by_origin, is_running=is_running)
-    badge = {"ok": "Reachable", "failed": "Failed", "running": "Running"}.get(state, "") if has_badge else ""
-    return draw_headline(canvas, state, sentence, badge=badge)
+    return draw_headline(canvas, *state_answer(rows_by_origin))
 
 
 def draw_origin(origin: str, rows: Sequence[HostRow], canvas: Canvas, *, is_brief: bool = False) -> Span:

@@ -126,11 +126,7 @@ def _judge_condition(drawn_state: str, pods: Sequence[Object], state: NodeState 
         return Condition("warning", "isolated", f"its cluster has no connection with {' and '.join(others)}")
     if any(figures.has_leader is False for figures in state.figures):
         return Condition("warning", "no leader")
-    return (
-        Condition("ok", "healthy", "its program answers")
-        if state.is_working
-        else Condition("ok", "running", "its program was not asked")
-    )
+    return Condition("ok", "healthy") if state.is_working else Condition("ok", "running", "its program was not asked")
 
 
 def _describe_pods(pods: Sequence[Object]) -> str:

@@ -69,7 +69,7 @@ def test_every_cluster_is_named_and_nothing_overflows(count: int) -> None:
 def test_eight_clusters_are_boxes_on_a_small_terminal() -> None:
     lines = plain(draw(network_of(8), Canvas(78, 12)).lines)
     assert sum(line.count("╮") for line in lines) == 8
-    assert [sign for sign in next(line for line in lines if "┴" in line) if sign in "✓✗┴╯"] == ["✓", "✗", "┴", "╯"]
+    assert "c0 → c1" in lines[-1] and "c1 → c0" not in lines[-1]
 
 
 def test_a_cell_leads_to_the_organization_that_it_shows() -> None:

@@ -114,3 +114,11 @@ def test_the_table_fits_and_names_the_domain_once(width):
 )
 def test_a_target_is_split_into_host_and_port(target, parts):
     assert split_target(target) == parts
+
+
+def test_planned_names_have_rows_before_their_first_result():
+    planned = [("west", A), ("west", B)]
+    rows = list_rows_by_origin(healthy(A), is_running=True, planned=planned)
+    assert [(row.host, row.state) for row in rows["here"]] == [(A, "ok"), (B, "planned")]
+    assert "1 of 2" in state_answer(rows, is_running=True)[1]
+    assert [row.host for row in list_rows_by_origin(healthy(A), planned=planned)["here"]] == [A]

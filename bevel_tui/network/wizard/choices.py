@@ -68,7 +68,7 @@ def describe_trials(platform: str, version: str) -> tuple[bool, str]:
         return False, "Tried only on simulated clusters"
     if version in tried:
         return True, "Tried on real nodes"
-    return False, f"Tried on real nodes as {tried[-1]}, not as {version}"
+    return False, f"{version} is untried. Tried: {tried[-1]}"
 
 
 @cache

@@ -55,6 +55,11 @@ class Findings(Outline[Finding]):
             return OutlineBranch((first.id, len(group) > 1), label if below else Text("  ") + label, first, below)
 
         self.fill([make_branch(group) for group in groups])
+        self.call_after_refresh(self.on_tree_node_highlighted)
+
+    def on_tree_node_highlighted(self) -> None:
+        """The cursor's colours replace those of its row, so an error gets a cursor in its colour."""
+        self.set_class(self.selected is not None and self.selected.severity == "error", "-on-failure")
 
 
 def group_by_cause(findings: Sequence[Finding]) -> list[list[Finding]]:

@@ -11,6 +11,7 @@ from textual.content import Content
 from textual.widgets import Static
 
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
+from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard.finding_tree import Findings, group_by_cause
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
@@ -19,7 +20,7 @@ from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.overview import Overview
 from bevel_tui.views.problems import draw_problem, format_problem, from_error, from_finding, merge_equal
 from bevel_tui.views.state_labels import clean, plural
-from bevel_tui.views.text_width import Canvas
+from bevel_tui.views.text_width import Canvas, wrap
 
 _HELP = "Enter opens a finding. Space shows what follows from it.\n\nA finding disappears after you fix its cause."
 
@@ -65,25 +66,31 @@ class FindingsTab(Vertical):
         canvas = Canvas(min(box.room, 120))
         groups = group_by_cause(diagnosis.roots) if tree.cursor_node.parent is tree.root else []
         group = next((group for group in groups if group[0].id == finding.id), [finding])
-        is_tall = self.app.size.height >= 30  # a low terminal has room for cause and remedy only
         problem = merge_equal(map(from_finding, group))[0]
         if finding.code in str(tree.cursor_node.label):
             problem = replace(problem, code="")
-        lines = draw_problem(problem, canvas, evidence=is_tall)
         kinds = Counter(below.kind for each in group for below in diagnosis.consequences(each))
-        actions = () if self._source.readonly else self._source.actions(finding)
-        is_partition = finding.code == "NET-PARTITION" and not self._source.readonly  # this machine sees nothing of it
-        facts = {
-            "affects": ", ".join(
-                plural(count, kind, f"{kind}es" if kind[-1:] == "s" else None) for kind, count in kinds.items()
-            )
-            + (". Press Space for the list" if kinds else ""),
-            "press a": actions[0].title.removesuffix("?") if actions and not is_partition else "",
-            "press t": "Test the connections from a pod in each cluster" if is_partition else "",
-        }
-        lines += [()] if is_tall else []
-        lines += [canvas.fit((f"  {label + ':':<9}", "dim"), (text, "bold")) for label, text in facts.items() if text]
+        counts = [plural(count, kind, f"{kind}es" if kind[-1:] == "s" else None) for kind, count in kinds.items()]
+        is_tall = self.app.size.height >= 30  # a low terminal has room for cause and remedy only
+        key, offer = self._find_offer(finding)
+        if offer:  # the question before an action names its effect
+            problem = replace(problem, effect="" if problem.effect == "changes" else problem.effect)
+        lines = draw_problem(problem, canvas, evidence=False)
+        lines += [canvas.fit(("  breaks: ", "dim"), ", ".join(counts))] if counts else []
+        if offer:
+            lines += [*[()] * is_tall, canvas.fit("  ", (f" {key} ", "reverse cyan"), (f" {offer}", "bold"))]
+        if is_tall and problem.evidence:
+            lines += [(), *(line for fact in problem.evidence for line in wrap(canvas, (f"  | {fact}", "dim"), hang=4))]
         box.show(lines, finding.id)
+
+    def _find_offer(self, finding: Finding) -> tuple[str, str]:
+        """The key that helps with a finding, and what it does. Empty if there is none."""
+        if self._source.readonly:
+            return "", ""
+        if finding.code == "NET-PARTITION":  # the checks from this machine see nothing of it
+            return "t", "Test the connections from a pod in each cluster"
+        actions = self._source.actions(finding)
+        return ("a", actions[0].title.removesuffix("?")) if actions else ("", "")
 
 
 def _explain_no_findings(snapshot: Snapshot, overview: Overview) -> str:

@@ -29,7 +29,7 @@ from bevel_tui.views.text_width import Canvas, wrap
 Follow = Callable[[Network, LedgerQuery], AsyncGenerator[NodeHeight | LedgerBlock]]
 
 _HELP = (
-    "Enter shows the state and the events of the selected node.\n\n"
+    "Enter describes the pod of the selected node, and l shows its logs.\n\n"
     "A node works if its program answers. CPU and memory appear if the cluster has a metrics API."
 )
 #: the blocks with which the list of recent blocks begins

@@ -189,9 +189,8 @@ class DashboardScreen(NetworkScreen):
             titles["matrix"] += f" {glyph('failed')}" if "failed" in judge_links(snapshot).values() else ""
             if certificates := expiry(snapshot).certificates:
                 left = certificates[0].left
-                self._expiry = (
-                    f"first certificate expires in {remaining(left)}" if left > 0 else "a certificate has expired"
-                )
+                text = f"first certificate expires in {remaining(left)}" if left > 0 else "a certificate has expired"
+                self._expiry = "" if causes else text  # a certificate that expires soon is a finding
         panel.show_tabs(list(titles.values()), list(_TABS).index(self._tab))
 
     def _show_footnote(self) -> None:

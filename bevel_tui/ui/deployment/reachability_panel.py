@@ -18,13 +18,15 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views import host_table
-from bevel_tui.views.host_rows import HERE, HostRow, fold_rows, is_bad, list_rows_by_origin
+from bevel_tui.views.host_rows import GATEWAY_ONLY, HERE, HostRow, fold_rows, is_bad, list_rows_by_origin
 from bevel_tui.views.state_labels import Line, Span
 from bevel_tui.views.text_filter import is_match
-from bevel_tui.views.text_width import Canvas
+from bevel_tui.views.text_width import Canvas, measure
 
 #: from this width on, the words stand beside a table of `_TABLE_WIDTH` cells
 _SIDE_BY_SIDE, _TABLE_WIDTH = 126, 84
+#: lines from which the words below the table list each link on the way to a name
+_TALL = 22
 
 
 class ReachabilityPanel(Lines):
@@ -116,7 +118,7 @@ class ReachabilityPanel(Lines):
             for row in self.rows_by_origin.get(self.origin, ())
             if (is_bad(row.state) or not self._only_problems) and is_match(f"{row.host} {row.answer}", self.pattern)
         ]
-        room = self.content_region.height - (4 if self.room >= _SIDE_BY_SIDE else 7)
+        room = self.content_region.height - (4 if self._has_words_beside else 13 if self._is_tall else 7)
         is_long = len(rows) + len({row.cluster for row in rows}) > room
         if is_long and not self.pattern and any(row.state == "failed" for row in rows):
             return fold_rows(rows, keep=self._unfolded, most_alike=max(3, room // 2))
@@ -126,6 +128,15 @@ class ReachabilityPanel(Lines):
     def selected(self) -> HostRow | None:
         """The selected row."""
         return min(self.rows, key=lambda row: row.key != self._key, default=None)
+
+    @property
+    def _has_words_beside(self) -> bool:
+        """The remedy and the command of a failure need the whole width, so they are below the table."""
+        return self.room >= _SIDE_BY_SIDE and not (self.rows_by_origin and self._has_failure(self.origin))
+
+    @property
+    def _is_tall(self) -> bool:
+        return self.content_region.height >= _TALL
 
     def _has_failure(self, origin: str) -> bool:
         return host_table.judge_origin(self.rows_by_origin[origin]) == "failed"
@@ -145,7 +156,7 @@ class ReachabilityPanel(Lines):
             origins = [self._draw_origins(canvas), ()] if self.rows_by_origin else []
             self.show([*origins, canvas.fit((f" {self._explain_no_rows()}", "dim"))])
             return
-        if canvas.width >= _SIDE_BY_SIDE:
+        if self._has_words_beside:
             self._table_width = _TABLE_WIDTH
             table = self._draw_table(selected, canvas, canvas.height)
             words = host_table.explain_path(selected, self.origin, Canvas(canvas.width - _TABLE_WIDTH - 4))
@@ -153,7 +164,8 @@ class ReachabilityPanel(Lines):
             self.show(table)
         else:
             self._table_width = canvas.width
-            words = host_table.explain_row(selected, self.origin, Canvas(canvas.width - 1))
+            explain = host_table.explain_path if self._is_tall else host_table.explain_row
+            words = explain(selected, self.origin, Canvas(canvas.width - 1))
             # a steady height keeps the rows from jumping when the selection moves
             word_room = min(max(len(words), 4), max(1, canvas.height // 2 - 1))
             table = self._draw_table(selected, canvas, canvas.height - word_room)
@@ -211,14 +223,16 @@ class ReachabilityPanel(Lines):
             start = sum(cell_len(shown) for shown, _ in spans)
             spans.append((f" {text} ", "match" if name == current else kind))
             self._origin_at[name] = range(start, start + cell_len(text) + 2)
-        return canvas.fit(*spans)
+        is_partial = any(row.answer == GATEWAY_ONLY for rows in self.rows_by_origin.values() for row in rows)
+        note = "  pods test only the gateways"
+        has_room = measure(spans) + len(note) <= canvas.width
+        return canvas.fit(*spans, (note if is_brief and is_partial and has_room else "", "dim"))
 
     def render_line(self, y: int) -> Strip:
         """Draw one line. The selected row has the colours of the cursor."""
         row, strip = self._row_at.get(y), super().render_line(y)
         if row is not None and row.key == self._shown_key:
-            cursor = "lines--cursor" if self.has_focus else "lines--cursor-blurred"
-            strip = self.strip(self._shown[y], self.get_component_rich_style(cursor, partial=True))
+            strip = self.strip(self._shown[y], self.choose_cursor_style(has_failed=row.state == "failed"))
         if not 0 <= y - 2 < len(self._beside):
             return strip
         left = strip.crop(0, self._table_width + 1)

@@ -19,12 +19,12 @@ from bevel_tui.views.deployment.run_drawing import describe_reachability
 from bevel_tui.views.deployment.run_panels import ledger_line
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.endpoint_commands import call
-from bevel_tui.views.host_table import draw_answer, draw_paths
+from bevel_tui.views.host_table import draw_paths, state_answer
 from bevel_tui.views.problems import draw_problem, from_run
 from bevel_tui.views.reachability import draw_connection_help
 from bevel_tui.views.run_parts import DONE
 from bevel_tui.views.state_labels import Line
-from bevel_tui.views.text_width import Canvas, wrap
+from bevel_tui.views.text_width import Canvas, draw_headline, wrap
 
 if TYPE_CHECKING:
     from bevel_tui.ui.deployment.run_host import RunHost
@@ -122,9 +122,14 @@ class ReachScreen(_SessionScreen):
         view, (width, height) = self._checked.view, self.app.size
         canvas = Canvas(max(20, width - 2))
         rows_by_origin = self.query_one(ReachabilityPanel).rows_by_origin
-        lines = draw_answer(rows_by_origin, canvas, is_running=view.finished is None, has_badge=True)
+        state, sentence = state_answer(rows_by_origin, is_running=view.finished is None)
+        answer = line.facts.get("answer") if (line := ledger(view.checks)) is not None else None
+        badge = {"ok": "Reachable", "running": "Running", "failed": "Failed"}.get(state, "")
+        if state == "failed" and answer in ("yes", "no"):  # the dashboard has the same words for the same fault
+            state, badge = ("warning", "Degraded") if answer == "yes" else ("failed", "Down")
+        lines = draw_headline(canvas, state, sentence, badge=badge)
         has_failed = any(row.state == "failed" for rows in rows_by_origin.values() for row in rows)
-        lines += ledger_line(ledger(view.checks), canvas, is_explained=has_failed)
+        lines += ledger_line(line, canvas, is_explained=has_failed)
         if view.finished is not None and view.finished.error and not view.checks:
             lines += draw_problem(from_run(view.finished), canvas)
         if view.finished is None and (nodes := [step for step in view.steps.values() if step.is_node]):

@@ -219,6 +219,20 @@ class DeployScreen(BaseScreen):
         if can != self._can:  # drawing the footer is slow: only do it after a change
             self._can = can
             self.refresh_bindings()
+            self._update_hint()
+
+    def _update_hint(self) -> None:
+        """While the run works, the hint explains the drawing. Afterwards it names the next key."""
+        offers = {
+            "retry": "After you have fixed the cause, press {} to retry.",
+            "watch": "Press {} to watch the network in the dashboard.",
+        }
+        finished = self.session.view.finished
+        if finished is not None and self.session.view.checks:
+            offers["reach"] = "Press {} to see which host names can be reached, and from where."
+        hints = [text.format(key) for action, text in offers.items() if (key := self._name_key(action))]
+        with_help(self.query_one(NetworkMap), "\n\n".join((*hints[:1], _MAP)))
+        self._show_hint(self.focused)
 
     def _draw_needs(self) -> int:
         """Show what the user must do, or the result. Returns the number of lines that the drawing must leave free."""

@@ -12,6 +12,7 @@ from textual.strip import Strip
 
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.deployment.run_outline import OutlineRow, draw, outline, urgent
+from bevel_tui.views.run_parts import BAD
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas
@@ -146,10 +147,8 @@ class RunTree(Lines):
         line = self._seen[number] = draw(self._rows[number], self._now, canvas)
         if number != self._cursor:
             return self.strip(line)
-        name = "lines--cursor" if self.has_focus else "lines--cursor-blurred"
-        if name not in self._styles_known:
-            self._styles_known[name] = self.get_component_rich_style(name, partial=True)
-        return self.strip(line, self._styles_known[name])
+        step = self._rows[number].step
+        return self.strip(line, self.choose_cursor_style(has_failed=step is not None and step.state in BAD))
 
     # ------------------------------------------------------------ keys and mouse
 

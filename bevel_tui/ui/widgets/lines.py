@@ -44,7 +44,12 @@ class Lines(ScrollView, can_focus=True):
         Binding("n", "match(1)", "Next match", show=False, id="lines.next"),
         Binding("N", "match(-1)", "Previous match", show=False, id="lines.previous"),
     ]
-    COMPONENT_CLASSES: ClassVar[set[str]] = {*_CLASSES.values(), "lines--cursor", "lines--cursor-blurred"}
+    COMPONENT_CLASSES: ClassVar[set[str]] = {
+        *_CLASSES.values(),
+        "lines--cursor",
+        "lines--cursor-blurred",
+        "lines--cursor-failed",
+    }
     DEFAULT_CSS = """
     Lines { overflow-x: hidden; overflow-y: auto; scrollbar-size-vertical: 1; }
     Lines .lines--plain { color: $foreground; }
@@ -56,6 +61,7 @@ class Lines(ScrollView, can_focus=True):
     Lines .lines--bold { text-style: bold; }
     Lines .lines--match { text-style: reverse; }
     Lines .lines--cursor { background: $block-cursor-background; color: $block-cursor-foreground; }
+    Lines .lines--cursor-failed { background: $error; color: $background; }
     Lines .lines--cursor-blurred { background: $block-cursor-blurred-background; color: $foreground; }
     """
 
@@ -177,6 +183,13 @@ class Lines(ScrollView, can_focus=True):
             component_style = self.get_component_rich_style(_CLASSES.get(kind, "lines--plain"), partial=True)
             self._styles_known[kind] = self._muted_style() if kind == "dim" else component_style
         return self._styles_known[kind]
+
+    def choose_cursor_style(self, *, has_failed: bool) -> Style:
+        """The colours of the selected row. They replace the row's own, so a failure gets a cursor in its colour."""
+        name = "lines--cursor" + ("-blurred" if not self.has_focus else "-failed" if has_failed else "")
+        if name not in self._styles_known:
+            self._styles_known[name] = self.get_component_rich_style(name, partial=True)
+        return self._styles_known[name]
 
     def _muted_style(self) -> Style:
         """The theme's muted colour. Most themes define it as a shade of the background."""

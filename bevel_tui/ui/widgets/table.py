@@ -91,6 +91,17 @@ class Table(DataTable[Text]):
         """
         self._all_rows = tuple(rows)
         self._show_rows(self._sort_rows(_keep_matching(self._all_rows, self.pattern)))
+        self._mark_failure()
+
+    def on_data_table_row_highlighted(self) -> None:
+        """Colour the cursor for its new row."""
+        self._mark_failure()
+
+    def _mark_failure(self) -> None:
+        """The cursor's colours replace those of its row, so a failure gets a cursor in its colour."""
+        is_on_row = self.cursor_type == "row" and 0 <= self.cursor_row < self.row_count
+        cells = self.get_row_at(self.cursor_row) if is_on_row else ()
+        self.set_class(any(str(cell).startswith(glyph("failed")) for cell in cells), "-on-failure")
 
     def _show_rows(self, rows: Sequence[Row]) -> None:
         for number, column in enumerate(self.ordered_columns):

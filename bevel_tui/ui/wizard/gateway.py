@@ -64,7 +64,8 @@ class GatewayScreen(StepScreen):
                 title, sentence = field(_EDITION).describe(edition) if edition == "edge-stack" else about[:2]
                 new.append((f"{name}:{edition}".rstrip(":"), title, sentence))
             if found := self._list_found(name):
-                existing.insert(0, (f"{name}:{_EXISTING}", about.title, f"Found in {', '.join(found)}"))
+                scope = "Found in" if len(found) >= len(self.draft.clusters) else "Only in"
+                existing.insert(0, (f"{name}:{_EXISTING}", about.title, f"{scope} {', '.join(found)}"))
             else:
                 sentence = "You enter the name of its Service" if is_installable else about.sentence
                 existing.append((f"{name}:{_EXISTING}", about.title, sentence))

@@ -39,7 +39,6 @@ class OrganizationsScreen(StepScreen):
 
     heading = "Organizations"
     section_id = "organizations"
-    low_drawing = 4
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("a,insert", "add", "Add", id="organizations.add", tooltip="Add a row to the table"),
         Binding("d,delete", "remove", "Remove", id="organizations.remove", tooltip="Remove the row under the cursor"),

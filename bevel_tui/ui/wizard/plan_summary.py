@@ -138,9 +138,16 @@ def draw_summary(
 def _draw_footprints(wanted: Mapping[str, Footprint], canvas: Canvas) -> list[Line]:
     total = functools.reduce(operator.add, wanted.values())
     table = [("Cluster", "Releases", "Pods", "Cores", "Memory", "Volumes", "Balancers")]
-    for name, each in (*wanted.items(), *([("all", total)] if len(wanted) > 1 else [])):
-        figures = (f"{each.millicores / 1000:.1f}", f"{each.memory / 2**30:.1f} GiB", f"{each.gibibytes} GiB")
-        table.append((name, str(each.releases), str(each.pods), *figures, str(each.balancers)))
+    # the total adds the rounded figures, so that the columns add up
+    figures = {
+        name: (each.releases, each.pods, round(each.millicores / 1000, 1), round(each.memory / 2**30, 1), each.gibibytes, each.balancers)
+        for name, each in wanted.items()
+    }  # fmt: skip
+    sums = [("all", tuple(map(sum, zip(*figures.values(), strict=True))))] if len(wanted) > 1 else []
+    for name, (releases, pods, cores, memory, volumes, balancers) in (*figures.items(), *sums):
+        table.append(
+            (name, str(releases), str(pods), f"{cores:.1f}", f"{memory:.1f} GiB", f"{volumes} GiB", str(balancers))
+        )
     name_width, *widths = (max(map(len, column)) for column in zip(*table, strict=True))
     lines = [
         canvas.fit(

@@ -66,7 +66,8 @@ class PlatformScreen(StepScreen):
         form.note(("platform", "version"), "ok" if is_tried else "warning", trials)
         form.judge()
         sentence = record.sentence if self.app.size.height >= 30 else ""  # the list has its first words
-        facts = FactList(Content(sentence), [("Upstream".ljust(26), record.maintenance)])
+        is_maintained = record.maintenance == "maintained"
+        facts = FactList(Content(sentence), [] if is_maintained else [("Upstream".ljust(26), record.maintenance)])
         self.query_one("#about", Static).update(facts)
         with_help(self.query_one(RadioList), f"{_HELP}\n\n{record.title} needs {record.needs}.")
 

@@ -13,11 +13,11 @@ BESIDE_FROM = 120
 
 
 class Preview(NetworkMap):
-    """`low_lines` is the room above the questions on a narrow terminal. With 0, the drawing is hidden there."""
+    """A narrow terminal has the drawing above the questions if it is high enough, and else not at all."""
 
-    def __init__(self, low_lines: int) -> None:
+    def __init__(self, title: str) -> None:
         super().__init__(placeholder="Select a cluster.")
-        self._low_lines = low_lines
+        self.border_title = title
 
     @property
     def _is_beside(self) -> bool:
@@ -25,9 +25,8 @@ class Preview(NetworkMap):
 
     def show_network(self, drawing: Drawing) -> None:
         """Show the drawing where the terminal has room for it."""
-        lines_above = 7 if self.app.size.height >= 40 else self._low_lines
+        lines_above = 7 if self.app.size.height >= 40 else 0
         self.set_class(self._is_beside, "-beside")
-        self.border_title = "Preview, with suggested answers"
         self.display = self._is_beside or bool(lines_above)
         self.show_drawing(drawing, lines_above)
 

@@ -96,8 +96,6 @@ class StepScreen(BaseScreen):
     """One step. `editing`: the review opened it, and Next returns there. `focus` is the field to start with."""
 
     section_id: ClassVar[str] = ""
-    #: lines for the drawing on a small terminal
-    low_drawing: ClassVar[int] = 0
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+n", "next", "Next", id="wizard.next", tooltip="Go to the next step"),
         # takes precedence over the fields, in which Ctrl+E goes to the end of the line; the key End does that, too
@@ -138,7 +136,7 @@ class StepScreen(BaseScreen):
         with Vertical(id="page"):
             yield Steps(self.section_id)
             with Vertical(id="columns"):
-                preview = Preview(self.low_drawing)
+                preview = Preview("Your network" if self.section_id == "review" else "Preview, with suggested answers")
                 preview.can_focus = self.section_id == "review"  # elsewhere, Tab goes from question to question
                 yield preview
                 with Vertical(id="questions"):

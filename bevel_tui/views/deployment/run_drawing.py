@@ -41,7 +41,10 @@ def describe_reachability(view: RunView, checks: Sequence[CheckResult]) -> Drawi
     # the id of an endpoint begins with that of its release
     failed_steps = {each.id.rpartition("/")[0] for each in view.endpoints if split_target(each.url)[0] in failed_hosts}
     drawing = describe_run(view, with_topics=False, failed_steps=failed_steps)
-    return replace(drawing, links=find_links(checks), fills_width=True)
+    links = find_links(checks)
+    cut_off = {name for pair, state in links.items() if state == "failed" for name in pair}
+    clusters = tuple(replace(box, state="failed") if box.name in cut_off else box for box in drawing.clusters)
+    return replace(drawing, clusters=clusters, links=links, fills_width=True)
 
 
 def _describe_cluster(

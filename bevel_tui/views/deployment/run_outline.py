@@ -25,6 +25,8 @@ Kind = Literal["cluster", "organization", "step", "resource"]
 _LOUDEST = ("failed", "timed-out", "running", "planned", "cancelled", "skipped", "ok", "unchanged")
 #: cells below which the beginning of a detail says nothing
 _LEAST_DETAIL = 20
+#: the most steps that are listed before they run
+_MOST_COMING = 5
 
 
 @dataclass(frozen=True, slots=True)
@@ -136,7 +138,7 @@ def list_activity(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     current.sort(key=lambda step: (step.state not in BAD, step.kind == "check", step.cluster))
     coming = [step for step in steps if step.state in ("planned", "skipped") and step.kind != "namespace"]
     coming = [step for step in coming if topics[step.id].is_counted]
-    steps = [*current, *coming][: max(0, canvas.height - 3)]
+    steps = [*current, *coming[:_MOST_COMING]][: max(0, canvas.height - 3)]
     if not steps:
         return []
     inner = Canvas(canvas.width - 4, unicode=canvas.unicode)

@@ -6,6 +6,7 @@ as namespaces and copies of certificates, only prepare something. They take the 
 
 from __future__ import annotations
 
+import re
 from collections import deque
 from collections.abc import Mapping
 from typing import NamedTuple
@@ -78,7 +79,8 @@ def name_step(step: StepView) -> str:
         return "checks from a pod" if step.id == f"{step.cluster}/matrix" else "checks from this machine"
     if step.kind == "keys":
         return step.id.rpartition("/")[2]
-    return {"address": "gateway address", "dns": "DNS records", "cluster": "cluster"}.get(step.kind, step.label)
+    label = re.sub(r"-[0-9a-f]{8}$", "", step.label)  # a digest that tells releases apart says nothing to a user
+    return {"address": "gateway address", "dns": "DNS records", "cluster": "cluster"}.get(step.kind, label)
 
 
 def name_place(step: StepView) -> str:

@@ -17,7 +17,7 @@ from bevel_tui import api
 from bevel_tui.cli.output import diagnosis
 from bevel_tui.records.actions import Action, ActionDone
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.dashboard.action_dialog import offer_actions
@@ -479,3 +479,20 @@ def test_log_lines_are_marked_by_their_level(line, colour) -> None:
     marked = Text(line)
     mark_level(marked)
     assert next((span.style for span in marked.spans), None) == colour
+
+
+def test_only_new_results_reset_the_age_of_the_checks() -> None:
+    now = T0
+    source = SnapshotSource(Played(), clock=lambda: now)
+    ages = []
+    for state in (healthy, image_gone, checked):
+        now += 30
+        source._store_snapshot(state(), Diagnosis())
+        ages.append(source.age_of_checks)
+    assert ages == [0, 30, 0]
+
+
+def test_slow_api_servers_of_several_clusters_are_one_row() -> None:
+    fields = {"code": "API-SLOW", "severity": "warning", "kind": "Cluster", "remedy": ""}
+    findings = [Finding(cluster=name, name=name, cause=f"{name} is slow", **fields) for name in ("east", "west")]
+    assert group_by_cause(findings) == [findings]
