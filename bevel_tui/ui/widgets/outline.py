@@ -6,6 +6,7 @@ from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Generic, TypeVar
 
+from rich.style import Style
 from rich.text import Text
 from textual.widgets import Tree
 from textual.widgets.tree import TreeNode
@@ -59,6 +60,13 @@ class Outline(Tree[T]):
             self.move_cursor(current_node or (nodes[0] if nodes else None))
         else:
             self.cursor_line = cursor_line
+
+    def render_label(self, node: TreeNode[T], base_style: Style, style: Style) -> Text:
+        """Draw a row. In the selected one no text is dim, because it would be hard to read."""
+        label = super().render_label(node, base_style, style)
+        if node is self.cursor_node:
+            label.stylize("not dim")
+        return label
 
     def _add_branch(self, parent: TreeNode[T], branch: OutlineBranch[T], open_states: dict[Hashable, bool]) -> None:
         if branch.below:
