@@ -132,7 +132,7 @@ async def test_footer_shows_whole_keys_and_clicks_press_them():
         assert screen.went == ["next"]
         await pilot.resize_terminal(40, 24)
         await settle(pilot)
-        assert picture(pilot.app).splitlines()[-1] == " ^n Next  f1 Help  ^o Jump  ^q Quit"
+        assert picture(pilot.app).splitlines()[-1] == " ^n Next  ^o Jump  f1 Help  ^q Quit"
 
 
 @pytest.mark.parametrize("size", SIZES)
