@@ -3,7 +3,7 @@
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
-from bevel_tui.diagnosis.logs.log_lines import select_complaints
+from bevel_tui.diagnosis.logs.log_lines import select_complaints, select_harmless_events
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import NO_TLS, failed_check, halted
 from tests.diagnosis.test_other_side import NO_ANSWER
@@ -180,3 +180,17 @@ def test_error_that_a_healthy_node_logs_too_is_no_cause():
     objects = build.merge(build.behind_gateway(), build.program("twin", "org", "registry.example.com/node:1"))
     logs = dict.fromkeys((NODE_LOG, "org/twin-6d4b-1/twin"), ("ERROR odd bootstrap",) * 2)
     assert "odd bootstrap" not in describe_cluster(objects, logs=logs, checks=(NO_TLS,))
+
+
+@pytest.mark.parametrize(("peers", "count"), [(2, 0), (0, 1)])
+def test_a_healthy_besu_node_has_no_complaints(peers, count):
+    lines = (
+        "03:29:00 WARN  Besu | Forcing --bonsai-limit-trie-logs-enabled=false, since it cannot be enabled with FULL",
+        "03:29:00 WARN  Besu | Forcing price bump for transaction replacement to 0, since min-gas-price is set to 0",
+        "03:29:00 WARN  Besu | Forcing tx-pool-min-gas-price=0, since it cannot be greater than min-gas-price",
+        "03:29:00 WARN  LinuxOperatingSystem | Did not find udev library in operating system.",
+        "03:29:01 WARN  MainnetProtocolSpecs | Skipping system contract request processors for PoA consensus",
+        f"03:29:13 INFO  FullSync | Unable to find sync target. Currently checking {peers} peers for usefulness",
+    )
+    assert len(select_complaints(lines * 2)) == count
+    assert not select_harmless_events(lines * 2)

@@ -228,6 +228,11 @@ _NOTICE = re.compile(
     r"No files matching import glob|-{20}$|"  # CoreDNS; rulers
     r"Scout: could not post report|/telemetry\.polkadot\.io/"  # telemetry
 )
+#: what every healthy Besu node logs. Unlike a notice, it is no hint either when nothing else explains a problem
+_ROUTINE = re.compile(
+    r"Forcing (?:price bump|tx-pool-min-gas-price|--bonsai-limit-trie-logs)|Skipping system contract request|"
+    r"Did not find udev library|checking [1-9]\d* peers for usefulness"
+)
 #: the end of a complaint that came several times
 _REPEATED = re.compile(r" \((?P<count>\d+) times\)$")
 #: number of equal failures in entries of a low level that are a complaint
@@ -267,6 +272,8 @@ def is_failure(line: str) -> bool:
 
 def is_complaint(line: str) -> bool:
     """Whether a running program reports a warning, an error or a failure. Failures of a low level count if they are repeated."""
+    if _ROUTINE.search(line):
+        return False
     if is_calm(line):
         return split_count(line)[1] >= _OFTEN and is_failure(line)
     return (read_level(line) < CALM or is_failure(line)) and not _NOTICE.search(line)
@@ -405,7 +412,8 @@ def select_last_events(lines: Iterable[str], limit: int = QUOTED) -> tuple[str, 
 
 def select_harmless_events(lines: Iterable[str]) -> tuple[str, ...]:
     """The last events of a program in whose log `select_complaints` finds nothing, without the complaints that it has rejected."""
-    return tuple(line for line in select_last_events(lines) if not is_complaint(line))
+    events = select_last_events(line for line in lines if not _ROUTINE.search(line))
+    return tuple(line for line in events if not is_complaint(line))
 
 
 #: errors that only repeat that a program or a part of it does not start [Spring; picocli; Corda]
