@@ -24,6 +24,9 @@ from bevel_tui.records.text.quantities import quantity
 ALLOW_EXPANSION = {"allowVolumeExpansion": True}
 #: seconds between attempts while the API server's cache has not seen the change of a StorageClass
 _PAUSES = (0.2, 0.5, 1.0, 3.0)
+#: by the identity of a step, because its values are not hashable. The entry keeps the step, so no other gets its identity
+_rendered: dict[int, tuple[ReleaseStep, tuple[Object, ...]]] = {}
+_MOST_RENDERED = 256
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,9 +79,7 @@ def list_planned_claims(step: ReleaseStep, get: Callable[[ObjectRef], Object | N
     if not any(step.chart in record.volumes for record in PLATFORMS.values()):
         return []
     claims, namespace = [], step.namespace
-    for manifest in manifests(step):
-        if manifest["kind"] != "StatefulSet":
-            continue
+    for manifest in _render_stateful_sets(step):
         stateful_set = ObjectRef("apps/v1", "StatefulSet", get_name(manifest), namespace)
         running = get(stateful_set)
         installed = {get_name(each): each for each in get_spec(running or {}).get("volumeClaimTemplates") or ()}
@@ -88,6 +89,15 @@ def list_planned_claims(step: ReleaseStep, get: Callable[[ObjectRef], Object | N
                 ref = ObjectRef("v1", "PersistentVolumeClaim", name, namespace)
                 claims.append(PlannedClaim(ref, stateful_set, template, installed.get(get_name(template)), get(ref)))
     return claims
+
+
+def _render_stateful_sets(step: ReleaseStep) -> tuple[Object, ...]:
+    """Rendering is slow, and a rule about claims is evaluated once for each round of an observation."""
+    if id(step) not in _rendered:
+        if len(_rendered) >= _MOST_RENDERED:
+            _rendered.clear()
+        _rendered[id(step)] = step, tuple(each for each in manifests(step) if each["kind"] == "StatefulSet")
+    return _rendered[id(step)][1]
 
 
 async def find_class_to_change(client: ClusterClient, planned: PlannedClaim) -> ObjectRef | None:
