@@ -20,7 +20,7 @@ from bevel_tui.operations.deploy.run.outcome_exit_code import to_planned_step
 from bevel_tui.records import events
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import BaseScreen
-from bevel_tui.ui.deployment.run_screen import LOOK_EVERY
+from bevel_tui.ui.deployment.run_screen import REDRAW_EVERY
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.state import RunView
@@ -63,7 +63,7 @@ async def measure(size: tuple[int, int]) -> None:
             drawing.render_lines(drawing.size.region)
         seconds = (time.process_time() - began) / len(run)
     print(
-        f"{size[0]}x{size[1]}, {len(view.steps)} steps: {seconds * 1000:.1f} ms for a look, {seconds / LOOK_EVERY:.1%} of a core"
+        f"{size[0]}x{size[1]}, {len(view.steps)} steps: {seconds * 1000:.1f} ms for a frame, {seconds / REDRAW_EVERY:.1%} of a core"
     )
 
 

@@ -42,7 +42,7 @@ if TYPE_CHECKING:
     from bevel_tui.ui.deployment.session import Deployment, Session
 
 #: seconds between two drawings of the run
-_REDRAW_EVERY = 0.1
+REDRAW_EVERY = 0.1
 _TABS = ("step", "events", "logs")
 _NEEDS = (
     "What the run needs from you, or its result. Press y to copy it.\n\n"
@@ -150,7 +150,7 @@ class DeployScreen(BaseScreen):
         self.query_one(NetworkMap).focus()
         if self.session.deployment is not None and self.session.deployment.destroy:
             self.heading = self.header.heading = "Destroy"
-        self.set_interval(_REDRAW_EVERY, self._redraw_in_time)
+        self.set_interval(REDRAW_EVERY, self._redraw_in_time)
         self.redraw()
 
     def on_screen_resume(self) -> None:
