@@ -194,3 +194,14 @@ def test_a_healthy_besu_node_has_no_complaints(peers, count):
     )
     assert len(select_complaints(lines * 2)) == count
     assert not select_harmless_events(lines * 2)
+
+
+def test_halted_node_is_quoted_rather_than_its_sidecar():
+    objects = build.behind_gateway()
+    (pod,) = (pod for pod in objects["Pod"] if pod["metadata"]["name"] == "node-0")
+    statuses = pod["status"]["containerStatuses"]
+    statuses.insert(0, {**statuses[0], "name": "helper"})
+    logs = {"org/node-0/helper": ("INFO odd helper",), NODE_LOG: ("INFO started", "INFO odd round")}
+    description = describe_cluster(objects, logs=logs, checks=(halted(7),))
+    assert "odd round" in description
+    assert "odd helper" not in description

@@ -222,7 +222,8 @@ def _explain_last_lines(lines: tuple[str, ...], check_remedy: str, *, is_halted:
 
 def _read_last_lines(snapshot: Snapshot, node: Dependency) -> tuple[str, ...]:
     """The last lines in the logs of a ledger node, if it has reported no error."""
-    for lines in _list_node_logs(snapshot, node):
+    # Kubernetes sorts containers by name, and a sidecar logs less than the node
+    for lines in sorted(_list_node_logs(snapshot, node), key=len, reverse=True):
         if lines and not any(map(is_complaint, lines)):
             return tuple(quote(extract_message(line)) for line in lines)
     return ()
