@@ -78,7 +78,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         await ann.looks("clusters", "2 of 2 selected", "● ready")
         await ann.steps("ctrl+n", "down", "ctrl+n", "ctrl+n", "enter", "down", "down")
         await ann.types("1")  # one orderer keeps the test short
-        await ann.looks("organizations", "orderer")
+        await ann.looks("organizations", "Orderers")
         await ann.steps("ctrl+r", "ctrl+n", "d")
         await ann.waits_for_run(1)
         await ann.looks("deployed", "is deployed", "host names can be reached", "✓ Ledger")

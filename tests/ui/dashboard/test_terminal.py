@@ -42,7 +42,7 @@ async def test_a_broken_network_is_mended_from_the_dashboard(tmp_path: Path) -> 
                 person.wait("Enter opens a finding")
                 person.keys("Enter")
                 person.wait(
-                    "Press a for actions, o for the object", "BackoffLimitExceeded"
+                    "Press a to repair, o for the object", "BackoffLimitExceeded"
                 )  # not the preview: the screen
                 person.keys("a")
                 person.wait("Choose an action", "Run the Job again")
