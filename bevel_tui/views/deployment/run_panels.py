@@ -17,8 +17,8 @@ from bevel_tui.views.host_table import list_check_problems, state_answer
 from bevel_tui.views.problems import draw_problem, draw_problem_frame, from_finding
 from bevel_tui.views.run_parts import BAD, ClusterView, StepView, refused
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Line, glyph, plural, style, word
-from bevel_tui.views.text_width import Canvas, command, draw_frame, measure, wrap
+from bevel_tui.views.state_labels import Line, glyph, join_words, plural, style, word
+from bevel_tui.views.text_width import Canvas, command, draw_frame, wrap
 from bevel_tui.views.time_formats import clock, duration, time_of_day
 
 
@@ -74,10 +74,8 @@ def _list_verified(view: RunView, canvas: Canvas) -> list[Line]:
     if state == "failed":
         return [*lines, *ledger_line(ledger(view.checks), canvas, is_explained=True)]
     if (line := ledger(view.checks)) is not None:
-        state, (answer, *proofs) = choose_ledger_state(line), line.summary.split("; ")
-        lines += wrap(canvas, (f"{glyph(state)} ", style(state)), f"Ledger {answer}")
-        for proof in proofs if canvas.height > 14 else proofs[:1]:
-            lines += wrap(canvas, (f"  - {proof}", "dim"), hang=4)
+        state = choose_ledger_state(line)
+        lines += wrap(canvas, (f"{glyph(state)} ", style(state)), f"Ledger {line.summary}")
     return lines
 
 
@@ -96,21 +94,20 @@ def _list_addresses(view: RunView, canvas: Canvas, example: str) -> list[Line]:
 
 
 def ledger_line(found: CheckResult | None, canvas: Canvas, *, is_explained: bool = False) -> list[Line]:
-    """Whether the ledger works, with as many of its proofs as fit the same line. Empty if no node was asked.
+    """Whether the ledger works. Empty if no node was asked.
 
-    `is_explained`: the view shows the cause elsewhere, so a reason that does not fit is left out.
+    A summary that needs more than one line gives way to the bare answer, if all is well or the cause `is_explained` elsewhere.
     """
     if found is None:
         return []
-    state, (answer, *proofs) = choose_ledger_state(found), found.summary.split("; ")
-    if is_explained and len(f"! Ledger {answer}") > canvas.width:
-        answer = answer.partition(": ")[0]
-    spans = [(f"{glyph(state, unicode=canvas.unicode)} ", style(state)), (f"Ledger {answer}", "")]
-    for proof in proofs:
-        if measure(spans) + len(canvas.dot + proof) > canvas.width:
-            break
-        spans.append((canvas.dot + proof, "dim"))
-    return wrap(canvas, *spans)
+    state = choose_ledger_state(found)
+    sign = (f"{glyph(state, unicode=canvas.unicode)} ", style(state))
+    lines = wrap(canvas, sign, f"Ledger {found.summary}")
+    answer = {"yes": "takes transactions", "no": "takes no transactions"}.get(found.facts.get("answer", ""))
+    if len(lines) == 1 or answer is None or not (is_explained or state == "ok"):
+        return lines
+    blocked = join_words(found.facts.get("not-from", "").split())
+    return wrap(canvas, sign, f"Ledger {answer}", f", but not from {blocked}" if blocked else "")
 
 
 def problem(finding: Finding, canvas: Canvas) -> list[Line]:
