@@ -29,6 +29,7 @@ PRESETS = sorted(path.stem for path in (ROOT / "presets").glob("*.yaml"))
 #: presets that are deployed with stand-in charts
 CHOSEN = (
     "besu-consortium",
+    "besu-haproxy",
     "besu-two-clusters",
     "corda-enterprise-two-clusters",
     "corda-two-clusters",
