@@ -67,6 +67,7 @@ REPEATED = {
     "faults/test_lost_cluster.py": "created_anew_only|continues_without",
     "faults/test_lost_validators.py": "^(?!test_a_single_validator)",
     "faults/test_static_peers.py": "come_late",
+    "gateways/test_interrupted_move.py": "",
     "gateways/test_pair_deployments.py": "former_preset|printed_listeners",
     "laws/test_deployments.py": r"\[besu|only_a_version",
     "operations/adopt/test_argocd.py": "stay_with_it",
