@@ -50,6 +50,7 @@ async def judge_ledger(
     None if no cluster can forward ports. `holds_lease`: the caller is the run that changes the network.
     """
     deadline = time.monotonic() + retry
+    has_other_failure = any(result.status == "failed" for result in results)
     # A node that has just started, or one slow answer, can cause a warning that is outdated when the run ends.
     may_repeat_warning = retry >= _AGAIN and all(result.status in {"ok", "skipped"} for result in results)
     while snapshot := await _read_snapshot(network, plan, clusters, results, holds_lease=holds_lease):
@@ -58,7 +59,6 @@ async def judge_ledger(
             may_repeat_warning = False
             await asyncio.sleep(_AGAIN)
             continue
-        has_other_failure = any(result.status == "failed" for result in results)
         if line.status != "failed" or has_other_failure:
             return line
         if holds_lease and not all(organization.managed for organization in network.organizations):
