@@ -261,7 +261,7 @@ def fill_volume(target: Target) -> Iterator[tuple[str, ...]]:
     except subprocess.CalledProcessError:
         raise NotRunError("the volume is too large") from None
     # the node may crash, so the file is removed through the volume's path on the Kubernetes node
-    on_host = f"/var/lib/kubelet/pods/{pod['metadata']['uid']}/volumes"
+    on_host = f"{target.options.kubelet_folder}/pods/{pod['metadata']['uid']}/volumes"
     target.run_beside(pod, container["name"], f"cat /dev/zero >{folder}/benchmark-filler || true")
     try:
         yield ("space", "full")
@@ -284,6 +284,24 @@ def hang_gateway(target: Target) -> AbstractContextManager[tuple[str, ...]]:
     return hang_system_pod(target, namespace, ",".join(map("=".join, labels.items())), f"Service {name}")
 
 
+@contextmanager
+def hang_api_server(target: Target) -> Iterator[tuple[str, ...]]:
+    if not target.options.signal_api_server:
+        with hang_system_pod(target, "kube-system", "component=kube-apiserver", "API-DOWN") as words:
+            yield words
+        return
+
+    def send_signal(signal: str) -> None:
+        command = target.options.signal_api_server.format(cluster=target.entry.cluster, signal=signal)
+        subprocess.run(["sh", "-c", command], check=True)
+
+    send_signal("STOP")
+    try:
+        yield ("API-DOWN",)
+    finally:
+        send_signal("CONT")
+
+
 #: written after the diagnosis was finished, and therefore counted apart
 LATER: dict[str, Fault] = {
     "wrong-selector": lambda t: patch_service(t, "/spec/selector", {"app": "nothing"}),
@@ -293,7 +311,7 @@ LATER: dict[str, Fault] = {
     "full-volume": fill_volume,
     "large-packets": lambda t: drop_packets(t, (t.entry, t.other), match="-m length --length 1000:65535"),
     "hung-gateway": hang_gateway,
-    "api-server-down": lambda t: hang_system_pod(t, "kube-system", "component=kube-apiserver", "API-DOWN"),
+    "api-server-down": hang_api_server,
 }
 
 
@@ -315,8 +333,10 @@ def send(options: argparse.Namespace) -> set[str]:
         return {name for name, failed in zip(clients, pool.map(fails, clients.values()), strict=True) if failed}
 
 
-def diagnose(options: argparse.Namespace) -> Any:
+def diagnose(options: argparse.Namespace, name: str) -> Any:
+    """The report as JSON. `name` is that of its snapshot."""
     command = [sys.executable, "-m", "bevel_tui", "diagnose", options.preset, "-o", "json"]
+    command += ["--save", f"{options.snapshots}/{name}.json.gz"] if options.snapshots else []
     command += ["--kubeconfig", options.kubeconfig] if options.kubeconfig else []
     return json.loads(subprocess.run(command, stdout=subprocess.PIPE, check=False).stdout)
 
@@ -328,7 +348,7 @@ def try_fault(target: Target, name: str, fault: Fault) -> Result:
         while time.monotonic() < deadline:
             send(options)
             time.sleep(1)
-        failing, report = send(options), diagnose(options)
+        failing, report = send(options), diagnose(options, name)
     (ledger,) = report["ledgers"]
     first = next(iter(report["findings"]), None)
     causes = [
@@ -338,15 +358,30 @@ def try_fault(target: Target, name: str, fault: Fault) -> Result:
     # a fault that harms nobody may go unreported
     is_right = any(word in said for word in words) if first else not failing
     is_false_green = ledger["takes_transactions"] == "yes" and bool(failing - set(ledger.get("not_from", ())))
-    repaired = time.monotonic()
-    while send(options) or any(f["severity"] == "error" for f in diagnose(options)["findings"]):
-        if time.monotonic() - repaired > 10 * SILENCE:
-            sys.exit(f"The network has not recovered from {name}.")
-    seconds = time.monotonic() - repaired
-    verdict = f"{'FALSE GREEN, ' * is_false_green}{'right' if is_right else 'WRONG'}, silent after {seconds:.0f} s"
-    print(f"{name}: {verdict}\n  failing clients: {', '.join(sorted(failing)) or 'none'}\n  {ledger['summary']}")
+    print(f"{name}: {'FALSE GREEN, ' * is_false_green}{'right' if is_right else 'WRONG'}")
+    print(f"  failing clients: {', '.join(sorted(failing)) or 'none'}\n  {ledger['summary']}")
     print(f"  {first['code']} {first['name']}: {first['summary']}" if first else "  no finding", flush=True)
-    return Result(is_false_green, is_right, seconds <= SILENCE)
+    return Result(is_false_green, is_right, wait_for_silence(options, name) <= SILENCE)
+
+
+def wait_for_silence(options: argparse.Namespace, name: str) -> float:
+    """The seconds from a repair until the start of the first diagnosis without an error. All clients work by then."""
+    repaired = time.monotonic()
+
+    def count_seconds() -> float:
+        if (seconds := time.monotonic() - repaired) > 10 * SILENCE:
+            sys.exit(f"The network has not recovered from {name}.")
+        return seconds
+
+    while send(options):
+        count_seconds()
+    working = silent = count_seconds()
+    while any(f["severity"] == "error" for f in diagnose(options, f"{name}-after-{silent:.0f}")["findings"]):
+        silent = count_seconds()
+    print(
+        f"  after the repair, clients work after {working:.0f} s, and no error is left after {silent:.0f} s", flush=True
+    )
+    return silent
 
 
 def main() -> None:
@@ -357,6 +392,9 @@ def main() -> None:
     parser.add_argument("--client", action="append", required=True, metavar="ORGANIZATION=COMMAND")
     parser.add_argument("--on-node", metavar="COMMAND", help="with {node} and {script}")
     parser.add_argument("--set-record", metavar="COMMAND", help="sets the A record of {host} to {address}")
+    parser.add_argument("--signal-api-server", metavar="COMMAND", help="with {cluster} and {signal}, if it is no pod")
+    parser.add_argument("--kubelet-folder", default="/var/lib/kubelet", metavar="FOLDER")
+    parser.add_argument("--snapshots", metavar="FOLDER", help="keep the snapshot of each diagnosis there")
     parser.add_argument("--wait", type=float, default=45.0, help="seconds between a fault and its diagnosis")
     options = parser.parse_intermixed_args()
     target = Target(options)

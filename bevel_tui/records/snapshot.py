@@ -295,6 +295,7 @@ class ProgramAnswer:
     """Whether a program in the pod of a ledger node has answered. `detail` says why not, for example which right is missing.
 
     `start` identifies the start of the pod's containers, so that an answer does not outlive a restart.
+    `partner` is set if the node has passed the request on: it is the organization whose answer this is.
     """
 
     network: str
@@ -304,6 +305,7 @@ class ProgramAnswer:
     state: ProgramState
     detail: str = ""
     start: str = ""
+    partner: str = ""
 
 
 @with_config(_STRICT)

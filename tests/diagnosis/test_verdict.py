@@ -252,7 +252,7 @@ def test_an_answer_does_not_outlive_a_restart():
 
 
 @pytest.mark.parametrize(("since", "line"), [(4.0, ("failed", "yes", "carrier")), (1.0, ("ok", "yes", ""))])
-def test_only_a_peer_that_stays_behind_shows_a_cut(since, line):
+def test_a_peer_that_stays_behind_shows_a_cut(since, line):
     snapshot = take(describe(*TWO), HEALTHY)
     figures = tuple(replace(f, height=7, since=since) if f.cluster == "west" else f for f in snapshot.ledgers)
     snapshot = replace(snapshot, ledgers=figures)
@@ -283,11 +283,55 @@ def test_voters_that_have_left_still_count():
         assert judge(take(replace(network, needed_voters={"validator": needed}), None))[0] == answer
 
 
-@pytest.mark.parametrize(("time", "answer"), [("07:59:40", "unknown"), ("07:57:40", "yes")])
-def test_a_recent_timeout_of_a_client_raises_a_doubt(time, answer):
-    snapshot = take(describe(*TWO), HEALTHY)
-    east, west = snapshot.clusters
-    call = "unary call completed grpc.service=gateway.Gateway grpc.method=Endorse grpc.code=DeadlineExceeded"
-    logs = {"carrier-net/fabric-peernode-peer0-0/peer0": (f"2027-01-15 {time}.081 UTC 00c0 INFO {call}",)}
-    health = judge_health(replace(snapshot, clusters=(east, replace(west, logs=logs))), snapshot.networks[0])
-    assert (health.organizations["maker"].answer, health.organizations["carrier"].answer) == ("yes", answer)
+def relay(snapshot, *requests):
+    """Add the outcomes of requests that peers have passed on: (node, partner, state)."""
+    answers = []
+    for node, partner, state in requests:
+        release, _, organization = node.split()
+        names = (snapshot.networks[0].name, organization, release, "peer")
+        answers.append(ProgramAnswer(*names, state, "no right", "None/0", partner))
+    return replace(snapshot, answers=snapshot.answers + tuple(answers))
+
+
+LOST = ("peer0 of carrier", "maker", "silent")
+
+
+def test_a_lost_request_shows_a_cut_on_an_idle_ledger():
+    snapshot = relay(take(describe(*TWO), HEALTHY), LOST, ("peer0 of maker", "carrier", "answers"))
+    assert read_line(snapshot) == ("failed", "yes", "carrier")
+    assert judge_health(snapshot, snapshot.networks[0]).cuts == {("west", "east")}
+    assert [root.code for root in diagnose(snapshot).roots] == ["NET-PARTITION"]
+
+
+@pytest.mark.parametrize(("other", "line"), [("silent", ("failed", "yes", "maker")), ("answers", ("ok", "yes", ""))])
+def test_one_peer_that_gets_through_is_enough(other, line):
+    requests = [("peer0 of maker", "carrier", "silent"), ("peer1 of maker", "carrier", other)]
+    assert read_line(relay(take(describe(*TWO), HEALTHY), *requests)) == line
+
+
+def test_organizations_in_one_cluster_can_be_kept_apart():
+    network = describe("fabric", ("maker", "east", 3, 1), ("carrier", "east", 0, 1))
+    snapshot = relay(take(network, fabric_pages(each(1), each(3))), LOST)
+    assert read_line(snapshot) == ("failed", "yes", "carrier")
+    assert judge_health(snapshot, network).cuts == set()
+    assert [root.code for root in diagnose(snapshot).roots] == ["NET-PARTITION"]
+
+
+@pytest.mark.parametrize("state", [{"hung": ["peer1 of maker"]}, {"since": JUST_NOW}])
+def test_a_hung_or_starting_partner_proves_no_cut(state):
+    snapshot = relay(take(describe(*TWO), HEALTHY, **state), LOST)
+    health = judge_health(snapshot, snapshot.networks[0])
+    assert not health.cuts and not health.unreached
+
+
+def test_a_missing_route_stops_the_senders_that_need_it():
+    network = describe(*TWO)
+    snapshot = replace(relay(take(network, HEALTHY), LOST), checks=fail_check(network, "route-object", "maker"))
+    health = judge_health(snapshot, network)
+    assert (health.answer, health.cuts, health.unreached) == ("no", set(), set())
+
+
+def test_a_missing_right_for_the_relay_raises_a_doubt():
+    snapshot = relay(take(describe(*TWO), HEALTHY), ("peer0 of carrier", "maker", "unasked"))
+    (line,) = list_ledger_lines(snapshot)
+    assert line.status == "warning" and "no right" in line.summary

@@ -12,8 +12,6 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.save import dump
 from bevel_tui.operations.watch.checks import ask_nodes_once
 from bevel_tui.sandbox.faults.inject import activate_fault
-from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
-from bevel_tui.sandbox.ledgers.fabric.written_blocks import add_block
 from bevel_tui.sandbox.process import ClusterSpec, serve
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
@@ -47,11 +45,9 @@ async def wait_for_health(watching, is_reached):
 
 
 @asynccontextmanager
-async def strike(world, watching, fault, after=lambda: None):
+async def strike(world, watching, fault):
     """Yield the health and the root causes once the nodes show the fault, and wait for silence after its end."""
     heal = await activate_fault(world, {}, fault)
-    await asyncio.sleep(0.5)
-    after()
     health = await wait_for_health(watching, lambda health: health.cuts or health.broken_links)
     yield health, api.diagnose(watching.now()).roots
     await heal()
@@ -75,11 +71,7 @@ async def test_each_fault_of_fabric_has_one_root_cause(tmp_path):
         async with strike(world, watching, "hung-couchdb:*peer1-0") as (health, (root,)):
             assert health.sentence == "takes transactions, but CouchDB of peer1 of supplychain does not answer"
 
-        def commit_block():
-            (channel,) = world.ledger(Ledgers).channels.values()
-            add_block(world, channel, channel.blocks[-1].transaction)
-
-        async with strike(world, watching, "one-way:*west", commit_block) as (health, (root,)):
+        async with strike(world, watching, "one-way:*west") as (health, (root,)):
             assert health.sentence == "takes transactions, but not from carrier: cluster west cannot reach east"
             assert root.code == "NET-PARTITION"
 

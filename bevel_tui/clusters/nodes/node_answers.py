@@ -2,15 +2,17 @@
 
 An open port proves nothing, because the kernel accepts connections for a program that hangs. So each program gets a request
 in its own protocol. The requests use forwarded ports. That way needs no pod, no write and no gateway, and NetworkPolicies do
-not close it. It therefore proves the program, and not the way to it.
+not close it. It therefore proves the program, and not the way to it. The way between organizations is proved by nodes that
+pass a request on.
 """
 
 from __future__ import annotations
 
 import asyncio
+import base64
 import time
 from collections.abc import Mapping, Sequence
-from contextlib import AsyncExitStack
+from contextlib import AsyncExitStack, suppress
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -18,11 +20,12 @@ from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.port_forward import forward_port
 from bevel_tui.diagnosis.health.partitions import STUCK, count_missing_blocks
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
-from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
+from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, Relay
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.http import http
 from bevel_tui.reachability.protocols.streams import ProbeError, Target, connected
 from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, ProgramAnswer, ProgramState, Snapshot
+from bevel_tui.records.steps import ObjectRef
 
 _AT_ONCE = 64
 #: the preface of HTTP/2 and an empty SETTINGS frame. A server must reply with its own settings (RFC 9113, 3.4)
@@ -93,16 +96,17 @@ async def ask_nodes(snapshot: Snapshot, network: NetworkFacts, clients: Mapping[
     states = [state for state in list_node_states(snapshot, network) if state.pod and state.cluster in clients]
     questions = [(state, program) for state in states for program in state.programs]
     tasks = [asyncio.ensure_future(asker.ask(state, program)) for state, program in questions]
+    relaying = asyncio.gather(*(asker.ask_partners(state) for state in states))
     try:
         # a program that hangs must not delay the second reading of the others
         if tasks:
             await asyncio.wait(tasks, timeout=1.0)
         await asker.follow_lagging_peers(states)
-        replies = await asyncio.gather(*tasks)
+        replies, relayed = await asyncio.gather(*tasks), await relaying
     finally:
-        for task in tasks:
+        for task in (*tasks, relaying):
             task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
+        await asyncio.gather(*tasks, relaying, return_exceptions=True)
     # if even the answers of a cluster were slow, the silence of another program there says nothing about that program
     slow = {state.cluster for (state, _), reply in zip(questions, replies, strict=True) if reply.seconds > seconds / 2}
     answers = []
@@ -111,6 +115,10 @@ async def ask_nodes(snapshot: Snapshot, network: NetworkFacts, clients: Mapping[
         outcome = Reply("unasked", f"cluster {state.cluster} answers slowly") if is_doubtful else reply
         names = (network.name, state.node.organization, state.node.release, program.name)
         answers.append(ProgramAnswer(*names, state=outcome.state, detail=outcome.detail, start=state.start))
+    slow_organizations = {state.node.organization for state in states if state.cluster in slow}
+    for answer in (answer for several in relayed for answer in several):
+        if answer.state != "silent" or slow_organizations.isdisjoint((answer.organization, answer.partner)):
+            answers.append(answer)
     return NodeAnswers(tuple(answers), tuple(one for several in asker.figures.values() for one in several))
 
 
@@ -135,6 +143,39 @@ class _Asker:
                 for one in self._metrics.read_page(reply.page, blank)
             )
         return reply
+
+    async def ask_partners(self, state: NodeState) -> list[ProgramAnswer]:
+        """What the other organizations answer through a node. Empty if the node does not pass requests on."""
+        relay, node = self._metrics.relay, state.node
+        if relay is None or node.role != relay.role or not (partners := relay.list_partners(node.organization)):
+            return []
+        blank = ProgramAnswer(self._network, node.organization, node.release, node.role, "unasked", start=state.start)
+        ref = ObjectRef("v1", "Secret", relay.secret.format(release=node.release), node.namespace)
+        try:
+            async with asyncio.timeout(self._seconds):
+                secret = await self._clients[state.cluster].get(ref)
+        except ApiError as error:
+            detail = f"you lack the right to get Secret {ref.name} in namespace {node.namespace}"
+            return [replace(blank, partner=name, detail=detail) for name in partners if error.status == 403]
+        except TimeoutError:
+            return []
+        failures = await self._pass_on(state, relay, (secret or {}).get("data") or {})
+        return [
+            replace(blank, partner=name, state="silent" if failure else "answers", detail=failure)
+            for name, failure in failures.items()
+        ]
+
+    async def _pass_on(self, state: NodeState, relay: Relay, data: Mapping[str, str]) -> Mapping[str, str]:
+        """Empty if the node itself cannot be asked. Its own programs report why."""
+        node, client = state.node, self._clients[state.cluster]
+        with suppress(ApiError, ProbeError, OSError, KeyError, ValueError):
+            secret = {key: base64.b64decode(value) for key, value in data.items()}
+            async with self._limit, AsyncExitStack() as stack:
+                async with asyncio.timeout(self._seconds):
+                    port = await stack.enter_async_context(forward_port(client, node.namespace, state.pod, relay.port))
+                host = f"{node.release}.{node.namespace}"
+                return await relay.ask(node, secret, Target(host, port, "127.0.0.1", Dialer(), self._seconds))
+        return {}
 
     async def follow_lagging_peers(self, states: Sequence[NodeState]) -> None:
         """Read the peers that lack blocks again, until they get one or count as stuck. Only channels need this."""

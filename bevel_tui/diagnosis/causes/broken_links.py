@@ -31,11 +31,10 @@ _COMPLAINTS = frozenset(
         "POD-LOG",
         "POD-CONNECT",
         "POD-LIVENESS",
-        "FAB-TIMEOUT",
     }
 )
 #: what Kubernetes and the pod's own log say about a program that hangs
-_SIGNS_OF_HANG = frozenset({"POD-PROBE", "POD-LIVENESS", "POD-LOG", "POD-CONNECT", "POD-STALLED", "FAB-TIMEOUT"})
+_SIGNS_OF_HANG = frozenset({"POD-PROBE", "POD-LIVENESS", "POD-LOG", "POD-CONNECT", "POD-STALLED"})
 #: problems that keep nodes apart, although the network between their clusters works
 _SEPARATING = frozenset(
     {"NET-POLICY", "CLUSTER-DNS", "LEDGER-GENESIS", "CERT-ADDRESS", "CERT-EXPIRED", "CERT-UNKNOWN", "POD-RESOLVE"}

@@ -6,17 +6,23 @@ from collections.abc import Sequence
 from dataclasses import replace
 from itertools import permutations
 
-from bevel_tui.diagnosis.health.failed_calls import has_timed_out
 from bevel_tui.diagnosis.health.model import (
     BrokenLink,
     Health,
     Verdict,
     describe_failures,
     join_names,
-    name_nodes,
     rank_verdict,
 )
-from bevel_tui.diagnosis.health.partitions import count_seen, describe_cuts, find_cuts, list_peer_reports
+from bevel_tui.diagnosis.health.partitions import (
+    count_seen,
+    describe_cuts,
+    describe_unreached,
+    find_cuts,
+    find_unreached,
+    find_unreached_clusters,
+    list_peer_reports,
+)
 from bevel_tui.diagnosis.health.paths import LOCAL_LINKS, find_broken_links, list_other_ledgers
 from bevel_tui.diagnosis.health.services import YES, ServiceJudge, describe_unasked
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, list_node_states, read_shape
@@ -63,7 +69,7 @@ def _judge_network(snapshot: Snapshot, network: NetworkFacts) -> Health:
         return Health("no", "no node is installed", states)
     shape = replace(shape, services=tuple(_count_listed_voters(network, service) for service in shape.services))
     health = _apply_checks(snapshot, network, shape, _judge_paths(snapshot, network, shape, states))
-    if is_changing and (health.answer != "yes" or health.cuts or health.blocked):
+    if is_changing and (health.answer != "yes" or health.cuts or health.unreached or health.blocked):
         return Health("unknown", "a run of bevel-tui is changing the network", states)
     return health
 
@@ -81,15 +87,20 @@ def _judge_paths(
 ) -> Health:
     # nodes of different ledgers refuse each other over a link that works
     has_two_ledgers = bool(list_other_ledgers(snapshot))
-    cuts = frozenset() if has_two_ledgers else find_cuts(snapshot, shape, states)
-    links = tuple(find_broken_links(snapshot, network, shape, states))
-    judge = ServiceJudge(snapshot, shape, states, cuts)
+    links, unreached = tuple(find_broken_links(snapshot, network, shape, states)), find_unreached(snapshot, states)
+    # a link that is broken for this machine, too, is nearer to the ledger than the network between the clusters
+    obstructed = {broken.state.node.organization for broken in links if broken.host}
+    unexplained = frozenset(partners for partners in unreached if partners[1] not in obstructed)
+    cuts = find_cuts(snapshot, shape, states) | find_unreached_clusters(states, unexplained)
+    if has_two_ledgers:
+        cuts = unexplained = frozenset()
+    judge = ServiceJudge(snapshot, shape, states, cuts, unreached)
     services = [(service, judge.judge_service(service)) for service in judge.list_services()]
     organizations = {
-        name: _judge_organization(snapshot, judge, services, entries, links)
+        name: _judge_organization(judge, services, entries, links)
         for name, entries in _list_entries(judge, shape).items()
     }
-    health = Health("yes", "", states, organizations, links, cuts=cuts)
+    health = Health("yes", "", states, organizations, links, cuts=cuts, unreached=unexplained)
     if refusals := [(service, verdict) for service, verdict in services if verdict.answer == "no"]:
         culprits = {state.node: state for _, verdict in refusals for state in verdict.culprits}
         has_grown_rounds = not (culprits or has_two_ledgers) and judge.has_grown_rounds(refusals[0][0])
@@ -126,7 +137,6 @@ def _list_entries(judge: ServiceJudge, shape: LedgerShape) -> dict[str, list[Nod
 
 
 def _judge_organization(
-    snapshot: Snapshot,
     judge: ServiceJudge,
     services: Sequence[tuple[Service, Verdict]],
     entries: Sequence[NodeState],
@@ -147,8 +157,8 @@ def _judge_organization(
         verdicts.append(Verdict("no", describe_failures(entries) if is_down else broken[entries[0].node].reason))
     elif not any(state.is_working for state in usable):
         verdicts.append(Verdict("unknown", describe_unasked(usable)))
-    elif timed_out := [state for state in usable if has_timed_out(snapshot, state)]:
-        verdicts.append(Verdict("unknown", f"the last transaction through {name_nodes(timed_out)} has timed out"))
+    elif denied := [answer.detail for state in usable for answer in state.relayed if answer.state == "unasked"]:
+        verdicts.append(Verdict("unknown", f"the way to the other organizations could not be tested ({denied[0]})"))
     return min(verdicts, key=rank_verdict, default=YES)
 
 
@@ -156,7 +166,7 @@ def _describe_restriction(health: Health) -> str:
     """What follows "takes transactions, but". Empty if nothing is wrong."""
     if health.blocked:
         return f"not from {join_names(health.blocked)}: {health.organizations[health.blocked[0]].reason}"
-    if health.cuts or health.broken_links:
+    if health.cuts or health.unreached or health.broken_links:
         return _describe_fault(health)
     for name, verdict in health.organizations.items():
         is_ours = any(s.node.organization == name and s.node.managed and s.state != "absent" for s in health.nodes)
@@ -169,6 +179,8 @@ def _describe_fault(health: Health) -> str:
     """The cuts, or else the broken links that are nearest to the ledger."""
     if health.cuts:
         return describe_cuts(health.cuts)
+    if health.unreached:
+        return describe_unreached(health.unreached)
     down = [state for state in health.nodes if state.state == "down"]
     return describe_failures(down) if down else health.broken_links[0].reason
 

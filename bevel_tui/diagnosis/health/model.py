@@ -18,6 +18,9 @@ Link = Literal["name", "load balancer", "gateway", "route", "Service", "pod", "p
 #: connections from the pods of one cluster to another cluster
 Direction = tuple[str, str]
 
+#: connections from the nodes of one organization to those of another
+Partners = tuple[str, str]
+
 #: the most nodes that a sentence names
 _NAMED = 3
 
@@ -49,6 +52,7 @@ class Health:
     - `stopped`: the names of the services that do not work. Empty for a network that is not deployed.
     - `culprits`: the nodes that these services lack.
     - `cuts`: the directions in which clusters cannot connect.
+    - `unreached`: the organizations whose nodes cannot connect to another's, although nothing else on that way is broken.
     - `has_grown_rounds`: enough voters work and see each other, but they wait in different rounds.
     """
 
@@ -60,6 +64,7 @@ class Health:
     stopped: tuple[str, ...] = ()
     culprits: tuple[NodeState, ...] = ()
     cuts: frozenset[Direction] = frozenset()
+    unreached: frozenset[Partners] = frozenset()
     has_grown_rounds: bool = False
 
     @property

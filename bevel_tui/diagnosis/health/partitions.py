@@ -2,7 +2,8 @@
 
 Metrics say how many peers a node has, not which. So a cluster counts as cut off only if none of its nodes sees more nodes
 than the cluster has, although others run elsewhere. Gossip uses a connection in both directions, whoever has opened it. A cut
-in one direction therefore only shows as peers that stay behind. A node that has just started proves nothing.
+in one direction therefore shows in the requests that peers pass on, or as peers that stay behind. A node that has just started
+proves nothing.
 """
 
 from __future__ import annotations
@@ -11,7 +12,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import permutations, product
 from typing import NamedTuple
 
-from bevel_tui.diagnosis.health.model import Direction, join_names
+from bevel_tui.diagnosis.health.model import Direction, Partners, join_names
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
 from bevel_tui.platforms.common.quorums import Service
 from bevel_tui.records.snapshot import LedgerFigures, Snapshot
@@ -105,6 +106,38 @@ def find_cuts(snapshot: Snapshot, shape: LedgerShape, states: Sequence[NodeState
             cuts.update((source, target) for pair in pairs for source, target in permutations(pair, 2))
             cuts.update(_find_one_way_cuts(snapshot, shape, states, service.channel))
     return frozenset(cuts)
+
+
+def find_unreached(snapshot: Snapshot, states: Sequence[NodeState]) -> frozenset[Partners]:
+    """The organizations of which no node gets an answer from another, although all nodes of that role there may work."""
+    outcomes: dict[Partners, set[str]] = {}
+    starting = {(s.node.organization, s.node.role) for s in states if s.state == "down" or s.settled > snapshot.taken}
+    for state in states:
+        if state.state == "ready" and state.settled <= snapshot.taken:
+            for answer in (one for one in state.relayed if (one.partner, state.node.role) not in starting):
+                outcomes.setdefault((answer.organization, answer.partner), set()).add(answer.state)
+    return frozenset(partners for partners, found in outcomes.items() if found == {"silent"})
+
+
+def find_unreached_clusters(states: Sequence[NodeState], unreached: frozenset[Partners]) -> frozenset[Direction]:
+    """The directions between clusters in which a request was lost, and none has arrived."""
+    clusters = {state.node.organization: state.cluster for state in states}
+    lost = {(clusters[source], clusters[target]) for source, target in unreached if target in clusters}
+    arrived = {
+        (state.cluster, clusters.get(answer.partner))
+        for state in states
+        for answer in state.relayed
+        if answer.state == "answers"
+    }
+    return frozenset((source, target) for source, target in lost - arrived if source != target)
+
+
+def describe_unreached(unreached: Iterable[Partners]) -> str:
+    """``the peers of carrier cannot reach those of maker``."""
+    sources, targets = (sorted(set(names)) for names in zip(*unreached, strict=True))
+    if sources == targets:
+        return f"the peers of {join_names(sources)} cannot reach each other"
+    return f"the peers of {join_names(sources)} cannot reach those of {join_names(targets)}"
 
 
 def describe_cuts(cuts: Iterable[Direction]) -> str:

@@ -8,12 +8,21 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from bevel_tui.diagnosis.health.model import Direction, Verdict, describe_failures, join_names, name_nodes, rank_verdict
+from bevel_tui.diagnosis.health.model import (
+    Direction,
+    Partners,
+    Verdict,
+    describe_failures,
+    join_names,
+    name_nodes,
+    rank_verdict,
+)
 from bevel_tui.diagnosis.health.partitions import (
     LATENESS,
     Report,
     count_seen,
     describe_cuts,
+    describe_unreached,
     list_missed,
     list_peer_reports,
     list_reports,
@@ -30,8 +39,14 @@ class ServiceJudge:
     """Judges the services of one network."""
 
     def __init__(
-        self, snapshot: Snapshot, shape: LedgerShape, states: Sequence[NodeState], cuts: frozenset[Direction]
+        self,
+        snapshot: Snapshot,
+        shape: LedgerShape,
+        states: Sequence[NodeState],
+        cuts: frozenset[Direction],
+        unreached: frozenset[Partners],
     ) -> None:
+        self._unreached = unreached
         self._snapshot, self._shape, self._states, self._cuts = snapshot, shape, states, cuts
         self._by_node = {state.node: state for state in states}
         self._ready = {state.node for state in states if state.state == "ready"}
@@ -80,6 +95,10 @@ class ServiceJudge:
             service.quorum.is_met(reachable) and (not consensus or consensus.quorum.is_met(reachable))
         ):
             return Verdict("no", describe_cuts(own_cuts))
+        unreached = [partners for partners in self._unreached if partners[0] == organization]
+        reachable = {node for node in reachable if (organization, node.organization) not in unreached}
+        if unreached and not service.quorum.is_met(reachable):
+            return Verdict("no", describe_unreached(unreached))
         reports = list_peer_reports(self._states, service.channel)
         own = [report for report in reports if report.source.node.organization == organization]
         if list_missed(own, [report.source for report in reports if report not in own]):

@@ -68,6 +68,7 @@ class NodeState:
     - `pod`: a ready one, or else one that was ready and still runs. `start` identifies their start.
     - `settled`: the time on this machine's clock from which the node should know the others.
     - `unasked`: the `programs` of a ready pod from which no answer is known.
+    - `relayed`: the answers of other organizations to a request that this node has passed on.
     """
 
     node: LedgerNode
@@ -81,6 +82,7 @@ class NodeState:
     programs: tuple[Program, ...] = ()
     answers: tuple[ProgramAnswer, ...] = ()
     unasked: tuple[str, ...] = ()
+    relayed: tuple[ProgramAnswer, ...] = ()
 
     @property
     def is_working(self) -> bool:
@@ -125,7 +127,12 @@ def list_node_states(snapshot: Snapshot, network: NetworkFacts) -> list[NodeStat
     for node in shape.nodes:
         name = network.organizations.get(node.organization, node.cluster)
         state = _read_pods(snapshot, NodeState(node, name, "unseen"), steps.get(node.id), shape.metrics)
-        state = replace(state, answers=tuple(answers.get((node.organization, node.release, state.start), ())))
+        own_answers = answers.get((node.organization, node.release, state.start), ())
+        state = replace(
+            state,
+            answers=tuple(answer for answer in own_answers if not answer.partner),
+            relayed=tuple(answer for answer in own_answers if answer.partner),
+        )
         if state.silent_programs:
             state = replace(state, state="down")
         cluster = snapshot.cluster(name)

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from bevel_tui.diagnosis.finding import bevel_tui_command, kubectl, make_finding
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import BrokenLink, Health, join_names
-from bevel_tui.diagnosis.health.partitions import describe_cuts
+from bevel_tui.diagnosis.health.partitions import describe_cuts, describe_unreached
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_host
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
@@ -30,7 +30,7 @@ def report_health(snapshot: Snapshot) -> Iterator[Finding]:
                 yield _report_lagging_node(network, health, broken)
             elif broken.link in {"pod", "program"} and broken.state.pod:
                 yield from _report_hang(snapshot, network, broken.state)
-        if health.cuts:
+        if health.cuts or health.unreached:
             yield _report_partition(network, health)
         elif health.stopped:
             yield _report_outage(network, health)
@@ -78,15 +78,17 @@ def _report_lagging_node(network: NetworkFacts, health: Health, broken: BrokenLi
 
 
 def _report_partition(network: NetworkFacts, health: Health) -> Finding:
-    nodes = [state for state in health.nodes if any(state.cluster in cut for cut in health.cuts)]
-    reporting = [state for state in reversed(nodes) if state.figures]
-    place = max(reporting, key=lambda state: sum(state.cluster == source for source, _ in health.cuts))
+    clusters = {state.node.organization: state.cluster for state in health.nodes}
+    directions = health.cuts or {(clusters[source], clusters.get(target)) for source, target in health.unreached}
+    nodes = [state for state in health.nodes if any(state.cluster in direction for direction in directions)]
+    reporting = [state for state in reversed(nodes) if state.figures or state.relayed]
+    place = max(reporting, key=lambda state: sum(state.cluster == source for source, _ in directions))
     effect = "some clients cannot send transactions"
     if health.answer == "no":
         effect = "the ledger takes no transactions"
     elif health.blocked:
         effect = f"{join_names(health.blocked)} cannot send transactions"
-    clause = describe_cuts(health.cuts)
+    clause = describe_cuts(health.cuts) if health.cuts else describe_unreached(health.unreached)
     endpoints = (e for state in nodes for e in network.list_endpoints(state.node.organization, state.node.release))
     ports = sorted({endpoint.port for endpoint in endpoints} - {80})
     remedy = "Check the firewalls, security groups and routes between these clusters. The pods of each must reach the gateway of the other"
@@ -143,6 +145,8 @@ def _report_outage(network: NetworkFacts, health: Health) -> Finding:
 
 
 def _quote_figures(state: NodeState) -> Iterator[str]:
+    for answer in (answer for answer in state.relayed if answer.state == "silent"):
+        yield f"{state.cluster}: {state.node} gets no answer from {answer.partner}: {answer.detail}"
     for figures in state.figures:
         if figures.has_leader is False:
             yield f"{state.cluster}: {state.node} has no leader in channel {figures.channel}"

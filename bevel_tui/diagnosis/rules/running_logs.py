@@ -11,7 +11,6 @@ import re
 from collections.abc import Iterable, Iterator
 
 from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
-from bevel_tui.diagnosis.health.failed_calls import is_past_timeout
 from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, UNKNOWN, has_advice, list_placeholders
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table, match_entries
 from bevel_tui.diagnosis.logs.access_logs import FAILED_REQUEST, explain_response_flags
@@ -114,12 +113,7 @@ def _list_lasting_complaints(lines: tuple[str, ...], now: float) -> list[str]:
 def _is_unrelated(snapshot: ClusterSnapshot, line: str) -> bool:
     # gRPC keeps trying to connect, so a lookup that no longer fails has succeeded
     has_recovered = "while dialing" in line and is_ended_warning(line, snapshot.now)
-    return (
-        has_recovered
-        or is_past_timeout(line, snapshot.now)
-        or _is_early_lookup(snapshot, line)
-        or is_about_other_namespace(snapshot, line)
-    )
+    return has_recovered or _is_early_lookup(snapshot, line) or is_about_other_namespace(snapshot, line)
 
 
 def _is_early_lookup(snapshot: ClusterSnapshot, line: str) -> bool:

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Container, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Container, Mapping, Sequence
 from dataclasses import dataclass
 
+from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.snapshot import LedgerFigures
 
 
@@ -23,6 +25,23 @@ class Program:
     path: str | None = None
     container: str = ""
     witness: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class Relay:
+    """How the nodes with a `role` pass a read to the nodes of other organizations, which tests the way to those.
+
+    - `secret`: the name of the Secret with the node's identity. It contains ``{release}``.
+    - `list_partners`: the organizations that the nodes of an organization must reach.
+    - `ask`: gets the node, the Secret's data and the way to `port`. Returns the failure for each partner that was tried, or an
+      empty text for one that has answered. Raises ProbeError, or KeyError and ValueError for a Secret that it cannot use.
+    """
+
+    role: str
+    port: int
+    secret: str
+    list_partners: Callable[[str], Collection[str]]
+    ask: Callable[[LedgerNode, Mapping[str, bytes], Target], Awaitable[Mapping[str, str]]]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -47,6 +66,8 @@ class NodeMetrics:
     """Programs without these metrics that a transaction needs."""
     client_endpoint: str = "rpc"
     """The name of a node's endpoint that carries transactions."""
+    relay: Relay | None = None
+    """Needed where a node can look healthy although it cannot open connections."""
 
     def list_programs(self, role: str, containers: Container[str]) -> tuple[Program, ...]:
         """The programs in the pod of a node. The one with the metrics has the name of the role."""

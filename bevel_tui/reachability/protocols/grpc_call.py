@@ -11,7 +11,7 @@ import base64
 import contextlib
 import ssl
 import time
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import IntEnum
 from typing import TYPE_CHECKING
@@ -72,9 +72,19 @@ class GrpcResponse:
         """The body without gRPC's five bytes."""
         return bytes(self.body[5:])
 
+    def read_result(self, unanswered: GrpcError) -> bytes | GrpcError:
+        """The message or the server's refusal. `unanswered` if the server has sent no status."""
+        status = self.headers.get("grpc-status", "")
+        if status == "0":
+            return self.message
+        if not status.isdecimal():
+            return unanswered
+        details = base64.b64decode(self.headers.get("grpc-status-details-bin", "") + "==")  # sent without padding
+        return GrpcError(int(status), unquote(self.headers.get("grpc-message", "")), details)
+
 
 class GrpcConnection:
-    """An open connection, for one call at a time."""
+    """An open connection, for one caller at a time."""
 
     def __init__(self, streams: Streams, authority: str) -> None:
         from h2.config import H2Configuration
@@ -92,47 +102,57 @@ class GrpcConnection:
 
     async def call(self, path: str, request: bytes, seconds: float) -> bytes:
         """The response to a request. Raises GrpcError, also if the time passes or the connection is lost."""
+        (result,) = await self.call_all(path, [request], seconds)
+        if isinstance(result, GrpcError):
+            raise result
+        return result
+
+    async def call_all(self, path: str, requests: Sequence[bytes], seconds: float) -> list[bytes | GrpcError]:
+        """Send several requests at the same time, and return the response or the error of each."""
         from h2.exceptions import H2Error
 
+        responses = [GrpcResponse() for _ in requests]
+        unanswered = GrpcError(Status.UNAVAILABLE, "the connection was lost")
         try:
             async with asyncio.timeout(seconds):
-                response = await self.exchange(path, request)
+                await self._transfer(path, requests, responses)
         except TimeoutError:
-            raise GrpcError(Status.DEADLINE_EXCEEDED, f"no response within {seconds:g} s") from None
+            unanswered = GrpcError(Status.DEADLINE_EXCEEDED, f"no response within {seconds:g} s")
         except (H2Error, OSError):
-            response = GrpcResponse()
-        status = response.headers.get("grpc-status", "")
-        if status == "0":
-            return response.message
-        if not status.isdecimal():
-            raise GrpcError(Status.UNAVAILABLE, "the connection was lost")
-        details = base64.b64decode(response.headers.get("grpc-status-details-bin", "") + "==")  # sent without padding
-        raise GrpcError(int(status), unquote(response.headers.get("grpc-message", "")), details)
+            pass
+        return [response.read_result(unanswered) for response in responses]
 
     async def exchange(self, path: str, request: bytes) -> GrpcResponse:
         """Send a request and return the response with any status, or a part of it if the server closes the connection.
 
         The caller limits the time. Raises h2's errors and OSError.
         """
-        stream = self._connection.get_next_available_stream_id()
+        response = GrpcResponse()
+        await self._transfer(path, [request], [response])
+        return response
+
+    async def _transfer(self, path: str, requests: Sequence[bytes], responses: Sequence[GrpcResponse]) -> None:
         headers = {":method": "POST", ":scheme": "https", ":path": path, ":authority": self._authority}
         headers |= {"te": "trailers", "content-type": "application/grpc", "user-agent": "bevel-tui"}
-        self._connection.send_headers(stream, list(headers.items()))
-        response, unsent = GrpcResponse(), frame_message(request)
-        while not response.has_ended:
-            if unsent:
-                unsent = send_within_window(self._connection, stream, unsent)
-                if not unsent:
-                    self._connection.end_stream(stream)
+        by_stream, unsent = {}, {}
+        for request, response in zip(requests, responses, strict=True):
+            stream = self._connection.get_next_available_stream_id()
+            self._connection.send_headers(stream, list(headers.items()))
+            by_stream[stream], unsent[stream] = response, frame_message(request)
+        while not all(response.has_ended for response in responses):
+            for stream, data in unsent.items():
+                if data and not by_stream[stream].has_ended:
+                    unsent[stream] = send_within_window(self._connection, stream, data)
+                    if not unsent[stream]:
+                        self._connection.end_stream(stream)
             self._writer.write(self._connection.data_to_send())
             data = await self._reader.read(65536)
             self.first_read_at = self.first_read_at or time.perf_counter()
             if not data:
                 break
-            self._receive(data, stream, response)
-        return response
+            self._receive(data, by_stream)
 
-    def _receive(self, data: bytes, stream: int, response: GrpcResponse) -> None:
+    def _receive(self, data: bytes, by_stream: Mapping[int, GrpcResponse]) -> None:
         from h2 import events
         from h2.exceptions import ProtocolError
 
@@ -145,7 +165,11 @@ class GrpcConnection:
         for event in self._connection.receive_data(data):
             if isinstance(event, events.RemoteSettingsChanged):
                 self.speaks_http2 = True
-            if getattr(event, "stream_id", stream) != stream:
+            if isinstance(event, events.ConnectionTerminated):
+                for unfinished in by_stream.values():
+                    unfinished.has_ended = True
+            stream = getattr(event, "stream_id", 0)
+            if (response := by_stream.get(stream)) is None:
                 continue
             match event:
                 case events.ResponseReceived() | events.TrailersReceived():
@@ -153,7 +177,7 @@ class GrpcConnection:
                 case events.DataReceived():
                     response.body += event.data or b""
                     self._connection.acknowledge_received_data(event.flow_controlled_length or 0, stream)
-                case events.StreamEnded() | events.StreamReset() | events.ConnectionTerminated():
+                case events.StreamEnded() | events.StreamReset():
                     response.has_ended = True
 
 

@@ -13,6 +13,7 @@ from dataclasses import replace
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
 from bevel_tui.platforms.fabric.health import channel_agreement
 from bevel_tui.platforms.fabric.health.channel_agreement import CONSENTERS, FIRST, FIRST_AT, KNOWN_PEERS, LAST, LAST_AT
+from bevel_tui.platforms.fabric.health.relay import describe_relay
 from bevel_tui.platforms.fabric.names import chaincodes
 from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import LedgerFigures
@@ -32,6 +33,7 @@ def describe_metrics(network: Network) -> NodeMetrics:
             Program("CouchDB", "peer", 5984, "/", container="couchdb", witness="ops"),
         ),
         client_endpoint="grpc",
+        relay=describe_relay(network),
     )
 
 

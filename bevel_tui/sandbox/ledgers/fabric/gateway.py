@@ -23,7 +23,7 @@ from bevel_tui.sandbox.ledgers.fabric import blocks
 from bevel_tui.sandbox.ledgers.fabric.chaincode import find_launch_problem, is_endorsed
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, SimulatedDefinition, digest
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import add_block, describe_call, identify_node, make_creator
-from bevel_tui.sandbox.workloads.connections import can_connect
+from bevel_tui.sandbox.workloads.connections import are_separated, can_connect
 from bevel_tui.sandbox.workloads.shared_state import Component, World
 
 #: the peers' own chaincodes, which a majority endorses
@@ -135,9 +135,21 @@ def evaluate(world: World, component: Component, request: bytes) -> bytes:
     signed = read_bytes(request, 3)
     call = _read_call(world, component, signed, read_bytes(signed, 1, 2))
     peers, refusals = _find_peers(world, call, component)
-    if not peers:
+    targets = {msp.decode(errors="replace") for msp in read_fields(request).get(4, ())}
+    if targets and targets.isdisjoint(peers):
+        _refuse_unreachable(world, call, component, targets)
+    if not peers or (targets and targets.isdisjoint(peers)):
         raise _refuse(refusals)
     return encode((1, _answer_call(call)))
+
+
+def _refuse_unreachable(world: World, call: _Call, component: Component, targets: set[str]) -> None:
+    """Raises GrpcError if gossip knows a peer of the `targets` to which this one cannot connect."""
+    for peer, node in blocks.running_nodes(world, blocks.PEER_PORT).items():
+        msp, _ = identify_node(world, peer, blocks.PEER_PORT)
+        is_known = peer in call.channel.peers and not are_separated(component.site, node.site)
+        if msp in targets and is_known and not can_connect(component.site, node.site):
+            raise GrpcError(Status.DEADLINE_EXCEEDED, "evaluate timeout expired")
 
 
 def endorse(world: World, component: Component, request: bytes) -> bytes:
