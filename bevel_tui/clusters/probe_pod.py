@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
@@ -19,6 +19,7 @@ from bevel_tui.reachability.probe_pod.script import HostQuestion, read
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import get_spec
+from bevel_tui.records.problem import Problem
 
 #: maximum number of log lines; enough for 500 hosts with three lines each
 _LINES = 5000
@@ -47,7 +48,7 @@ async def run_probe(
 ) -> PodReport:
     """Run the probe in a pod. `patience` is the timeout of a connection in seconds.
 
-    Errors of the cluster are not raised. `skipped` contains the reason instead.
+    Errors of the cluster are not raised. `problem` contains the reason instead.
     """
     started = time.perf_counter()
     policies = await _list_egress_policies(access, place.namespace)
@@ -67,15 +68,14 @@ async def run_probe(
         lines = await run_job(access, apply_to_job(network, access.name, body), seconds, tail=_LINES)
     except JobFailed as failure:
         problem = failure.problem
-        return made(
-            skipped=problem.cause,
-            remedy=f"{_WITHOUT_POD} {problem.remedy}" if problem.code == DENIED else problem.remedy,
-        )
+        if problem.code == DENIED:
+            problem = replace(problem, remedy=f"{_WITHOUT_POD} {problem.remedy}")
+        return made(problem=problem)
     probe_log = read(lines)
     if not probe_log.complete:
         last = lines[-1].strip() if lines else "nothing"
         message = f"the test pod stopped early; its last log line was {last[:120]!r}"
-        return made(skipped=message, remedy="Use an image with sh, curl and openssl (probe.image in the preset).")
+        return made(problem=Problem(message, "Use an image with sh, curl and openssl (probe.image in the preset)."))
     return made(probe_log=probe_log)
 
 

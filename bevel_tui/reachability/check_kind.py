@@ -38,6 +38,9 @@ class CheckOutcome:
 
     `code` is one of the failure codes of the check's kind, or None if there is no problem. `facts` are compared
     between clusters. `command` is the command for the remedy.
+
+    This is the released `CheckResult` before its id and target are known, so it has the same fields and holds no `Problem`.
+    An attempt that passes has words, evidence and sometimes a code, too.
     """
 
     status: CheckStatus

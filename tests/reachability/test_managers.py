@@ -8,6 +8,7 @@ from bevel_tui.platforms.ethereum.tessera import tessera_peers_check
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import MARK, read
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
 
 KEYS = {name: f"{name}{'A' * (43 - len(name))}=" for name in ("supplychain", "carrier", "store")}
@@ -96,6 +97,8 @@ def test_a_silent_manager_is_a_failure_unless_policies_restrict_pods(policies: t
 
 
 def test_managers_are_not_judged_without_a_pod() -> None:
-    found = tessera_peers_check.judge(PodReport("west", skipped="no pods are wanted"), ENDPOINTS["west"], 2)
+    found = tessera_peers_check.judge(PodReport("west", problem=Problem("no pods are wanted")), ENDPOINTS["west"], 2)
     assert {(result.status, result.summary) for result in found} == {("skipped", "not checked: no pods are wanted")}
-    assert tessera_peers_check.compare([PodReport("west", skipped="no pods are wanted")], ENDPOINTS, "west") == []
+    assert (
+        tessera_peers_check.compare([PodReport("west", problem=Problem("no pods are wanted"))], ENDPOINTS, "west") == []
+    )

@@ -19,12 +19,15 @@ from bevel_tui.diagnosis.knowledge.files import expand_pattern, read_file
 from bevel_tui.records.findings import Severity
 
 if TYPE_CHECKING:
-    from bevel_tui.platforms.common.log_pattern import ServerReason
+    from bevel_tui.platforms.common.log_pattern import LogPattern
 
 
 @dataclass(frozen=True, eq=False)
 class Entry:
-    """An ``[[entry]]`` of a table. Its texts may use the groups of its patterns as placeholders."""
+    """An ``[[entry]]`` of a table. Its texts may use the groups of its patterns as placeholders.
+
+    It holds no `Problem`, because its texts are templates: a rule chooses the remedy by the reporter's role, and fills it in.
+    """
 
     #: unique in its table
     id: str
@@ -58,7 +61,7 @@ class Entry:
     is_shared: bool = False
     #: set by the loader and the platforms, not in a file
     flags: re.RegexFlag = re.IGNORECASE
-    reasons: tuple[ServerReason, ...] = ()
+    reasons: tuple[LogPattern, ...] = ()
 
     @cached_property
     def patterns(self) -> tuple[re.Pattern[str], ...]:

@@ -15,7 +15,7 @@ from bevel_tui.records.snapshot import ClusterSnapshot
 
 def find_rejected_namespaces(findings: Iterable[Finding]) -> set[str | None]:
     """The namespaces with a client whose error does not contain its reason."""
-    codes = {pattern.code for pattern in log_patterns() if pattern.reasons}
+    codes = {pattern.problem.code for pattern in log_patterns() if pattern.reasons}
     return {finding.namespace for finding in findings if finding.code in codes}
 
 
@@ -38,7 +38,7 @@ def find_rejection(snapshot: ClusterSnapshot, client: Object, client_error: Entr
                 if match := reason.pattern.search(line):
                     return Problem(
                         match["reason"],
-                        reason.remedy or find_remedy(match["reason"]) or "",
+                        reason.problem.remedy or find_remedy(match["reason"]) or "",
                         places=(pod_name,),
                         evidence=(line,),
                     )

@@ -28,7 +28,9 @@ SETTLED = 30.0
 #: seconds by which an age may be too high, because timestamps have whole seconds and a clock skew of 2 s is ignored
 _AGE_ERROR = 3.0
 #: codes of failed connections, which end when the other side is ready again
-WAITS = frozenset({"POD-CONNECT", "POD-RESOLVE", *(words.code for words in log_patterns() if words.passes)})
+WAITS = frozenset(
+    {"POD-CONNECT", "POD-RESOLVE", *(pattern.problem.code for pattern in log_patterns() if pattern.passes)}
+)
 #: codes of checks that fail during a rollout
 ANSWERS = frozenset({"GW-ROUTE", "NET-ANSWER", "NET-CLOSED", "SVC-NOEP", "TLS-SERVED"})
 

@@ -53,14 +53,14 @@ def list_log_entries() -> tuple[Entry, ...]:
     """Return the entries for the logs of failing containers, with those of the platforms, in the order in which they count."""
     of_platforms = (
         Entry(
-            id=pattern.code.lower(),
+            id=pattern.problem.code.lower(),
             source="",
             example="",
             match=(pattern.pattern.pattern,),
-            code=pattern.code,
-            cause=pattern.cause,
-            remedy=Advice(pattern.remedy),
-            is_final=pattern.final,
+            code=pattern.problem.code,
+            cause=pattern.problem.cause,
+            remedy=Advice(pattern.problem.remedy),
+            is_final=pattern.problem.is_final,
             reasons=pattern.reasons,
         )
         for pattern in log_patterns()

@@ -19,6 +19,7 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import CheckDone
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import CheckStep
 from bevel_tui.records.text.shell import kubectl
 
@@ -72,7 +73,7 @@ def _report_refusals(run: Run, step: CheckStep, refusals: list[CheckResult]) -> 
     results = [result for result in refusals if result.cluster == step.cluster]
     for result in results:
         run.emit(CheckDone(step=step.id, result=result))
-    return Result("failed", results[0].summary, results[0].remedy) if results else None
+    return Result("failed", problem=Problem(results[0].summary, results[0].remedy or "")) if results else None
 
 
 async def _check_unreadable_cluster(
@@ -93,7 +94,7 @@ async def _check_unreadable_cluster(
     )
     run.emit(CheckDone(step=step.id, result=result))
     await ask_elsewhere(reach, managed_access, step, run.emit)
-    return Result("failed", error.message, error.remedy)
+    return Result("failed", problem=Problem(error.message, error.remedy))
 
 
 async def _open_clusters(run: Run) -> tuple[list[CheckStep], dict[str, BevelError]]:

@@ -25,6 +25,7 @@ from bevel_tui.operations.deploy.run.task_scheduler import DONE, Hold, Result
 from bevel_tui.plan.ownership import acting_in
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import (
     AddressStep,
     CheckStep,
@@ -69,9 +70,11 @@ async def carry_out(ctx: RunContext, step: Step, hold: Hold, budget: float | Non
             ctx.progress.codes.add(error.code)
         return Result(
             "failed",
-            " ".join((error.message, *error.details)),
-            _with_context(ctx, step, error.remedy),
-            code=str(error.code),
+            problem=Problem(
+                " ".join((error.message, *error.details)),
+                in_context(error.remedy, _context_of(ctx, step)),
+                code=str(error.code),
+            ),
         )
     except ApiError as error:
         if ctx.cancel.aborting.is_set():
@@ -79,12 +82,14 @@ async def carry_out(ctx: RunContext, step: Step, hold: Hold, budget: float | Non
         if error.status == 401:
             ctx.progress.codes.add(Code.ACCESS_DENIED)
         later = "Run the same command again when the cluster responds. Completed steps are skipped."
-        return Result("failed", describe_error(_context_of(ctx, step), error), remedy_for(error, later))
+        return Result(
+            "failed", problem=Problem(describe_error(_context_of(ctx, step), error), remedy_for(error, later))
+        )
     except OSError as error:
         if error.errno not in _HERE:  # other errors, such as TimeoutError, are handled by the executor
             raise
         file_name = f"{error.filename}: " if error.filename else ""
-        return Result("failed", f"This machine: {file_name}{error.strerror}", _ROOM)
+        return Result("failed", problem=Problem(f"This machine: {file_name}{error.strerror}", _ROOM))
     if result.outcome == "ok" and isinstance(step, NamespaceStep | SecretStep | KeysStep):
         ctx.progress.changed.add(step.id)
         if step.id in ctx.decisions and ctx.decisions[step.id].action == "create":
@@ -105,10 +110,6 @@ def _is_gateway_new(ctx: RunContext, step: AddressStep | DnsStep) -> bool:
 def _context_of(ctx: RunContext, step: Step) -> str:
     """Return the context of the first cluster in which the step acts."""
     return next((ctx.clusters[name].context for name in acting_in(step) if name in ctx.clusters), step.cluster)
-
-
-def _with_context(ctx: RunContext, step: Step, remedy: str | None) -> str | None:
-    return None if remedy is None else in_context(remedy, _context_of(ctx, step))
 
 
 def _report_ready_handoffs(ctx: RunContext, step: Step) -> None:
@@ -143,4 +144,4 @@ async def _perform_by_kind(ctx: RunContext, step: Step, hold: Hold, budget: floa
             if step in ctx.checks.final_steps:
                 return await cross_cluster_checks.perform(ctx, step)
             return await check_step.perform(ctx, step, cross_cluster_checks.start_early_checks)
-    return Result("failed", f"steps of kind {step.kind} are not supported")
+    return Result("failed", problem=Problem(f"steps of kind {step.kind} are not supported"))

@@ -7,31 +7,23 @@ from functools import cache
 from pathlib import Path
 from typing import NamedTuple
 
-
-class ServerReason(NamedTuple):
-    """A line in the log of a server, whose group `reason` says why it has rejected a request. Without a `remedy`, the
-    general remedy for the reason applies."""
-
-    pattern: re.Pattern[str]
-    remedy: str = ""
+from bevel_tui.records.problem import Problem
 
 
 class LogPattern(NamedTuple):
-    """A regular expression for one log line.
+    """A regular expression for one log line, and the problem that the line shows.
 
     It ignores case. Its groups `host` and `address` are the unreachable or untrusted server.
-    `passes`: the failure ends without a change, when the other side is ready. `final`: it never ends without one.
+    `passes`: the failure ends without a change, when the other side is ready.
     `reasons`: the line is a rejection whose reason is only in the server's log. The first match counts. In the file, it
-    names a list in the table `reasons`.
+    names a list in the table `reasons`. Their group `reason` is the cause. If they have no remedy, the general remedy
+    for that cause applies.
     """
 
-    code: str
     pattern: re.Pattern[str]
-    cause: str
-    remedy: str
+    problem: Problem
     passes: bool = False
-    final: bool = False
-    reasons: tuple[ServerReason, ...] = ()
+    reasons: tuple[LogPattern, ...] = ()
 
 
 @cache
@@ -45,8 +37,12 @@ def read_log_patterns(folder: str) -> tuple[LogPattern, ...]:
     content = tomllib.loads(path.read_text(encoding="utf-8"))
     patterns = []
     for line in content["line"]:
-        pattern = re.compile(line.pop("pattern"), re.IGNORECASE)
-        server_lines = content["reasons"][line.pop("reasons")] if "reasons" in line else []
-        reasons = tuple(ServerReason(re.compile(each["pattern"]), each.get("remedy", "")) for each in server_lines)
-        patterns.append(LogPattern(**line, pattern=pattern, reasons=reasons))
+        server_lines = content["reasons"][line["reasons"]] if "reasons" in line else []
+        reasons = tuple(
+            LogPattern(re.compile(each["pattern"]), Problem("", each.get("remedy", ""))) for each in server_lines
+        )
+        problem = Problem(line["cause"], line["remedy"], code=line["code"], is_final=line.get("final", False))
+        patterns.append(
+            LogPattern(re.compile(line["pattern"], re.IGNORECASE), problem, line.get("passes", False), reasons)
+        )
     return tuple(patterns)

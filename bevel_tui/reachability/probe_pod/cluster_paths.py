@@ -16,6 +16,7 @@ from bevel_tui.reachability.dns_records import is_ip, normalize_address
 from bevel_tui.reachability.probe_pod.host_facts import describe_hosts
 from bevel_tui.reachability.probe_pod.script import TIMED_OUT, HostQuestion, ProbeLog, Try
 from bevel_tui.records.checks import CheckResult, CheckStatus, split_target
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.records.text import address_names
 from bevel_tui.records.text.shell import kubectl
@@ -146,16 +147,20 @@ def find_troubles(
 
 @dataclass(frozen=True, slots=True)
 class PodReport:
-    """The result of one cluster's pod, or the reason for its absence (`skipped`). Remedies use `context`."""
+    """The result of one cluster's pod, or the reason for its absence (`problem`). Remedies use `context`."""
 
     cluster: str
     probe_log: ProbeLog | None = None
-    skipped: str = ""
-    remedy: str | None = None
+    problem: Problem | None = None
     took: float = 0.0
     policies: tuple[str, ...] = ()
     namespace: str = ""
     context: str | None = None
+
+    @property
+    def skipped(self) -> str:
+        """Why the pod has no result. Empty if it has one."""
+        return self.problem.cause if self.problem is not None else ""
 
 
 def judge(
@@ -207,8 +212,9 @@ def _judge_pod(report: PodReport) -> CheckResult:
     target = f"a pod in namespace {report.namespace}" if report.namespace else "a pod"
     evidence = tuple(f"NetworkPolicy {name} restricts egress from pods in that namespace" for name in report.policies)
     if report.probe_log is None:
+        remedy = (report.problem.remedy or None) if report.problem is not None else None
         return _new_result(
-            POD, report.cluster, target, "skipped", report.skipped, report, remedy=report.remedy, evidence=evidence
+            POD, report.cluster, target, "skipped", report.skipped, report, remedy=remedy, evidence=evidence
         )
     summary = f"a pod in {report.cluster} tested every gateway"
     return _new_result(POD, report.cluster, target, "ok", summary, report, evidence=evidence)

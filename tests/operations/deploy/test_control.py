@@ -15,6 +15,7 @@ from bevel_tui.operations.deploy.entry_points import deploy
 from bevel_tui.operations.deploy.install.release_logs import count_overlap
 from bevel_tui.operations.deploy.run.task_scheduler import Hold, Result, Task, execute
 from bevel_tui.records.events import AnyEvent
+from bevel_tui.records.problem import Problem
 from bevel_tui.views.state import RunView
 
 pytestmark = pytest.mark.looptime(start=0)
@@ -80,7 +81,7 @@ async def test_paused_run_is_held_after_its_running_steps_end() -> None:
 
 async def test_a_stop_ends_a_paused_and_a_held_run() -> None:
     async def fails(task: Task, hold: Hold) -> Result:
-        return Result("failed", "told to")
+        return Result("failed", problem=Problem("told to"))
 
     for act in ("pause", "hold"):
         control = RunControl()
@@ -100,7 +101,7 @@ async def test_retried_step_unblocks_its_dependants() -> None:
         tries.append(task.id)
         await asyncio.sleep(1)
         bad = (task.id == "b" and tries.count("b") < 3) or (task.id == "x" and tries.count("x") < 2)
-        return Result("failed", "not yet") if bad else Result("ok")
+        return Result("failed", problem=Problem("not yet")) if bad else Result("ok")
 
     tasks = [*chain("a", "b", "c", "d"), Task("x"), Task("y", ("x", "c"))]
     loop = asyncio.get_running_loop()
@@ -121,7 +122,7 @@ async def test_retried_step_unblocks_its_dependants() -> None:
 
 async def test_failed_run_ends_without_a_user_or_retry() -> None:
     async def perform(task: Task, hold: Hold) -> Result:
-        return Result("failed", "no")
+        return Result("failed", problem=Problem("no"))
 
     loop = asyncio.get_running_loop()
     await execute(chain("a"), perform)

@@ -208,7 +208,7 @@ async def test_forbidden_probe_pods_give_a_notice_and_no_failure(world: Any) -> 
     writes = world.writes()
     seen = await run_probe(access, world.network, Place("alpha"), (HostQuestion("192.0.2.1"),), patience=1.0)
     assert seen.probe_log is None
-    assert "create jobs.batch" in seen.skipped and "--from here" in str(seen.remedy)
+    assert "create jobs.batch" in seen.skipped and "--from here" in seen.problem.remedy
     assert world.writes() == writes
 
 

@@ -16,6 +16,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.dns import gateway_step
 from bevel_tui.operations.deploy.run.step_results import Progress
 from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import AddressStep, DnsStep
 
 pytestmark = pytest.mark.looptime(start=0)
@@ -70,7 +71,9 @@ async def test_wait_for_an_address_ends_with_a_failed_gateway(world: Any) -> Non
         emit=lambda event: None,
         progress=Progress(world.plan.steps),
     )
-    asyncio.get_running_loop().call_later(5.0, context.progress.record_result, need, Result("failed", "no nodes"))
+    asyncio.get_running_loop().call_later(
+        5.0, context.progress.record_result, need, Result("failed", problem=Problem("no nodes"))
+    )
     result = await gateway_step.perform(context, step)
     await context.tools.watcher.close()
     assert (result.outcome, result.reason) == ("skipped", f"needs {need}")

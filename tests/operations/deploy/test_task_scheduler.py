@@ -11,6 +11,7 @@ from hypothesis import strategies as st
 
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, Hold, Result, Task, execute
+from bevel_tui.records.problem import Problem
 
 
 @st.composite
@@ -47,7 +48,7 @@ def test_executor_respects_needs_and_skips_only_dependants(graph) -> None:  # ty
         starts[task.id] = now()
         await asyncio.sleep(durations[task.id])
         ends[task.id] = now()
-        return Result("failed", "told to") if task.id in failing else Result("ok")
+        return Result("failed", problem=Problem("told to")) if task.id in failing else Result("ok")
 
     async def check() -> None:
         results = await execute(tasks, perform)
@@ -86,7 +87,7 @@ def test_a_part_that_is_enough_starts_dependants_and_outlives_failures(graph, ra
         hold.reached("half")
         hold.reached("half")
         await asyncio.sleep(durations[task.id] / 2)
-        return Result("failed", "told to") if task.id in failing else Result("ok")
+        return Result("failed", problem=Problem("told to")) if task.id in failing else Result("ok")
 
     async def check() -> None:
         results = await execute(tasks, perform)
@@ -109,7 +110,7 @@ async def test_skipped_task_names_the_failed_need() -> None:
         if task.id == "node":
             hold.reached("keys")
             await asyncio.sleep(1)
-            return Result("failed", "image not found")
+            return Result("failed", problem=Problem("image not found"))
         await asyncio.sleep(1000)
         return Result("ok")
 

@@ -10,6 +10,7 @@ from bevel_tui.platforms.substrate import probes as health
 from bevel_tui.reachability.catalogue import BY_ID
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import HostQuestion, ProbeLog
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
 
 NODE = Endpoint(
@@ -67,9 +68,9 @@ def test_every_answer_is_judged(
 
 
 def test_checks_without_a_pod_are_skipped_with_the_reason() -> None:
-    (found,) = health.judge(PodReport("east", skipped="pods are not allowed: quota"), [NODE], 6)
+    (found,) = health.judge(PodReport("east", problem=Problem("pods are not allowed: quota")), [NODE], 6)
     assert (found.status, found.summary) == ("skipped", "not checked: pods are not allowed: quota")
-    assert not health.may_heal(PodReport("east", skipped="quota"), [NODE], 6)
+    assert not health.may_heal(PodReport("east", problem=Problem("quota")), [NODE], 6)
 
 
 NOW = 1_800_000_000

@@ -12,6 +12,7 @@ from bevel_tui.reachability.probe_pod.cluster_paths import PodReport, judge, que
 from bevel_tui.reachability.probe_pod.job import job, longest_duration
 from bevel_tui.reachability.probe_pod.script import TIMED_OUT, HostQuestion, ProbeLog
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
 
 ADDRESS = {"east": "192.0.2.1", "west": "192.0.2.2"}
@@ -175,7 +176,10 @@ def test_closed_port_is_reported_once():
 def test_without_a_pod_its_row_is_skipped_and_says_why():
     known = results_by_cluster([r for c in ADDRESS for r in here(c)])
     asked = {c: questions([endpoint(c)], known[c]) for c in ADDRESS}
-    reports = [PodReport("east", None, skipped="pods are not allowed: exceeded quota"), PodReport("west", well())]
+    reports = [
+        PodReport("east", None, problem=Problem("pods are not allowed: exceeded quota")),
+        PodReport("west", well()),
+    ]
     results = judge(reports, asked, known)
     skipped = [r for r in results if r.status == "skipped"]
     assert {(r.id, r.target) for r in skipped} == {

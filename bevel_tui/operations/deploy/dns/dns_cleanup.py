@@ -23,6 +23,7 @@ from bevel_tui.plan.decide.removals import find_gateway
 from bevel_tui.reachability.dns.updates import UpdateError
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import AddressStep, DnsStep, ObjectRef
 
 #: seconds to wait for external-dns, which reconciles every minute (``interval`` in its chart); some providers are slow
@@ -66,7 +67,7 @@ async def withdraw_records(run: Run, step: DnsStep, access: ConnectedCluster, ca
         dns_change = await reach.withdraw(access, step, gateway_addresses, secrets.value(step.update.key))
     except UpdateError as error:
         remedy = f"{error.problem.remedy} Otherwise, remove the records manually, set `dns` to `manual`, and run the same command again."
-        return Result("failed", str(error), remedy)
+        return Result("failed", problem=Problem(str(error), remedy))
     if dns_change.outcome == "removed":
         run.emit(Notice(cluster=step.cluster, step=step.id, text=f"DNS: {dns_change.words}"))
         return Result("ok")

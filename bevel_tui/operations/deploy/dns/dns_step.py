@@ -23,6 +23,7 @@ from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, choos
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import DnsReady, DnsWaiting, Notice, StepWaiting
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import AddressStep, DnsStep, Step
 from bevel_tui.records.text import address_names
 
@@ -43,7 +44,7 @@ async def perform(ctx: RunContext, step: DnsStep) -> Result:
         return await _check_address_names(ctx, step, addresses)
     if step.mode in ("rfc2136", "external-dns") and (reason := describe_unpublishable(addresses)):
         text = f"No DNS record can lead to cluster {step.cluster}: {reason}."
-        return Result("failed", text, UNPUBLISHABLE_REMEDY, code=str(Code.GATEWAY_ADDRESS))
+        return Result("failed", problem=Problem(text, UNPUBLISHABLE_REMEDY, code=str(Code.GATEWAY_ADDRESS)))
     former = await gateway_move.find_former_gateway(ctx, step)
     if former is not None and (stopped := await gateway_move.wait_for_new_gateway(ctx, step, former)):
         return stopped
@@ -113,8 +114,10 @@ class _RecordWait:
         if not self._ctx.cancel.expired:
             return Result("cancelled", f"stopped while waiting for the DNS records for {self._step.domain}")
         awaited = "; ".join(self.waiting_for) or f"the DNS records for {self._step.domain}"
-        remedy = self._obstacle.remedy if self._obstacle is not None else None
-        return Result("timed-out", f"the run reached its time limit while waiting for {awaited}", remedy)
+        remedy = (self._obstacle.remedy or "") if self._obstacle is not None else ""
+        return Result(
+            "timed-out", problem=Problem(f"the run reached its time limit while waiting for {awaited}", remedy)
+        )
 
     def _report_records(self, state: GateState) -> None:
         ctx, step = self._ctx, self._step
@@ -179,10 +182,12 @@ async def _check_address_names(ctx: RunContext, step: DnsStep, addresses: tuple[
     if address not in addresses and all(map(is_ip, addresses)):
         return Result(
             "failed",
-            f"The host names for cluster {step.cluster} contain {address}, but its gateway now has the "
-            f"address {' '.join(addresses)}. Nodes in other clusters cannot reach it by these names.",
-            address_names.advise_address(address, str(service_of(ctx.plan.steps, step))),
-            code=str(Code.GATEWAY_ADDRESS),
+            problem=Problem(
+                f"The host names for cluster {step.cluster} contain {address}, but its gateway now has the "
+                f"address {' '.join(addresses)}. Nodes in other clusters cannot reach it by these names.",
+                address_names.advise_address(address, str(service_of(ctx.plan.steps, step))),
+                code=str(Code.GATEWAY_ADDRESS),
+            ),
         )
     states = ctx.tools.reach.gate(ctx.access(step), replace(step, mode="manual"), (address,))
     loop = asyncio.get_running_loop()
@@ -201,16 +206,20 @@ async def _check_address_names(ctx: RunContext, step: DnsStep, addresses: tuple[
         if state.elsewhere and address not in state.elsewhere:
             return Result(
                 "failed",
-                f"The name servers for {step.domain} answer with {' '.join(state.elsewhere)} instead of {address}.",
-                address_names.advise_blocked_address(step.domain, str(service_of(ctx.plan.steps, step))),
-                code=str(Code.GATEWAY_ADDRESS),
+                problem=Problem(
+                    f"The name servers for {step.domain} answer with {' '.join(state.elsewhere)} instead of {address}.",
+                    address_names.advise_blocked_address(step.domain, str(service_of(ctx.plan.steps, step))),
+                    code=str(Code.GATEWAY_ADDRESS),
+                ),
             )
         problem = state.waiting_for
     return Result(
         "failed",
-        f"Names in {step.domain} do not resolve to {address}: {problem}",
-        address_names.advise_resolution(step.domain),
-        code=str(Code.GATEWAY_ADDRESS),
+        problem=Problem(
+            f"Names in {step.domain} do not resolve to {address}: {problem}",
+            address_names.advise_resolution(step.domain),
+            code=str(Code.GATEWAY_ADDRESS),
+        ),
     )
 
 
@@ -240,7 +249,7 @@ async def _write_records(ctx: RunContext, step: DnsStep, addresses: tuple[str, .
             zone_change = await ctx.tools.reach.publish(ctx.access(step), step, addresses, secret, friends)
         except UpdateError as error:
             if error.problem.is_final:
-                return Result("failed", str(error), error.problem.remedy)
+                return Result("failed", problem=Problem(str(error), error.problem.remedy))
             ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=(error.problem.cause,)))
             await ctx.cancel.pause(AGAIN)
             continue

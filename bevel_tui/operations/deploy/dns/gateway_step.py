@@ -14,6 +14,7 @@ from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, skip_fo
 from bevel_tui.records.events import AddressKnown, Notice, StepWaiting
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import Object, get_annotations, get_spec
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import AddressStep
 from bevel_tui.records.text.shell import kubectl, quoted
 
@@ -54,9 +55,11 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
             if seconds_left <= 0:
                 return Result(
                     "failed",
-                    f"{step.title} does not expose "
-                    f"{'ports' if len(missing) > 1 else 'port'} {', '.join(map(str, missing))}.",
-                    _advise_ports(ctx.access(step).context, step, missing),
+                    problem=Problem(
+                        f"{step.title} does not expose "
+                        f"{'ports' if len(missing) > 1 else 'port'} {', '.join(map(str, missing))}.",
+                        _advise_ports(ctx.access(step).context, step, missing),
+                    ),
                 )
             seconds_left -= 1.0
         await object_cache.changed(stamp, 1.0)

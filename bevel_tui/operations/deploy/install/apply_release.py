@@ -44,6 +44,7 @@ from bevel_tui.records.labels import (
 )
 from bevel_tui.records.network import CURRENT_DEFAULTS
 from bevel_tui.records.objects import get_labels, get_metadata
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
@@ -66,8 +67,9 @@ async def apply_release(
         decision = result
     return Result(
         "failed",
-        _UNRECORDED,
-        "Check that the cluster is responding and accepting changes, then run the same command again.",
+        problem=Problem(
+            _UNRECORDED, "Check that the cluster is responding and accepting changes, then run the same command again."
+        ),
     )
 
 
@@ -77,7 +79,9 @@ async def _apply_once(
     """Run Helm once. Return the decision for another attempt if Helm succeeds but cannot record that."""
     repair, located = decision.repair, decision.located
     if repair is None or repair.verb is None or located is None:
-        return Result("failed", f"bevel-tui cannot continue with release {step.release}: {decision.cause}")
+        return Result(
+            "failed", problem=Problem(f"bevel-tui cannot continue with release {step.release}: {decision.cause}")
+        )
     _report_repair(ctx, step, decision)
     digest = KEPT
     if decision.form is None:
@@ -273,18 +277,21 @@ def _failure_result(ctx: RunContext, step: ReleaseStep, outcome: Outcome, findin
     if outcome.reason in {"cancelled", "killed"} and finding is None and ctx.cancel.stopping.is_set():
         return Result("cancelled", "stopped while Helm was running; the next run repairs the release")
     if finding is not None:
-        return Result("failed", finding.cause, finding.remedy)
+        return Result("failed", problem=Problem(finding.cause, finding.remedy))
     message = outcome.error or "Helm did not report a reason"
     if outcome.reason == "render":
         ctx.progress.codes.add(Code.CHART_RENDER)
         return Result(
-            "failed", f"Chart {step.chart} cannot be rendered: {message}", _RENDER, code=str(Code.CHART_RENDER)
+            "failed",
+            problem=Problem(f"Chart {step.chart} cannot be rendered: {message}", _RENDER, code=str(Code.CHART_RENDER)),
         )
     if outcome.reason == "pending":
         return Result(
             "failed",
-            message,
-            "Another Helm operation is changing the release. Wait for the operation to finish, "
-            "then run the same command again.",
+            problem=Problem(
+                message,
+                "Another Helm operation is changing the release. Wait for the operation to finish, "
+                "then run the same command again.",
+            ),
         )
-    return Result("failed", f"Helm: {message}", None)
+    return Result("failed", problem=Problem(f"Helm: {message}"))

@@ -15,6 +15,7 @@ from bevel_tui.plan.ownership import senders
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import HandoffMoved
 from bevel_tui.records.labels import network_labels
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ContainerLog, HandoffStep, ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import kubectl
 
@@ -52,7 +53,7 @@ async def perform(ctx: RunContext, step: HandoffStep) -> Result:
                 ctx, step, material, f"{step.target_cluster}/{target.namespace}/{target.kind} {target.name}", origin
             )
         return Result("ok" if written else "unchanged")
-    return Result("failed", f"{step.id} names no target")
+    return Result("failed", problem=Problem(f"{step.id} names no target"))
 
 
 def _needs_no_handoff(ctx: RunContext, step: HandoffStep) -> bool:

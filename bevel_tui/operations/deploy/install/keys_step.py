@@ -14,6 +14,7 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.platforms.registry import node_keys
 from bevel_tui.records.labels import network_labels
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import KeysStep, ObjectRef
 from bevel_tui.records.text.shell import kubectl
 
@@ -50,8 +51,10 @@ def _check_existing_keys(step: KeysStep, data: dict[str, str], context: str) -> 
         return Result("unchanged")
     return Result(
         "failed",
-        f"Secret {step.namespace}/{step.name} exists, but has no value for {', '.join(lacking)}: Bevel's hook leaves "
-        f"the Secret incomplete when the hook generates the keys.",
-        f"If the node is installed, uninstall it. Then delete the Secret "
-        f"({kubectl(context, step.namespace)} delete secret {step.name}) and run the same command again.",
+        problem=Problem(
+            f"Secret {step.namespace}/{step.name} exists, but has no value for {', '.join(lacking)}: Bevel's hook leaves "
+            f"the Secret incomplete when the hook generates the keys.",
+            f"If the node is installed, uninstall it. Then delete the Secret "
+            f"({kubectl(context, step.namespace)} delete secret {step.name}) and run the same command again.",
+        ),
     )

@@ -10,6 +10,7 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import get_status
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import NamespaceStep, ObjectRef
 from bevel_tui.records.text.shell import kubectl
 
@@ -26,9 +27,11 @@ async def perform(ctx: RunContext, step: NamespaceStep) -> Result:
     if get_status(existing_namespace).get("phase") == "Terminating":
         return Result(
             "failed",
-            f"Namespace {name} is being deleted{_deletion_reasons(existing_namespace)}.",
-            f"Wait until the namespace is deleted. If this takes too long, find out why: {kubectl(ctx.access(step).context)} "
-            f"get namespace {name} -o yaml",
+            problem=Problem(
+                f"Namespace {name} is being deleted{_deletion_reasons(existing_namespace)}.",
+                f"Wait until the namespace is deleted. If this takes too long, find out why: {kubectl(ctx.access(step).context)} "
+                f"get namespace {name} -o yaml",
+            ),
         )
     return Result("unchanged")
 

@@ -21,6 +21,7 @@ from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.events import Notice, StepWaiting
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ReleaseStep
 
 #: by the id of a step, the steps that it waits for; these precede it
@@ -140,7 +141,7 @@ async def wait_for_turn(ctx: RunContext, step: ReleaseStep) -> Result | None:
             raise
     if ctx.cancel.expired and reasons:
         remedy = "Bring the missing nodes back, then run the same command again. `bevel-tui diagnose` finds the cause."
-        return Result("timed-out", f"the run reached its time limit. {reasons[-1]}", remedy)
+        return Result("timed-out", problem=Problem(f"the run reached its time limit. {reasons[-1]}", remedy))
     return Result("timed-out" if ctx.cancel.expired else "cancelled", "stopped before its node's turn")
 
 

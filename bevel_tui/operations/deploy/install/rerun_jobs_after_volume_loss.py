@@ -13,6 +13,7 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.records.events import Notice
 from bevel_tui.records.kubernetes.readiness import judge_readiness
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import kubectl
 
@@ -35,7 +36,10 @@ async def repeat_jobs(ctx: RunContext, step: ReleaseStep, names: Iterable[str]) 
             if state == "failed":
                 command = f"{kubectl(ctx.access(step).context, step.namespace)} logs job/{name} --all-containers"
                 return Result(
-                    "failed", f"Job {name} failed when it was rerun", f"Find the cause, then deploy again: {command}"
+                    "failed",
+                    problem=Problem(
+                        f"Job {name} failed when it was rerun", f"Find the cause, then deploy again: {command}"
+                    ),
                 )
             if await ctx.cancel.pause(_AGAIN):
                 return Result("cancelled", f"stopped while Job {name} was being rerun")

@@ -17,6 +17,7 @@ from bevel_tui.plan.decide.returning_nodes import ForgetfulNodes
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.objects import get_name
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.text.shell import kubectl
 
@@ -69,7 +70,9 @@ async def _restart_node(ctx: RunContext, step: ReleaseStep, other_node: ReleaseS
     except BevelError:
         return Result(
             "failed",
-            f"{node.name} has not participated in consensus since it restarted, so {names} cannot rejoin",
-            f"Find the cause, then deploy again: {kubectl(node.access.context, node.namespace)} logs {get_name(pods[0])}",
+            problem=Problem(
+                f"{node.name} has not participated in consensus since it restarted, so {names} cannot rejoin",
+                f"Find the cause, then deploy again: {kubectl(node.access.context, node.namespace)} logs {get_name(pods[0])}",
+            ),
         )
     return Result("cancelled", f"stopped while {node.name} was restarting") if ctx.cancel.stopping.is_set() else None

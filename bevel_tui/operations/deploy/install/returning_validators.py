@@ -15,6 +15,7 @@ from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.running.questions import NewestBlocks
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, StepWaiting
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.text.shell import kubectl
 
@@ -88,9 +89,11 @@ def _no_blocks_result(ctx: RunContext, late: list[ReleaseStep]) -> Result:
     )
     return Result(
         "failed",
-        f"{', '.join(node.release for node in late)} received no blocks from the nodes that have the ledger up to block "
-        f"{returning.height}. If one more validator started, the validators would create a new ledger.",
-        "Check whether the nodes can reach each other (bevel-tui check). A node never dials a peer whose name had no "
-        f"record when the node started. In that case, {retry_remedy}",
-        code=str(Code.DESTRUCTIVE),
+        problem=Problem(
+            f"{', '.join(node.release for node in late)} received no blocks from the nodes that have the ledger up to block "
+            f"{returning.height}. If one more validator started, the validators would create a new ledger.",
+            "Check whether the nodes can reach each other (bevel-tui check). A node never dials a peer whose name had no "
+            f"record when the node started. In that case, {retry_remedy}",
+            code=str(Code.DESTRUCTIVE),
+        ),
     )

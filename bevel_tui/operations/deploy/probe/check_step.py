@@ -29,6 +29,7 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.checks import Ready
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import CheckDone, StepWaiting
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import CheckStep, Endpoint, ReleaseStep
 
 STOPPED = Result("cancelled", "stopped while checking")
@@ -206,4 +207,4 @@ def summarize_results(results: list[CheckResult]) -> Result:
         return Result("ok")
     first = failed[0]
     more = f" (and {len(failed) - 1} more of {len(results)} checks)" if len(failed) > 1 else ""
-    return Result("failed", f"{first.target}: {first.summary}{more}", first.remedy)
+    return Result("failed", problem=Problem(f"{first.target}: {first.summary}{more}", first.remedy or ""))

@@ -40,6 +40,7 @@ from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import DnsRecord
 from bevel_tui.records.objects import get_spec
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import AddressStep, CheckStep, DnsStep, Endpoint
 from bevel_tui.records.text.address_names import read_address
 
@@ -431,20 +432,26 @@ class LiveReach:
         """Resolve these names in a pod in `namespace`."""
         place = place_in(self._network, access.name)
         if place is None or not self._network.probe.pods:
-            return cluster_paths.PodReport(access.name, skipped="the preset disables pods for checks (probe.pods)")
+            return cluster_paths.PodReport(
+                access.name, problem=Problem("the preset disables pods for checks (probe.pods)")
+            )
         questions = [HostQuestion(name) for name in names]
         inside = replace(place, namespace=namespace)
         return await run_probe(access, self._network, inside, questions, patience=self._network.probe.timeout)
 
     async def _run_probe(self, access: ConnectedCluster, questions: list[HostQuestion]) -> cluster_paths.PodReport:
         if not self._network.probe.pods:
-            return cluster_paths.PodReport(access.name, skipped="the preset disables pods for checks (probe.pods)")
+            return cluster_paths.PodReport(
+                access.name, problem=Problem("the preset disables pods for checks (probe.pods)")
+            )
         place = place_in(self._network, access.name)
         if place is None:
-            return cluster_paths.PodReport(access.name, skipped="none of your organizations is in this cluster")
+            return cluster_paths.PodReport(
+                access.name, problem=Problem("none of your organizations is in this cluster")
+            )
         if not questions:
             return cluster_paths.PodReport(
-                access.name, namespace=place.namespace, skipped="none of the network's host names resolves"
+                access.name, namespace=place.namespace, problem=Problem("none of the network's host names resolves")
             )
         return await run_probe(access, self._network, place, questions, patience=self._network.probe.timeout)
 

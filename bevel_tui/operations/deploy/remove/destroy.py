@@ -52,6 +52,7 @@ from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, ReleaseApplied, StepWaiting
 from bevel_tui.records.kubernetes.permit import Permit
 from bevel_tui.records.labels import FOR_CONTRACTS, HOME, MANAGED_BY, NETWORK, US, is_ours
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
 from bevel_tui.records.text.shell import kubectl
@@ -205,9 +206,11 @@ class Removal:
             if error.status == 401:
                 self.run.progress.codes.add(Code.ACCESS_DENIED)
             retry_remedy = "Run the same command again. It skips objects that have already been removed."
-            return Result("failed", describe_error(access.context, error), remedy_for(error, retry_remedy))
+            return Result(
+                "failed", problem=Problem(describe_error(access.context, error), remedy_for(error, retry_remedy))
+            )
         except (Forbidden, NoAnswer) as error:
-            return Result("failed", error.message, error.remedy, code=str(error.code))
+            return Result("failed", problem=Problem(error.message, error.remedy, code=str(error.code)))
 
     async def _remove_by_kind(self, step: Step, access: ConnectedCluster) -> Result:
         if isinstance(step, ReleaseStep):
@@ -276,8 +279,10 @@ class Removal:
                 return Result("cancelled", "stopped while Helm was running")
             return Result(
                 "failed",
-                f"Helm: {outcome.error}",
-                "Run the same command again. It skips objects that have already been removed.",
+                problem=Problem(
+                    f"Helm: {outcome.error}",
+                    "Run the same command again. It skips objects that have already been removed.",
+                ),
             )
         self.run.emit(
             ReleaseApplied(
@@ -378,8 +383,10 @@ class Removal:
         names = ", ".join(ref.name for ref in await terminating_crds.definitions_being_deleted(access.client, step))
         return Result(
             "failed",
-            f"CustomResourceDefinition {names} is still being deleted after {DEFINITION_GONE:.0f} s.",
-            "Check all namespaces for remaining objects of that kind (kubectl get), then run the same command again.",
+            problem=Problem(
+                f"CustomResourceDefinition {names} is still being deleted after {DEFINITION_GONE:.0f} s.",
+                "Check all namespaces for remaining objects of that kind (kubectl get), then run the same command again.",
+            ),
         )
 
 

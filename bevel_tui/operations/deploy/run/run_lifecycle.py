@@ -49,6 +49,7 @@ from bevel_tui.records.events import (
     StepRequeued,
     StepStarted,
 )
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import CheckStep, Step
 
 
@@ -280,7 +281,10 @@ class Run:
             ):  # the stop came after the last step, and the rollback has removed everything
                 outcome, code = "interrupted", ExitCode.INTERRUPTED
             if outcome != "ok" and worst_step is not None:
-                message, remedy = f"{worst_step[0]}: {worst_step[1].reason}", worst_step[1].remedy
+                step_id, result = worst_step
+                message = f"{step_id}: {result.reason}"
+                if result.problem is not None:
+                    remedy = result.problem.remedy or None
             elif outcome == "interrupted":
                 message = "Interrupted."
         self.emit(
@@ -329,6 +333,7 @@ class Run:
             )
             return
         self.progress.record_result(step.id, result)
+        problem = result.problem or Problem("")
         self.emit(
             StepFinished(
                 step=step.id,
@@ -337,8 +342,8 @@ class Run:
                 outcome=result.outcome,
                 duration=duration_of(result),
                 reason=result.reason,
-                remedy=result.remedy,
-                code=result.code,
+                remedy=problem.remedy or None,
+                code=problem.code or None,
                 kept_by=result.kept_by,
             )
         )

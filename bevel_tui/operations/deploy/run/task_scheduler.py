@@ -14,6 +14,7 @@ from dataclasses import dataclass, field, replace
 from typing import Literal, Protocol
 
 from bevel_tui.clusters.stop_pause_retry import GRACE, Cancellation, RunControl
+from bevel_tui.records.problem import Problem
 
 Outcome = Literal["ok", "unchanged", "failed", "timed-out", "skipped", "cancelled"]
 #: outcomes after which dependants may start
@@ -48,20 +49,25 @@ class Result:
     """The result of a task. `started` and `finished` are event loop times, or None if the task never ran. `parts`
     contains the times at which the task reached its parts.
 
-    `reason` is only for people. `blocked_by` is the task whose failure caused this one to be skipped. `is_foreign`: another
+    A task that failed or timed out has a `problem`. The others may have a `note` for people.
+    `blocked_by` is the task whose failure caused this one to be skipped. `is_foreign`: another
     operator runs this task, or one that it needs. `kept_by` is the program that applies what a removal has left.
     """
 
     outcome: Outcome
-    reason: str | None = None
-    remedy: str | None = None
+    note: str | None = None
+    problem: Problem | None = None
     started: float | None = None
     finished: float | None = None
-    code: str | None = None
     parts: Mapping[Hashable, float] = field(default_factory=dict, hash=False)
     blocked_by: str | None = None
     is_foreign: bool = False
     kept_by: str | None = None
+
+    @property
+    def reason(self) -> str | None:
+        """Why the task has this outcome."""
+        return self.problem.cause if self.problem is not None else self.note
 
 
 def skip_for(need: str, *, is_foreign: bool = False) -> Result:
@@ -355,9 +361,9 @@ class _Run:
                 result = await self.perform(task, hold)
         except TimeoutError as error:
             if deadline.expired():
-                result = Result("timed-out", f"not finished within {self.deadlines[task.id][1]:g} s")
+                result = Result("timed-out", problem=Problem(f"not finished within {self.deadlines[task.id][1]:g} s"))
             else:
-                result = Result("failed", str(error) or "no response in time")
+                result = Result("failed", problem=Problem(str(error) or "no response in time"))
         except asyncio.CancelledError:
             current = asyncio.current_task()
             if self.cancel.aborting.is_set():
@@ -365,9 +371,9 @@ class _Run:
             elif current is not None and current.cancelling():
                 raise
             else:  # an operation inside was cancelled, not the task
-                result = Result("failed", "another program cancelled an operation")
+                result = Result("failed", problem=Problem("another program cancelled an operation"))
         except Exception as error:
-            result = Result("failed", f"{type(error).__name__}: {error}")
+            result = Result("failed", problem=Problem(f"{type(error).__name__}: {error}"))
         finally:
             self.deadlines.pop(task.id, None)
         return replace(result, started=started, finished=loop.time(), parts=hold.parts)
@@ -377,9 +383,8 @@ class _Run:
         failed = [n for n in task.parts if n in self.results and self.results[n].outcome in {"failed", "timed-out"}]
         if result.outcome != "timed-out" or not failed or self.cancel.expired:
             return result
-        return replace(
-            result, outcome="failed", reason=f"{result.reason}; {failed[0]}, which it depends on, has failed"
-        )
+        cause = f"{result.reason}; {failed[0]}, which it depends on, has failed"
+        return replace(result, outcome="failed", problem=replace(result.problem or Problem(cause), cause=cause))
 
     def _finish_task(self, task: Task, result: Result) -> None:
         result = self._explain_timeout(task, result)
@@ -406,7 +411,7 @@ class _Run:
 
     def _aborted_result(self) -> Result:
         if self.cancel.expired:
-            return Result("timed-out", "the run reached its time limit")
+            return Result("timed-out", problem=Problem("the run reached its time limit"))
         return Result("cancelled", "stopped")
 
     async def _cancel_running(self, grace: float) -> None:
