@@ -7,7 +7,7 @@ the affected parts are created again. `node_effects` adds what happens to single
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 from bevel_tui.network.access_effects import list_access_effects
@@ -77,11 +77,8 @@ TABLE: tuple[GenesisField, ...] = (
 )
 
 
-def list_effects(past: PermanentFacts, wanted: Network, listed: Mapping[str, str] | None = None) -> tuple[Effect, ...]:
-    """The effects of a change from `past`, which is settled, to `wanted`. Those on single nodes are not included.
-
-    `listed` is as in `list_membership_effects`.
-    """
+def list_effects(past: PermanentFacts, wanted: Network) -> tuple[Effect, ...]:
+    """The effects of a change from `past`, which is settled, to `wanted`. Those on single nodes are not included."""
     wanted = resolve_defaults(wanted, past.deployed, past.founding)
     fixed = tuple(_find_genesis_changes(past.founding, wanted))
     if any(effect.path == "platform.type" for effect in fixed):
@@ -97,7 +94,7 @@ def list_effects(past: PermanentFacts, wanted: Network, listed: Mapping[str, str
     if any(effect.kind in {"found", "never"} for effect in effects):  # this ledger ends, or nothing changes
         return effects
     moved = {effect.name for effect in effects if effect.kind == "move"}
-    return (*effects, *list_membership_effects(past, wanted, moved, listed))
+    return (*effects, *list_membership_effects(past, wanted, moved))
 
 
 def _find_genesis_changes(founding: Network, wanted: Network) -> Iterator[Effect]:

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.network.stop_rule import join_names
@@ -20,8 +20,29 @@ KEYS = "keys/"
 
 
 def list_memberships(past: PermanentFacts, wanted: Network | None = None) -> list[Membership]:
-    """The lists that the ledger has on its way to `wanted`. Without `wanted`, those that it has now."""
-    return list(platform(past.founding.platform.type).list_memberships(past, wanted or past.applied))
+    """The lists that the ledger has on its way to `wanted`. Without `wanted`, those that it has now.
+
+    The ledger's answer (`past.listed`) outweighs the records.
+    """
+    wanted = wanted or past.applied
+    return [_correct_by_ledger(recorded, past, wanted) for recorded in _list_recorded(past, wanted)]
+
+
+def _list_recorded(past: PermanentFacts, wanted: Network) -> list[Membership]:
+    module = platform(past.founding.platform.type).members()
+    return [] if module is None else list(module.list_memberships(past, wanted))
+
+
+def needs_ledger_lists(past: PermanentFacts, wanted: Network, replaced: Collection[str] = ()) -> bool:
+    """Whether the ledger's answer matters for a change. Any node that loses its key may have been voted in by hand."""
+    kind = platform(past.founding.platform.type)
+    module = kind.members()
+    if module is None or "member_reader" not in kind.modules:
+        return False
+    staying = {node for node in list_nodes(wanted) if node[0] not in replaced}
+    if any(node not in staying for role in module.ROLES for node in list_nodes_with_keys(past, role)):
+        return True
+    return any(membership.has_updates for membership in module.list_memberships(past, wanted))
 
 
 def list_absent_members(membership: Membership, network: Network, replaced: Collection[str] = ()) -> list[Member]:
@@ -30,17 +51,12 @@ def list_absent_members(membership: Membership, network: Network, replaced: Coll
     return [one for one in membership.members if not (one.runs_until_removed or (one.has_key and one.node in nodes))]
 
 
-def list_membership_effects(
-    past: PermanentFacts, wanted: Network, replaced: Collection[str] = (), listed: Mapping[str, str] | None = None
-) -> list[Effect]:
-    """What a change of the preset does to the ledger's lists. The organizations in `replaced` get new keys.
-
-    `listed` is the ledger's own answer: the name of each member by its key. Without it, the records count.
-    """
+def list_membership_effects(past: PermanentFacts, wanted: Network, replaced: Collection[str] = ()) -> list[Effect]:
+    """What a change of the preset does to the ledger's lists. The organizations in `replaced` get new keys."""
     present, planned = set(list_nodes_with_keys(past)), set(list_nodes(wanted))
     effects: dict[tuple[str, str], Effect] = {}
-    for recorded in list_memberships(past, wanted):
-        membership = recorded if listed is None else _correct_by_ledger(recorded, listed, planned - present)
+    for recorded in _list_recorded(past, wanted):
+        membership = _correct_by_ledger(recorded, past, wanted)
         absent = list_absent_members(membership, wanted, replaced)
         leaving = [member for member in absent if member.node in present]
         # a ledger remembers the keys of members that it no longer counts
@@ -50,35 +66,71 @@ def list_membership_effects(
     return list(effects.values())
 
 
-def _correct_by_ledger(
-    recorded: Membership, listed: Mapping[str, str], joining: Collection[tuple[str, str]]
-) -> Membership:
-    """The list with the members that the ledger counts, and those that join. Nobody vouches for one that no record knows."""
-    if recorded.count_needed is None:
+def _correct_by_ledger(recorded: Membership, past: PermanentFacts, wanted: Network) -> Membership:
+    """The list with the members that the ledger has, and with the changes that the deployment makes."""
+    listed = past.listed.members.get(recorded.list_name)
+    if listed is None:
         return recorded
-    known = {member.release: member for member in recorded.members}
-    members = [known.get(name) or Member("an unknown organization", name) for name in listed.values()]
-    members += [member for member in recorded.members if member.node in joining and member not in members]
-    return replace(recorded, members=tuple(members), needed=recorded.count_needed(len(members)))
+    planned, present = set(list_nodes(wanted)), set(list_nodes_with_keys(past))
+    joining = [member for member in recorded.members if member.node in planned - present]
+    # If the ledger lacks some of the members that only a count can recognize, it may still have those that leave.
+    candidates = sorted((*recorded.members, *recorded.removed), key=lambda member: member.node in planned)
+    members = _identify_members(listed, past.listed.node_keys, candidates, joining)
+    members += [member for member in joining if member not in members]
+    staying = tuple(member for member in members if member not in recorded.removed)
+    removed = tuple(member for member in members if member in recorded.removed)
+    return replace(recorded, members=staying, removed=removed, needed=recorded.count_needed(len(staying)))
+
+
+def _identify_members(
+    listed: Mapping[str, str],
+    node_keys: Mapping[tuple[str, str], str],
+    candidates: Sequence[Member],
+    joining: Collection[Member],
+) -> list[Member]:
+    """The member behind each listed key.
+
+    A node is recognized by its key. If its key cannot be read, it is recognized by the ledger's name for it. If the ledger
+    has no names, it is taken for the owner of one of the remaining keys. All other keys are those of strangers.
+    """
+    recorded, remaining = {member.node: member for member in candidates}, dict(listed)
+    members = []
+    for node, key in node_keys.items():
+        if remaining.pop(key, None) is not None:
+            members.append(recorded.get(node) or Member(*node, is_recorded=False))
+    for member in recorded.values():
+        is_new = member in joining and member.has_key
+        names = {member.release} if is_new else {member.release, ""}
+        keys = [key for key, name in remaining.items() if name.partition(".")[0] in names]
+        if keys and member.node not in node_keys:
+            del remaining[keys[0]]
+            members.append(member)
+    return members + [Member("", name or key, is_recorded=False) for key, name in remaining.items()]
 
 
 def _judge_departure(membership: Membership, absent: list[Member], leaving: list[Member]) -> Iterator[Effect]:
-    if not leaving or not membership.needed:
+    """`absent` are the listed members that will not run, and `leaving` those of them that run now."""
+    departing = [*leaving, *membership.removed]
+    if not departing or not membership.needed:
         return
     total, role = len(membership.members), membership.role
-    remaining, names = total - len(absent), join_names(leaving)
-    subject = membership.subject or ", ".join(dict.fromkeys(member.organization for member in leaving))
+    remaining = total - len(absent)
+    subject = membership.subject or ", ".join(dict.fromkeys(member.organization for member in departing))
+    kept = [one for one in leaving if membership.keeps_leavers or not (one.is_recorded or membership.is_interim)]
     if remaining < membership.needed:
         count = (
             f"it needs {membership.needed} of the {total} {role}s that the ledger lists, and {remaining} would remain"
         )
-        sentence = f"without {names}, {membership.service} would stop for good: {f'{count}; ' if total > 1 else ''}"
+        if strangers := [member.release for member in absent if not member.organization]:
+            count += f" (bevel-tui does not count on {join_names(strangers)}, which no node of the preset owns)"
+        sentence = f"without {join_names(departing)}, {membership.service} would stop for good: "
+        sentence += f"{count}; " if total > 1 else ""
         yield make_effect(membership.code, subject, sentence + membership.advice, "risk", membership.consent)
-    elif membership.keeps_leavers:
+    elif kept:
         spare = remaining - membership.needed
         sentence = (
-            f"the ledger keeps {names} in its list of {total} {role}s as failed, so it tolerates the failure of "
-            f"{spare or 'no'} more"
+            f"the ledger keeps {join_names(kept)} in its list of {total} {role}s as failed, so it tolerates the failure "
+            f"of {spare or 'no'} more"
         )
         yield make_effect("member-stays-listed", subject, sentence, "warning")
 

@@ -14,7 +14,7 @@ from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.platforms.common.naming import PortMap
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.platforms.common.permanent_facts import LedgerLists, PermanentFacts
 from bevel_tui.platforms.common.shared_names import given_ports
 from bevel_tui.platforms.names_and_ports import nodes, p2p_range
 from bevel_tui.platforms.registry import platform
@@ -37,6 +37,7 @@ def predict_facts(past: Facts, network: Network, taken: TakenPorts | None = None
         is_complete=True,
         completed=None,
         leaving=(),
+        listed=LedgerLists(),
     )
 
 

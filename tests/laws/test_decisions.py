@@ -17,6 +17,7 @@ from hypothesis import strategies as st
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.plan.running.running import Forbidden, NoAnswer
+from bevel_tui.platforms.common.membership import list_nodes
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import AddressStep, ObjectRef, ReleaseStep
 from tests.laws.world import World
@@ -317,6 +318,39 @@ def test_no_removal_costs_the_quorum_without_consent(ledger, leaving, is_stopped
         if ledger == "fabric":  # orderers that run are removed from the list one by one, with their own votes
             listed = former if is_stopped and name == leaving[0] else members
         assert count_needed is None or sum(map(counts.get, members)) >= count_needed(sum(map(counts.get, listed)))
+
+
+@pytest.mark.parametrize(
+    ("ledger", "list_name", "leaving"),
+    [
+        ("indy", "stewards", "gamma"),
+        ("substrate", "authorities", "gamma"),
+        ("fabric", "allchannel/consenters", "gamma"),
+    ],
+)
+@draw_cases(4)
+@given(st.integers(0, 5))
+@example(0)
+@example(4)
+def test_members_added_by_hand_count_for_the_quorum(ledger, list_name, leaving, strangers):
+    world, (field, count_needed) = deploy_in_turn((ledger,)), QUORUMS[ledger]
+    nodes = list_nodes(make_network(ledger), field.removesuffix("s"))
+    names = [*(release for _, release in nodes), *(f"stranger-{number}" for number in range(strangers))]
+    world.ledger_lists = {list_name: {f"key of {name}": name for name in names}}
+    remaining = sum(owner != leaving for owner, _ in nodes)
+    total = (remaining if ledger == "fabric" else len(nodes)) + strangers
+    network = make_network(ledger, members=tuple(name for name in ORGANIZATIONS if name != leaving))
+    proposal = world.propose(network, allowed=(leaving,))
+    assert (proposal.error is None) == (remaining >= count_needed(total))
+    assert "members-from-records" not in [notice.code for notice in proposal.notices]
+
+
+@ledgers
+def test_a_silent_ledger_is_reported_only_if_it_matters(ledger):
+    world = deploy_in_turn((ledger,))
+    assert not world.propose(make_network(ledger)).notices
+    notices = world.propose(make_network(ledger, members=ORGANIZATIONS[:2])).notices
+    assert [notice.code for notice in notices] == ([] if "corda" in ledger else ["members-from-records"])
 
 
 # ---------------------------------------------------------------- absent, forbidden, or no answer

@@ -25,7 +25,16 @@ from bevel_tui.plan.running.questions import (
     NewestBlocks,
     ReleaseValues,
 )
-from bevel_tui.plan.running.running import NotObserved, ObjectList, ObservedCluster, OneObject, Releases, Running
+from bevel_tui.plan.running.running import (
+    NoAnswer,
+    NotObserved,
+    ObjectList,
+    ObservedCluster,
+    OneObject,
+    Releases,
+    Running,
+)
+from bevel_tui.records.errors import Code
 from bevel_tui.records.labels import DEFAULTS, HOME, NETWORK, RESTORED, network_labels
 from bevel_tui.records.objects import get_labels, ref_of
 from bevel_tui.records.release_revision import group_revisions
@@ -58,6 +67,8 @@ class World:
         self.failures = {}
         #: the newest block that every node reports
         self.height = 0
+        #: the ledger's own lists of members; None if no node answers
+        self.ledger_lists = None
 
     def copy(self):
         other = copy.copy(self)
@@ -199,7 +210,7 @@ class _Answers(dict):
         if isinstance(question, ChainHeight):
             return self.world.height
         if isinstance(question, LedgerMembers):
-            return None  # no node answers, so the records count
+            return self.world.ledger_lists or NoAnswer(Code.LEDGER_UNREACHABLE, "No node answers.")
         if isinstance(question, NewestBlocks):
             return dict.fromkeys(question.nodes, self.world.height)
         context = self.clusters[question.cluster].context

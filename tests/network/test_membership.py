@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import Past, of_data, to_data
-from bevel_tui.platforms.common.permanent_facts import Installed
+from bevel_tui.platforms.common.membership import list_nodes
+from bevel_tui.platforms.common.permanent_facts import Installed, LedgerLists
 from bevel_tui.platforms.indy.ledger_transactions import list_validators
-from tests.network.documents import CORDA, ENTERPRISE, FABRIC, INDY, SUBSTRATE, change, network
+from tests.network.documents import BESU, CORDA, ENTERPRISE, FABRIC, INDY, QUORUM, SUBSTRATE, change, network
 
 CODES = {"quorum-lost", "too-few-consenters", "too-few-voters", "member-stays-listed", "listed-keys-deleted"}
 LOST, STAYS = [("quorum-lost", "risk", "quorum")], [("member-stays-listed", "warning", "")]
@@ -105,5 +108,79 @@ def test_the_pools_answer_outweighs_the_records(leaving, later_transactions, cod
         f"{name}-steward-{n + 1}" for name, count in (("university", 4), ("beta", leaving)) for n in range(count)
     ]
     listed = list_validators([*(write_node(alias, "VALIDATOR") for alias in aliases), *later_transactions])
-    effects = list_effects(Past.of(network(add(INDY, beta={"stewards": leaving}))), network(INDY), listed)
+    past = Past.of(network(add(INDY, beta={"stewards": leaving})))
+    effects = list_effects(replace(past, listed=LedgerLists({"stewards": listed})), network(INDY))
     assert [effect.code for effect in effects if effect.code in CODES] == codes
+
+
+def ask_ledger(document, list_name, role, *, added=(), removed=(), unseen=()):
+    """The past with the answer of a ledger whose list was changed by hand. `removed` are positions in the preset."""
+    past = Past.of(network(document))
+    keys = {node: f"key of {node[1]}" for node in list_nodes(past.applied)}
+    names = [release for index, (_, release) in enumerate(list_nodes(past.applied, role)) if index not in removed]
+    members = {list_name: {f"key of {name}": "" for name in (*names, *added)}}
+    return replace(
+        past, listed=LedgerLists(members, {node: key for node, key in keys.items() if node[0] not in unseen})
+    )
+
+
+def count_validators(document, count):
+    return change(document, (f"organizations.0.{document['platform']['type']}.validators", count))
+
+
+@pytest.mark.parametrize("document", [BESU, QUORUM], ids=["besu", "quorum"])
+@pytest.mark.parametrize(
+    ("before", "after", "votes", "codes"),
+    [
+        (4, 1, {}, []),
+        (4, 1, {"unseen": ["supplychain"]}, []),
+        (4, 2, {"added": ["stranger"]}, []),
+        (4, 1, {"added": ["stranger"]}, ["quorum-lost"]),
+        (4, 1, {"added": ["stranger"], "unseen": ["supplychain"]}, ["quorum-lost"]),
+        (4, 2, {"added": ["stranger"], "removed": [1]}, ["quorum-lost"]),
+        (4, 3, {"added": ["a", "b", "c"], "removed": [3]}, []),
+    ],
+)
+def test_validators_voted_in_or_out_by_hand_count(document, before, after, votes, codes):
+    past = ask_ledger(count_validators(document, before), "validators", "validator", **votes)
+    effects = list_effects(past, network(count_validators(document, after)))
+    assert [effect.code for effect in effects if effect.code in CODES] == codes
+
+
+@pytest.mark.parametrize(("validators", "code"), [(1, "quorum-lost"), (4, "member-stays-listed")])
+def test_a_member_node_that_was_voted_in_counts(validators, code):
+    document = count_validators(BESU, validators)
+    past = ask_ledger(document, "validators", "validator", added=["member-carrier-1"])
+    assert code in [effect.code for effect in list_effects(past, network(change(document, ("organizations.1", ...))))]
+
+
+def test_an_authority_with_another_key_is_a_stranger():
+    past = ask_ledger(SUBSTRATE, "authorities", "validator", added=["stranger"], removed=[0])
+    assert [effect.code for effect in list_effects(past, network(SMALLER_CHAIN)) if effect.code in CODES] == [
+        "quorum-lost"
+    ]
+
+
+@pytest.mark.parametrize(("orderers", "codes"), [(2, []), (1, ["too-few-consenters"])])
+def test_consenters_added_by_hand_count(orderers, codes):
+    past = ask_ledger(FABRIC, "allchannel/consenters", "orderer", added=["stranger"])
+    effects = list_effects(past, network(change(FABRIC, ("organizations.0.fabric.orderers", orderers))))
+    assert [effect.code for effect in effects if effect.code in CODES] == codes
+
+
+@pytest.mark.parametrize(
+    ("listed", "signers", "is_refused"),
+    [
+        (["supplychain", "carrier", "beta"], 2, False),
+        (["supplychain", "carrier", "beta", "x"], 3, False),
+        (["supplychain", "carrier", "beta", "x", "y", "z"], 3, True),
+        (["supplychain"], 1, False),
+    ],
+)
+def test_a_channels_own_organizations_decide_who_signs(listed, signers, is_refused):
+    peer = {"peers": 1, "ca_admin": {"env": "B"}}
+    lists = LedgerLists({"allchannel/Application": {f"{name}MSP": name for name in listed}})
+    past = replace(Past.of(network(add(FABRIC, beta=peer))), listed=lists)
+    wanted = network(add(FABRIC, beta=peer, gamma=peer))
+    assert [len(update.signers) for update in past.after(wanted).ledger.updates] == [signers]
+    assert any(effect.code == "too-few-signers" for effect in list_effects(past, wanted)) == is_refused

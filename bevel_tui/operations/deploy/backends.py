@@ -13,8 +13,10 @@ from bevel_tui.clusters.helm.release_charts import ReleaseCharts
 from bevel_tui.clusters.interfaces import ChartProvider
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.run.backend_interface import MemberSource
 from bevel_tui.operations.deploy.run.reachability_interface import Reach
 from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.running.ledger_members import LedgerMembers
 
 
 def choose_charts(network: Network, options: RunOptions, clusters: Mapping[str, ConnectedCluster]) -> ReleaseCharts:
@@ -50,6 +52,14 @@ def _make_reach(network: Network, options: RunOptions) -> Reach:
     return LiveReach(network, options)
 
 
+async def _read_members(
+    clusters: Mapping[str, ConnectedCluster], question: LedgerMembers
+) -> Mapping[str, Mapping[str, str]]:
+    from bevel_tui.operations.deploy.ledger_access import read_ledger_members
+
+    return await read_ledger_members(clusters, question)
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Backends:
     """Factories for the backends, by default the real ones. Each is called once per run and may raise BevelError.
@@ -61,3 +71,4 @@ class Backends:
     driver: Callable[[RunOptions, Mapping[str, str]], Awaitable[HelmDriver]] = field(default=_choose_driver)
     charts: Callable[[Network, RunOptions, Mapping[str, ConnectedCluster]], ChartProvider] = field(default=_make_charts)
     reach: Callable[[Network, RunOptions], Reach] = field(default=_make_reach)
+    members: MemberSource = field(default=_read_members)

@@ -21,6 +21,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.dns.addresses import locate_endpoints
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.running.ledger_members import LedgerMembers
+from bevel_tui.plan.running.running import NoAnswer
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess, PodUnavailable
 from bevel_tui.platforms.common.pod_commands import PodCommand
 from bevel_tui.platforms.registry import platform
@@ -28,11 +29,14 @@ from bevel_tui.reachability.checks import SOCKETS
 from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.reachability.protocols.tls import Trust
-from bevel_tui.records.errors import BevelError
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.labels import FOR_CONTRACTS, network_labels
 from bevel_tui.records.objects import Object, get_labels
 from bevel_tui.records.steps import CheckStep, Endpoint, ObjectRef, SecretValue
+
+#: how many requests for the members may run into the preset's timeout, one after the other
+_MEMBER_TIMEOUTS = 6
 
 
 class ClusterLedger(ClusterPods):
@@ -171,12 +175,19 @@ class ClusterLedger(ClusterPods):
 
 async def read_ledger_members(
     clusters: Mapping[str, ConnectedCluster], question: LedgerMembers
-) -> Mapping[str, str] | None:
-    """The reader for that question."""
-    reader = platform(question.network.platform.type).member_reader()
+) -> Mapping[str, Mapping[str, str]]:
+    """The reader for that question. Raises NoAnswer."""
+    network = question.network
+    reader = platform(network.platform.type).member_reader()
     if reader is None:
-        return None
+        return {}
     try:
-        return await reader.read_members(ClusterLedger(question.network, question.plan, clusters))
-    except (LedgerUnreadable, BevelError, ApiError):
-        return None
+        async with asyncio.timeout(_MEMBER_TIMEOUTS * network.probe.timeout):
+            return await reader.read_members(network, ClusterLedger(network, question.plan, clusters))
+    except LedgerUnreadable as error:
+        reason = error.problem.cause
+    except (BevelError, ApiError) as error:
+        reason = error.message.rstrip(".")
+    except TimeoutError:
+        reason = "no node has answered in time"
+    raise NoAnswer(Code.LEDGER_UNREACHABLE, f"The ledger's list of members cannot be read: {reason}.")

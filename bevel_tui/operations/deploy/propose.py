@@ -19,7 +19,6 @@ from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.compare.newest_blocks import read_newest_blocks
 from bevel_tui.operations.deploy.dns.dns_cleanup import has_dns_records
-from bevel_tui.operations.deploy.ledger_access import read_ledger_members
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.plan.decide.auto_domains import require_domains
 from bevel_tui.plan.decide.decide import decide
@@ -99,7 +98,7 @@ def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, bac
 
     return {
         FormerCluster: connect,
-        LedgerMembers: partial(read_ledger_members, clusters),
+        LedgerMembers: partial(backends.members, clusters),
         NewestBlocks: read_blocks,
         ChainHeight: read_height,
         HasDnsRecords: read_dns,

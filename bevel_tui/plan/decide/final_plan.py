@@ -13,6 +13,7 @@ from bevel_tui.network.access_effects import list_access_effects
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.history import Past
+from bevel_tui.network.membership import needs_ledger_lists
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.build import refuse_new_network
 from bevel_tui.plan.decide import auto_domains, cluster_rules, lost_keys
@@ -23,16 +24,17 @@ from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.decide.single_node_clusters import choose_small_sizes
 from bevel_tui.plan.ownership import acting_in
 from bevel_tui.plan.running import stored_records
-from bevel_tui.plan.running.ledger_members import find_listed_members
+from bevel_tui.plan.running.ledger_members import find_ledger_lists
 from bevel_tui.plan.running.past import presume_defaults, presume_exposure, recall_past, resolve_recorded, settle_past
 from bevel_tui.plan.running.questions import ChainHeight
-from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.plan.running.running import NoAnswer, Running, apply_to_each
 from bevel_tui.plan.unapplied_changes import list_unapplied_changes
 from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import GENESIS, Effect, Fact
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.events import Notice
 from bevel_tui.records.network import Cluster
 from bevel_tui.records.steps import (
     ReleaseStep,
@@ -106,6 +108,7 @@ def _plan_existing_network(proposal: Proposal, past: Past) -> Proposal:
         read_height = partial(running.answer, ChainHeight(past.deployed, tuple(former_steps)))
         past = past.observe(proposal.network, running.time, running.get_if_connected, read_height)
         past = replace(past, leaving=_find_leaving_signers(proposal, past, former_steps))
+        proposal, past = _add_ledger_lists(proposal, past, former_steps)
     proposal = replace(
         proposal,
         former_record=past,
@@ -120,6 +123,24 @@ def _plan_existing_network(proposal: Proposal, past: Past) -> Proposal:
     return replace(
         proposal, tried_steps=tuple(tried_steps), removals=_find_removals(proposal, (*former_steps, *tried_steps))
     )
+
+
+def _add_ledger_lists(proposal: Proposal, past: Past, former_steps: tuple[Step, ...]) -> tuple[Proposal, Past]:
+    """Add the ledger's own lists of members to the past if the change depends on them, or a notice that it has not answered."""
+    if past.is_complete and proposal.network == past.applied:
+        return proposal, past
+    effects = list_effects(past, proposal.network)
+    moved = {effect.name for effect in effects if effect.kind == "move"}
+    if any(effect.kind in {"found", "never"} for effect in effects) or not needs_ledger_lists(
+        past, proposal.network, moved
+    ):
+        return proposal, past
+    try:
+        listed = find_ledger_lists(proposal.running, past, replace(proposal.plan, steps=former_steps))
+    except NoAnswer as silence:
+        text = f"{silence.message} bevel-tui counts the members from its records, which lack changes made by hand."
+        return replace(proposal, notices=(*proposal.notices, Notice(text=text, code="members-from-records"))), past
+    return proposal, replace(past, listed=listed)
 
 
 def _plan_applied(command: Command, past: Past) -> tuple[Step, ...]:
@@ -142,12 +163,7 @@ def _list_replaced(proposal: Proposal) -> list[Effect]:
 
 
 def _list_effects(proposal: Proposal, past: Past) -> tuple[Effect, ...]:
-    listed = None
-    if proposal.command.name == "deploy":
-        listed = find_listed_members(
-            proposal.running, past, proposal.network, replace(proposal.plan, steps=proposal.former_steps)
-        )
-    effects = list_effects(past, proposal.network, listed)
+    effects = list_effects(past, proposal.network)
     if GENESIS in proposal.command.allowed:  # earlier versions could only change a rule of the ledger in this way
         effects = tuple(
             replace(each, kind="found", reason=_ALLOWED_LEDGER)

@@ -1,37 +1,54 @@
-"""The ledger's own answer about its members.
+"""The ledger's own lists of members, by key.
 
-The records know what deployments have done. Only the ledger knows what its administrators have done since, such as the
-demotion of a node. Its nodes may be out of reach, so the records remain the fallback.
+The records know what deployments have done. Only the ledger knows what its administrators have done since, such as a vote
+for a validator. Its nodes may be out of reach. The answer is then `NoAnswer`, and the rules count from the records.
 """
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from bevel_tui.network.membership import list_membership_effects
-from bevel_tui.network.model import Network
+from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.running.running import Question, Running
-from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.plan.running.mounted_objects import read_secret_data
+from bevel_tui.plan.running.running import Forbidden, Question, Running, apply_to_each
+from bevel_tui.platforms import names_and_ports
+from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.permanent_facts import LedgerLists, PermanentFacts
 from bevel_tui.platforms.registry import platform
 
 
 @dataclass(frozen=True, slots=True)
-class LedgerMembers(Question[Mapping[str, str] | None]):
-    """The name of each voting member by its key. None if no node answers."""
+class LedgerMembers(Question[Mapping[str, Mapping[str, str]]]):
+    """The value of `LedgerLists.members`, from the nodes of `plan`."""
 
     name: str
     network: Network = field(compare=False, repr=False)
     plan: Plan = field(compare=False, repr=False)
 
 
-def find_listed_members(
-    running: Running, past: PermanentFacts, wanted: Network, former_plan: Plan
-) -> Mapping[str, str] | None:
-    """The answer to `LedgerMembers`. It is only asked for a change that concerns a member."""
-    if "member_reader" not in platform(past.founding.platform.type).modules or not list_membership_effects(
-        past, wanted
-    ):
-        return None
-    return running.answer(LedgerMembers(running.network, past.applied, former_plan))
+def find_ledger_lists(running: Running, past: PermanentFacts, former_plan: Plan) -> LedgerLists:
+    """Return the ledger's answer, with the keys of the network's nodes. Raises NoAnswer."""
+    members = running.answer(LedgerMembers(running.network, past.applied, former_plan))
+    owners = [(network, each) for network in (past.deployed, past.applied) for each in network.organizations]
+    keys = apply_to_each(lambda owner: _find_node_keys(running, *owner), owners)
+    return LedgerLists(members, {node: key for each in keys for node, key in each.items()})
+
+
+def _find_node_keys(running: Running, network: Network, organization: Organization) -> dict[tuple[str, str], str]:
+    """The keys come from the list of Secrets that a deployment reads anyway."""
+    module, namespace = platform(network.platform.type).members(), namespace_of(network, organization)
+    if module is None or not organization.managed or organization.cluster not in running.clusters:
+        return {}
+    try:
+        secrets = read_secret_data(running.namespace(organization.cluster, namespace).secrets)
+    except Forbidden:
+        return {}
+    keys = {}
+    for release in names_and_ports.releases(network, organization):
+        with contextlib.suppress(LookupError, TypeError, ValueError):
+            if release.role in module.ROLES and (key := module.find_key(organization, release, namespace, secrets)):
+                keys[organization.name, release.name] = key
+    return keys

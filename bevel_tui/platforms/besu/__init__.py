@@ -58,6 +58,7 @@ PLATFORM = Platform(
         "history": "bevel_tui.platforms.besu.history",
         "keys": "bevel_tui.platforms.besu.keys",
         "members": "bevel_tui.platforms.ethereum.members",
+        "member_reader": "bevel_tui.platforms.ethereum.member_reader",
         "changes": "bevel_tui.platforms.besu.network_changes",
         "early_starts": "bevel_tui.platforms.ethereum.early_starts",
         "certificates": "bevel_tui.platforms.ethereum.certificates",

@@ -16,7 +16,7 @@ from bevel_tui.platforms.common.versions.version_facts import read_since
 from bevel_tui.platforms.ethereum import change_rules
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.history import count_voting
-from bevel_tui.platforms.ethereum.members import VALIDATORS, VOTE_OUT_FIRST
+from bevel_tui.platforms.ethereum.members import VALIDATORS, VOTE_OUT_FIRST, has_left
 from bevel_tui.platforms.ethereum.node_versions import find_refusal
 from bevel_tui.records.effects import GENESIS, Effect, make_effect
 from bevel_tui.records.network import Network
@@ -60,7 +60,7 @@ def _describe_accounts(besu: Besu) -> str:
 
 
 def _find_stopped_leavers(past: PermanentFacts) -> Iterator[Effect]:
-    if names := ", ".join(read_history(past).stopped_leavers):
+    if names := ", ".join(name for name in read_history(past).stopped_leavers if not has_left(past, name)):
         sentence = (
             f"the ledger cannot vote out validators that are not running, and would count them as failed permanently: {names}. "
             "First deploy the previous preset, which starts them, and then this one"

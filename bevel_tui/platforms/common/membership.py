@@ -20,7 +20,7 @@ QUORUM = "quorum"
 
 @dataclass(frozen=True, slots=True)
 class Member:
-    """An entry in a ledger's list."""
+    """An entry in a ledger's list. A stranger has no `organization`, and its `release` is the ledger's name for it."""
 
     organization: str
     release: str
@@ -28,6 +28,8 @@ class Member:
     has_key: bool = True
     #: the node runs until the list has changed, even if it is not in the preset
     runs_until_removed: bool = False
+    #: False if only the ledger's answer has the entry. Somebody has added it by hand, so no deployment removes it
+    is_recorded: bool = True
 
     @property
     def node(self) -> tuple[str, str]:
@@ -46,8 +48,15 @@ class Membership:
     role: str
     members: tuple[Member, ...]
     needed: int
-    #: `needed` for another number of members, if the ledger's own answer can correct the list
-    count_needed: Callable[[int], int] | None = None
+    #: the name of the list in `LedgerLists.members`, and `needed` for the number of members that it has there
+    list_name: str = ""
+    count_needed: Callable[[int], int] = lambda total: 0
+    #: the members that the deployment takes out of the list. They are not among `members`
+    removed: tuple[Member, ...] = ()
+    #: the list must only last until the deployment has changed it
+    is_interim: bool = False
+    #: the deployment sends a transaction whose signers depend on the ledger's answer
+    has_updates: bool = False
     #: how to remove members and keep the quorum
     advice: str
     #: False if the deployment takes the members that leave out of the list, or announces itself that it cannot

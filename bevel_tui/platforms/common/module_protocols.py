@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.checks import Checks
     from bevel_tui.platforms.common.image_build import ImageBuild
     from bevel_tui.platforms.common.membership import Membership
-    from bevel_tui.platforms.common.naming import PortMap
+    from bevel_tui.platforms.common.naming import NamedRelease, PortMap
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import BevelYaml
     from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
     from bevel_tui.platforms.common.renewal.certificates import SelfSignedSecret
@@ -102,15 +102,31 @@ class Members(Protocol):
     """Module `members`: the lists of members that the ledger keeps itself. Pure."""
 
     def list_memberships(self, past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
-        """Each list that the ledger has on its way from `past` to `wanted`."""
+        """Each list that the ledger has on its way from `past` to `wanted`, according to the records."""
+        ...
+
+    #: the roles of the nodes that a list can have. Only a platform with a `MemberReader` needs this and `find_key`
+    ROLES: Collection[str]
+
+    def find_key(
+        self,
+        organization: Organization,
+        release: NamedRelease,
+        namespace: str,
+        secrets: Mapping[str, Mapping[str, bytes]],
+    ) -> str | None:
+        """The key under which the ledger would list a node. `secrets` are the data of those in its namespace, by name.
+
+        None if they do not tell. Raises LookupError, TypeError or ValueError if the node's Secret is missing or damaged.
+        """
         ...
 
 
 class MemberReader(Protocol):
     """Module `member_reader`, for a ledger whose administrators change its members without a deployment."""
 
-    async def read_members(self, access: LedgerAccess) -> Mapping[str, str]:
-        """The name of each voting member by its key. Raises LedgerUnreadable."""
+    async def read_members(self, network: Network, access: ContractAccess) -> Mapping[str, Mapping[str, str]]:
+        """The value of `LedgerLists.members`. It starts no pod and writes nothing. Raises LedgerUnreadable and BevelError."""
         ...
 
 

@@ -28,6 +28,16 @@ class Installed:
 
 
 @dataclass(frozen=True, slots=True)
+class LedgerLists:
+    """The ledger's own answer about its members, and the keys by which the nodes of the network are recognized in it."""
+
+    #: by the name of a list: the key of each member, with the name that the ledger has for it (empty if it has none)
+    members: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    #: by (organization, release). A node whose key cannot be read, such as another operator's, is missing
+    node_keys: Mapping[tuple[str, str], str] = field(default_factory=dict)
+
+
+@dataclass(frozen=True, slots=True)
 class PermanentFacts:
     """`applied` is the Network that the last deployment asked for, `founding` the Network that created the ledger.
 
@@ -47,6 +57,8 @@ class PermanentFacts:
     completed: Network | None = None
     #: organizations that leave in this run and sign their own removal, each with its cluster; not stored
     leaving: tuple[tuple[Organization, Cluster], ...] = field(default=(), compare=False)
+    #: what the ledger has answered in this run; not stored. The records count for each list that it lacks
+    listed: LedgerLists = field(default_factory=LedgerLists, compare=False)
 
     @property
     def deployed(self) -> Network:

@@ -17,7 +17,6 @@ if TYPE_CHECKING:
     from types import ModuleType
 
     from bevel_tui.platforms.common.checks import Checks
-    from bevel_tui.platforms.common.membership import Membership
     from bevel_tui.platforms.common.module_protocols import (
         Adoption,
         Certificates,
@@ -197,10 +196,9 @@ class Platform(PlatformNaming):
         """Module `change_rules`, if the platform has one."""
         return cast("ChangeRules | None", self._load_optional("change_rules"))
 
-    def list_memberships(self, past: PermanentFacts, wanted: Network) -> Iterable[Membership]:
-        """The ledger's own lists of members; see `Members`. Read them with `network.membership`."""
-        module = cast("Members | None", self._load_optional("members"))
-        return () if module is None else module.list_memberships(past, wanted)
+    def members(self) -> Members | None:
+        """Module `members`, if the platform has one. Read its lists with `network.membership`."""
+        return cast("Members | None", self._load_optional("members"))
 
     def member_reader(self) -> MemberReader | None:
         """Module `member_reader`, if the platform has one."""

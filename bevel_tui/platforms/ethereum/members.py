@@ -2,37 +2,92 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
+from functools import partial
 
-from bevel_tui.platforms.common.membership import Member, Membership
+from bevel_tui.platforms.common.membership import Member, Membership, list_nodes
+from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
+from bevel_tui.platforms.common.shared_names import full_name
+from bevel_tui.platforms.ethereum.consensus_limits import quorum
 from bevel_tui.platforms.ethereum.history import count_voting
-from bevel_tui.records.network import Network
+from bevel_tui.platforms.ethereum.names import ethereum_roles
+from bevel_tui.platforms.ethereum.settings import read_settings
+from bevel_tui.platforms.names_and_ports import releases
+from bevel_tui.records.network import Network, Organization
 
-#: the value for ``--allow-destructive`` that overrules the recorded validators
+#: the name of the list, and the value for ``--allow-destructive`` that overrules the recorded validators
 VALIDATORS = "validators"
+#: a vote can make any node a validator
+ROLES = ("validator", "member")
 VOTE_OUT_FIRST = "set its validators to 0 and deploy first, so that they are voted out while they run"
+_ADVICE = "first vote out the validators that were voted in by hand, or keep more nodes"
 
 
 def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
-    """The validators that vote on a removal. Those of an organization that stays run until they are voted out."""
+    """The validators that vote on a removal, and those that make blocks after it."""
     staying, first = {organization.name for organization in wanted.organizations}, founder(past.applied).name
-    if first not in staying:  # without the founder, the ledger begins again
+    voters = tuple(_list_voters(past, staying))
+    if first not in staying or not voters:  # without the founder, the ledger begins again
         return
-    members = tuple(
-        Member(name, f"validator-{number}" if name == first else f"validator-{name}-{number}", True, name in staying)
-        for name, count in count_voting(past).items()
-        for number in range(1, count + 1)
-    )
     yield Membership(
         service="the ledger",
         role="validator",
-        members=members,
-        needed=count_majority(len(members)),
+        members=voters,
+        needed=count_majority(len(voters)),
+        list_name=VALIDATORS,
+        count_needed=count_majority,
+        is_interim=True,
         advice=VOTE_OUT_FIRST,
         keeps_leavers=False,
         code="too-few-voters",
         consent=VALIDATORS,
     )
+    nodes = list_nodes(wanted, "validator")
+    count_needed = partial(quorum, consensus=read_settings(past.founding).consensus)
+    yield Membership(
+        service="the ledger",
+        role="validator",
+        members=tuple(Member(*node) for node in nodes),
+        needed=count_needed(len(nodes)),
+        list_name=VALIDATORS,
+        count_needed=count_needed,
+        removed=tuple(voter for voter in voters if voter.node not in nodes),
+        advice=_ADVICE,
+        keeps_leavers=False,
+    )
+
+
+def _list_voters(past: PermanentFacts, staying: set[str]) -> Iterator[Member]:
+    """The validators of an organization that stays run until they are voted out."""
+    network = past.applied
+    known = {**past.joined, **{one.name: one for one in (*past.deployed.organizations, *network.organizations)}}
+    for name, count in count_voting(past).items():
+        organization = known.get(name) or founder(network).model_copy(update={"name": name})
+        roles = ethereum_roles(network, organization).model_copy(update={"validators": count})
+        for release in releases(network, organization.model_copy(update={network.platform.type: roles})):
+            if release.role == "validator":
+                yield Member(name, release.name, runs_until_removed=name in staying)
+
+
+def find_key(
+    organization: Organization, release: NamedRelease, namespace: str, secrets: Mapping[str, Mapping[str, bytes]]
+) -> str:
+    """The address of the node's key, in lower case. GoQuorum's Secret has the namespace in its name."""
+    from eth_hash.auto import keccak
+
+    name = full_name(release.chart, release.name)
+    keys = secrets.get(f"{name}-keys") or secrets[f"{name}-{namespace}-keys"]
+    public = bytes.fromhex(keys["nodekey.pub"].decode().strip().removeprefix("0x"))
+    if len(public) != 64:
+        raise ValueError("the Secret has no public key")
+    return f"0x{keccak(public)[-20:].hex()}"
+
+
+def has_left(past: PermanentFacts, release: str) -> bool:
+    """Whether the ledger has answered, and does not have the validator with this name."""
+    listed = past.listed.members.get(VALIDATORS)
+    keys = [key for (_, name), key in past.listed.node_keys.items() if name == release]
+    return listed is not None and bool(keys) and listed.keys().isdisjoint(keys)

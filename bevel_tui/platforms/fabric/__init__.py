@@ -77,6 +77,7 @@ PLATFORM = Platform(
         "adoption": "bevel_tui.platforms.fabric.adoption",
         "rules": "bevel_tui.platforms.fabric.rules",
         "members": "bevel_tui.platforms.fabric.members",
+        "member_reader": "bevel_tui.platforms.fabric.member_reader",
         "change_rules": "bevel_tui.platforms.fabric.change_rules",
         "connection": "bevel_tui.platforms.fabric.connection",
         "sources": "bevel_tui.platforms.fabric.definitions.sources",

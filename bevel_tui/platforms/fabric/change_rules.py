@@ -10,8 +10,22 @@ from collections.abc import Iterator, Sequence
 
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.fabric.chaincode_change_rules import list_chaincode_effects
-from bevel_tui.platforms.fabric.channel_members import UnsignedUpdate, Update, find_owner, list_orderers, majority
-from bevel_tui.platforms.fabric.history import ChannelHistory, list_organizations_with_keys, plan_changes, read_facts
+from bevel_tui.platforms.fabric.channel_members import (
+    ManualChanges,
+    UnsignedUpdate,
+    Update,
+    find_owner,
+    list_orderers,
+    majority,
+    name_list,
+)
+from bevel_tui.platforms.fabric.history import (
+    ChannelHistory,
+    find_manual_changes,
+    list_organizations_with_keys,
+    plan_changes,
+    read_facts,
+)
 from bevel_tui.platforms.fabric.images import read_version
 from bevel_tui.platforms.fabric.names import (
     channels,
@@ -30,13 +44,16 @@ from bevel_tui.records.network import Network
 def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """The refusals, then what happens to the channels and the chaincodes."""
     facts, (planned, planner) = read_facts(past), plan_changes(past, wanted)
+    manual_changes = find_manual_changes(past, wanted)
     yield from check_version(past, wanted)
     yield from check_state_database(past, wanted)
     yield from _check_msp_ids(past, facts, wanted)
     yield from _check_orderer_counts(past, facts, wanted)
     for channel in channels(wanted):
         if channel.name in facts.participants:
-            yield from _check_member_keys(past, facts.list_members(channel.name), channel.name, channel.participants)
+            removed = manual_changes.get(name_list(channel.name, "Application"), ManualChanges()).removed
+            members = [name for name in facts.list_members(channel.name) if name not in removed]
+            yield from _check_member_keys(past, members, channel.name, channel.participants)
         elif has_system_channel(wanted):
             yield from _check_consortium(past, channel.name, channel.participants)
     yield from dict.fromkeys(effect for one in planner.unsigned for effect in _describe_unsigned(past, one))

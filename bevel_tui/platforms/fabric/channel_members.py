@@ -22,6 +22,8 @@ NamesByChannel = Mapping[str, tuple[str, ...]]
 
 #: ``planned``: the present run makes the change. ``prepared``: some of its releases exist, but the ledger is unchanged
 State = Literal["planned", "prepared", "unknown", "done"]
+#: the consenters by their keys, and the organizations of two groups by their MSP ids
+ListedPart = Literal["consenters", "Application", "Orderer"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,6 +61,19 @@ class UnsignedUpdate:
 
     update: Update
     voters: tuple[str, ...]
+
+
+def name_list(channel: str, part: ListedPart) -> str:
+    """The name of a part of a channel's configuration in `LedgerLists.members`."""
+    return f"{channel}/{part}"
+
+
+@dataclass(frozen=True, slots=True)
+class ManualChanges:
+    """The organizations that somebody has added to a group of a channel, or removed from it, without bevel-tui."""
+
+    added: tuple[str, ...] = ()
+    removed: tuple[str, ...] = ()
 
 
 def majority(members: Collection[object]) -> int:
@@ -119,6 +134,7 @@ class UpdatePlanner:
 
     `leaving` are organizations outside the network that still sign. `returning` have new keys, so a channel that lists
     them needs them again. `used_numbers` are the highest numbers of withdrawn updates, whose releases may still exist.
+    `manual_changes` correct the voters, by `name_list`.
     """
 
     def __init__(
@@ -128,7 +144,9 @@ class UpdatePlanner:
         leaving: Collection[str] = (),
         returning: Collection[str] = (),
         used_numbers: Mapping[str, int] | None = None,
+        manual_changes: Mapping[str, ManualChanges] | None = None,
     ) -> None:
+        self._manual_changes = manual_changes or {}
         self.updates: list[Update] = []
         self.unsigned: list[UnsignedUpdate] = []
         #: prepared updates that the network does not need any more
@@ -188,6 +206,9 @@ class UpdatePlanner:
 
     def _add(self, update: Update, voters: Sequence[str]) -> None:
         """Add an update with its signers. Without a majority, a join is still tried: the record may be wrong."""
+        group = name_list(update.channel, "Orderer" if update.orderer else "Application")
+        changes = self._manual_changes.get(group, ManualChanges())
+        voters = [*(name for name in voters if name not in changes.removed), *changes.added]
         needed = majority(voters)
         signers = [name for name in voters if name in self._staying]
         # other operators do not plan the Jobs of an organization that their preset lacks

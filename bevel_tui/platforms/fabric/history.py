@@ -16,6 +16,8 @@ from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.fabric.channel_members import (
+    ListedPart,
+    ManualChanges,
     NamesByChannel,
     State,
     Update,
@@ -23,12 +25,14 @@ from bevel_tui.platforms.fabric.channel_members import (
     consenters_of_channel,
     find_owner,
     list_orderers,
+    list_ordering_organizations,
     members_of_channel,
+    name_list,
     withdraw_update,
 )
 from bevel_tui.platforms.fabric.definitions import committed
 from bevel_tui.platforms.fabric.definitions.committed import Definition, Definitions
-from bevel_tui.platforms.fabric.names import channels, list_stated_ids, releases_by_role
+from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_stated_ids, releases_by_role
 from bevel_tui.records.network import Network, Organization
 
 Releases = Mapping[str, Installed]
@@ -110,6 +114,7 @@ def plan_changes(past: PermanentFacts, network: Network) -> tuple[ChannelHistory
         leaving={organization.name for organization, _ in past.leaving},
         returning=names - list_organizations_with_keys(past),
         used_numbers=facts.used_numbers,
+        manual_changes=find_manual_changes(past, network),
     )
     planner.plan_members(facts.participants)
     planner.plan_orderers(facts.consenters)
@@ -127,6 +132,36 @@ def plan_changes(past: PermanentFacts, network: Network) -> tuple[ChannelHistory
         msp_ids={name: msp for name, msp in facts.msp_ids.items() if name not in names} | list_stated_ids(network),
     )
     return ledger, planner
+
+
+def find_manual_changes(past: PermanentFacts, network: Network) -> dict[str, ManualChanges]:
+    """How the organizations in the ledger's answer differ from the record, by `name_list`.
+
+    Empty for a network with several operators. They ask the ledger at different times, but must plan the same signers.
+    """
+    if not past.listed.members or not all(one.managed for one in (*past.applied.organizations, *network.organizations)):
+        return {}
+    facts = read_facts(past)
+    msp_ids = {**facts.msp_ids, **list_stated_ids(past.applied), **list_stated_ids(network)}
+    own_names = {organization.name for organization in network.organizations}
+    changes = {}
+    for channel in facts.participants:
+        unsettled = {one.organization for one in facts.updates if one.channel == channel and one.state != "done"}
+        groups: dict[ListedPart, tuple[str, ...]] = {
+            "Application": facts.list_members(channel),
+            "Orderer": list_ordering_organizations(channel, facts.consenters, facts.updates),
+        }
+        for part, recorded in groups.items():
+            listed = past.listed.members.get(name_list(channel, part))
+            if listed is None:
+                continue
+            known = {find_msp_id(msp_ids, name) for name in (*recorded, *unsettled, *own_names)}
+            settled = (name for name in recorded if name not in unsettled)
+            changes[name_list(channel, part)] = ManualChanges(
+                added=tuple(sorted(listed.keys() - known)),
+                removed=tuple(name for name in settled if find_msp_id(msp_ids, name) not in listed),
+            )
+    return changes
 
 
 def list_organizations_with_keys(past: PermanentFacts) -> set[str]:

@@ -2,36 +2,68 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import hashlib
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
 
 from bevel_tui.platforms.common.membership import Member, Membership
+from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
-from bevel_tui.platforms.fabric.history import plan_changes, read_facts
+from bevel_tui.platforms.fabric.channel_members import name_list
+from bevel_tui.platforms.fabric.history import ChannelHistory, plan_changes, read_facts
 from bevel_tui.platforms.fabric.names import channels
 from bevel_tui.records.effects import CHANNEL
-from bevel_tui.records.network import Network
+from bevel_tui.records.network import Network, Organization
 
+ROLES = ("orderer",)
 _ADVICE = "first reduce the number of orderers in the organization that is leaving, then deploy"
 
 
 def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
     """Two lists for each channel: the one that must accept the updates, and the one after them."""
-    facts, (planned, _) = read_facts(past), plan_changes(past, wanted)
+    facts, (planned, planner) = read_facts(past), plan_changes(past, wanted)
     signers = {organization.name for organization in past.add_leaving(wanted).organizations}
+    updates = [update for update in planned.updates if update.state != "done"]
+    updates += [unsigned.update for unsigned in planner.unsigned if unsigned.update.joins]
     for channel in (channel.name for channel in channels(wanted) if channel.name in facts.participants):
-        for ledger, running in ((facts, signers), (planned, set())):
-            consenters = [consenter.partition("/") for consenter in ledger.list_consenters(channel)]
-            yield Membership(
-                service=f"channel {channel}",
-                role="orderer",
-                members=tuple(
-                    Member(owner, name, runs_until_removed=owner in running) for owner, _, name in consenters
-                ),
-                needed=count_majority(len(consenters)),
-                advice=_ADVICE,
-                keeps_leavers=False,
-                code="too-few-consenters",
-                subject=channel,
-                consent=f"{CHANNEL}{channel}",
-            )
+        before = _list_consenters(facts, channel, signers)
+        after = _list_consenters(planned, channel, set())
+        membership = Membership(
+            service=f"channel {channel}",
+            role="orderer",
+            members=after,
+            needed=count_majority(len(after)),
+            list_name=name_list(channel, "consenters"),
+            count_needed=count_majority,
+            has_updates=any(update.channel == channel for update in updates),
+            advice=_ADVICE,
+            keeps_leavers=False,
+            code="too-few-consenters",
+            subject=channel,
+            consent=f"{CHANNEL}{channel}",
+        )
+        yield replace(membership, members=before, needed=count_majority(len(before)), is_interim=True)
+        staying = {member.node for member in after}
+        yield replace(membership, removed=tuple(member for member in before if member.node not in staying))
+
+
+def _list_consenters(ledger: ChannelHistory, channel: str, running: set[str]) -> tuple[Member, ...]:
+    consenters = (consenter.partition("/") for consenter in ledger.list_consenters(channel))
+    return tuple(Member(owner, name, runs_until_removed=owner in running) for owner, _, name in consenters)
+
+
+def find_key(
+    organization: Organization, release: NamedRelease, namespace: str, secrets: Mapping[str, Mapping[str, bytes]]
+) -> str:
+    """The key of an orderer's TLS certificate."""
+    return hash_public_key(secrets[f"{release.name}-tls"]["servercrt"])
+
+
+def hash_public_key(certificate: bytes) -> str:
+    """The SHA-256 of the public key in a certificate (PEM), by which Raft knows a consenter. Raises ValueError."""
+    from cryptography import x509
+    from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
+
+    key = x509.load_pem_x509_certificate(certificate).public_key()
+    return hashlib.sha256(key.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)).hexdigest()

@@ -11,6 +11,7 @@ from typing import Any
 from bevel_tui.platforms.common.access.ledger_access import LedgerAccess, NodeAccess, PodUnavailable
 from bevel_tui.platforms.indy.checks import public_key
 from bevel_tui.platforms.indy.ledger_transactions import LEDGERS, list_validators, read_entry, read_size
+from bevel_tui.platforms.indy.members import STEWARDS
 from bevel_tui.platforms.indy.node_addresses import CLIENTS
 from bevel_tui.platforms.indy.probes import send_request
 from bevel_tui.reachability.joined_streams import join_streams
@@ -160,12 +161,12 @@ async def read(
     return None
 
 
-async def read_members(access: LedgerAccess) -> dict[str, str]:
+async def read_members(network: Network, access: LedgerAccess) -> dict[str, dict[str, str]]:
     """See `MemberReader.read_members`."""
     pool = _Pool(access, list(await access.nodes(CLIENTS)), {})
     answers = [await pool.ask("pool", 1)]
     answers += [await pool.ask("pool", number) for number in range(2, read_size(answers[0]) + 1)]
-    return list_validators(answers)
+    return {STEWARDS: list_validators(answers)}
 
 
 def _find_stewards(nodes: Sequence[NodeAccess]) -> dict[str, str]:

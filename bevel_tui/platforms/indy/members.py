@@ -5,16 +5,19 @@ The pool counts a node until its steward or a trustee demotes it, and Bevel has 
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.common.membership import Member, Membership
+from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.indy import history
 from bevel_tui.platforms.indy.settings import count_needed_stewards
-from bevel_tui.records.network import Network
+from bevel_tui.records.network import Network, Organization
 
+STEWARDS = "stewards"
+ROLES = ("steward",)
 _ADVICE = "first add stewards, or let a trustee demote these nodes (a NODE transaction with empty `services`)"
 
 
@@ -39,6 +42,13 @@ def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membersh
         role="steward",
         members=tuple(members.values()),
         needed=needed,
+        list_name=STEWARDS,
         count_needed=count_needed_stewards,
         advice=_ADVICE,
     )
+
+
+def find_key(
+    organization: Organization, release: NamedRelease, namespace: str, secrets: Mapping[str, Mapping[str, bytes]]
+) -> None:
+    """None, because the pool binds each key to an alias for ever, and the alias is the name of the release."""

@@ -41,6 +41,8 @@ PLATFORM = Platform(
         "connection": "bevel_tui.platforms.ethereum.connection",
         "planner": "bevel_tui.platforms.quorum.planner",
         "history": "bevel_tui.platforms.ethereum.history",
+        "members": "bevel_tui.platforms.ethereum.members",
+        "member_reader": "bevel_tui.platforms.ethereum.member_reader",
         "changes": "bevel_tui.platforms.quorum.network_changes",
         "early_starts": "bevel_tui.platforms.ethereum.early_starts",
         "certificates": "bevel_tui.platforms.ethereum.certificates",

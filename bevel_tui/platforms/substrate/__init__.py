@@ -42,6 +42,7 @@ PLATFORM = Platform(
         "adoption": "bevel_tui.platforms.substrate.adoption",
         "rules": "bevel_tui.platforms.substrate.rules",
         "members": "bevel_tui.platforms.substrate.members",
+        "member_reader": "bevel_tui.platforms.substrate.member_reader",
         "change_rules": "bevel_tui.platforms.substrate.change_rules",
         "planner": "bevel_tui.platforms.substrate.planner",
         "checks": "bevel_tui.platforms.substrate.checks",

@@ -47,7 +47,7 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
             r"[a-z][-a-z0-9]*",
             1.5,
             ServedPort(30333, "tcp"),
-            ServedPort(9933, "http"),
+            ServedPort(9933, "substrate-rpc"),
             ServedPort(9944, "http"),
             ServedPort(9615, "http"),
             player="substrate-node",

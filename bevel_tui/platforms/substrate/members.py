@@ -1,14 +1,21 @@
-"""The nodes that a Substrate chain lists: those of its genesis, because Bevel has no chart that changes them. Pure."""
+"""The nodes that a Substrate chain lists. The records have those of its genesis, because no chart changes them. Pure."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import json
+from collections.abc import Iterator, Mapping
 
+from bevel_tui.platforms.common import base58
 from bevel_tui.platforms.common.membership import Membership, list_nodes, list_permanent_members
+from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.platforms.substrate.expected_objects import KEYS_KEY, keys_secret
+from bevel_tui.platforms.substrate.names import key_releases, node_of
 from bevel_tui.platforms.substrate.settings import count_needed_validators
-from bevel_tui.records.network import Network
+from bevel_tui.records.network import Network, Organization
 
+AUTHORITIES = "authorities"
+ROLES = ("validator", "member")
 _ADVICE = "the genesis lists the validators, so keep enough of them in the preset"
 
 
@@ -16,7 +23,22 @@ def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membersh
     """The validators, and the admitted member nodes. The chain needs none of the latter."""
     for role in ("validator", "member"):
         members = list_permanent_members(past, list_nodes(past.founding, role))
-        needed = count_needed_validators(len(members)) if role == "validator" else 0
+        is_voting = role == "validator"
         yield Membership(
-            service="the finalization of blocks", role=role, members=members, needed=needed, advice=_ADVICE
+            service="the finalization of blocks",
+            role=role,
+            members=members,
+            needed=count_needed_validators(len(members)) if is_voting else 0,
+            list_name=AUTHORITIES if is_voting else "",
+            count_needed=count_needed_validators,
+            advice=_ADVICE,
         )
+
+
+def find_key(
+    organization: Organization, release: NamedRelease, namespace: str, secrets: Mapping[str, Mapping[str, bytes]]
+) -> str:
+    """The public Aura key of a node. Its address (SS58) has a prefix, the key, and a checksum of two bytes."""
+    keys = next((name for name in key_releases(organization) if node_of(organization, name) == release.name), "")
+    address = json.loads(secrets[keys_secret(keys)][KEYS_KEY])["data"]["aura_addr"]
+    return f"0x{base58.decode(address)[-34:-2].hex()}"

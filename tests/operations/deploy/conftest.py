@@ -892,7 +892,11 @@ class World:
             driver=self._driver,
             charts=lambda network, options, clusters: self.charts,
             reach=lambda network, options: self.reach,
+            members=self._read_members,
         )
+
+    async def _read_members(self, clusters: object, question: object) -> dict[str, dict[str, str]]:
+        return {}  # these clusters run no ledger, so the records count
 
     async def run(
         self, command: str = "deploy", *, cancel: Cancellation | None = None, **options: Any

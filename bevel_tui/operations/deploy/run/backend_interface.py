@@ -12,6 +12,9 @@ from bevel_tui.clusters.interfaces import ChartProvider
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.reachability_interface import Reach
+from bevel_tui.plan.running.ledger_members import LedgerMembers
+
+MemberSource = Callable[[Mapping[str, ConnectedCluster], LedgerMembers], Awaitable[Mapping[str, Mapping[str, str]]]]
 
 
 class BackendFactories(Protocol):
@@ -32,3 +35,7 @@ class BackendFactories(Protocol):
     @property
     def reach(self) -> Callable[[Network, RunOptions], Reach]:
         """Makes the checks."""
+
+    @property
+    def members(self) -> MemberSource:
+        """Asks the ledger for its members."""

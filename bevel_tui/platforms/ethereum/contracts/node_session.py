@@ -50,7 +50,7 @@ async def open_session(
     for listed_node in [*(one for one in nodes if one.target), *(replace(one, target=None) for one in nodes)]:
         async with AsyncExitStack() as stack:
             try:
-                node = listed_node if listed_node.target else await _forward_port(network, access, listed_node, stack)
+                node = listed_node if listed_node.target else await forward_node(network, access, listed_node, stack)
                 chain_id, genesis = await send_batch(
                     node, [("eth_chainId", []), ("eth_getBlockByNumber", ["0x0", False])]
                 )
@@ -68,9 +68,7 @@ async def open_session(
     raise BevelError(Code.LEDGER_UNREACHABLE, f"No node of {organization.name} responds.", details=tuple(problems))
 
 
-async def _forward_port(
-    network: Network, access: ContractAccess, node: NodeAccess, stack: AsyncExitStack
-) -> NodeAccess:
+async def forward_node(network: Network, access: ContractAccess, node: NodeAccess, stack: AsyncExitStack) -> NodeAccess:
     """A node at a port of this machine, past the check of tokens. Its pod is the only one of its StatefulSet."""
     service, _, namespace = node.endpoint.service.rpartition(":")[0].partition(".")
     forwarding = access.forward_port(node.endpoint.cluster, namespace, f"{service}-0", HTTP_PORT)

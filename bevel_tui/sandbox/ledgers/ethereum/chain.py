@@ -25,7 +25,7 @@ from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, rea
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.sandbox.ledgers.common.blocks import Blocks, Branch, NodeVolumes
 from bevel_tui.sandbox.ledgers.ethereum import accounts, managers, transactions
-from bevel_tui.sandbox.ledgers.ethereum.programs import NodeKey, key_of, parse_integer, validators_of
+from bevel_tui.sandbox.ledgers.ethereum.programs import NodeKey, extra_data, key_of, parse_integer, validators_of
 from bevel_tui.sandbox.ledgers.ethereum.rule_changes import RuleClock
 from bevel_tui.sandbox.ledgers.ethereum.votes import Tally
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, InsideFaults
@@ -562,6 +562,16 @@ def _find_block(ledger: Ledger, node: SimulatedNode, tag: str, *, full: bool) ->
     return _describe_block(ledger, node, number, full=full) if 0 <= number <= newest else None
 
 
+def _list_in_header(genesis: dict[str, Any], validators: list[str]) -> str:
+    """The `extraData` of a later block. The simulation has no history of votes, so every block names the present validators."""
+    consensus = next(
+        (name for name in ("clique", "ibft2", "ibft", "qbft") if name in (genesis.get("config") or {})), ""
+    )
+    if not consensus:
+        return str(genesis.get("extraData", "0x"))
+    return extra_data(consensus, [address.removeprefix("0x") for address in validators])
+
+
 def _describe_block(ledger: Ledger, node: SimulatedNode, number: int, *, full: bool) -> dict[str, Any]:
     """A block with its transactions, or with their hashes only.
 
@@ -577,7 +587,7 @@ def _describe_block(ledger: Ledger, node: SimulatedNode, number: int, *, full: b
         parent=ledger.block_hash(node, number - 1) if number else "0x" + "0" * 64,
         timestamp=ledger.timestamp(node, number),
         gas_limit=hex(parse_integer(str(genesis.get("gasLimit", "0x0")), 0)),
-        extra_data=str(genesis.get("extraData", "0x")),
+        extra_data=_list_in_header(genesis, ledger.validators(node)) if number else str(genesis.get("extraData", "0x")),
         miner="0x" + ("0" * 40 if votes or proposer is None else proposer.address),
         transactions=contents,
     )

@@ -12,7 +12,7 @@ from typing import Any
 
 from bevel_tui.platforms.fabric.channel_update_chart import NOTHING, UPDATE_KEY
 from bevel_tui.sandbox.ledgers.fabric.channels import channel_of
-from bevel_tui.sandbox.ledgers.fabric.ledgers import SimulatedChannel, digest
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import write_configuration
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
@@ -86,7 +86,7 @@ def _make_change(context: PodContext, member: str, orderer: str, joins: bool) ->
         certificate = context.files.get("/certificate/servercrt", b"")
         if b"BEGIN CERTIFICATE" not in certificate:
             raise context.fail("sh: can't open /certificate/servercrt: no such file", 2)
-        return {"certificate": digest(certificate)}
+        return {"certificate": context.world.ledger(Ledgers).keep_certificate(certificate)}
     file = f"/definition/{context.env.get('DEFINITION', '')}"
     try:
         defined = json.loads(context.files.get(file, b""))

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import base64
 import itertools
+from collections.abc import Iterable
 from dataclasses import dataclass
 
 from cryptography import x509
@@ -27,7 +28,7 @@ from bevel_tui.sandbox.workloads.connections import are_separated, can_connect
 from bevel_tui.sandbox.workloads.shared_state import Component, World
 
 #: the peers' own chaincodes, which a majority endorses
-_SYSTEM = dict.fromkeys(("_lifecycle", "qscc"), SimulatedDefinition("syscc", 1, False, ""))
+_SYSTEM = dict.fromkeys(("_lifecycle", "qscc", "cscc"), SimulatedDefinition("syscc", 1, False, ""))
 _POLICY_FAILURE = next(code for code, name in VALIDATION_CODES.items() if name == "ENDORSEMENT_POLICY_FAILURE")
 
 
@@ -115,11 +116,35 @@ def _refuse(refusals: list[bytes]) -> GrpcError:
     return GrpcError(Status.ABORTED, message, encode((1, Status.ABORTED), (2, message), *details))
 
 
-def _answer_call(call: _Call) -> bytes:
+def _encode_config(world: World, channel: SimulatedChannel) -> bytes:
+    """The message Config, with the organizations and the consenters."""
+
+    def encode_organizations(ids: Iterable[str]) -> list[tuple[int, bytes]]:
+        values = {msp: encode((1, "MSP"), (2, encode((2, encode((2, encode((1, msp)))))))) for msp in ids}
+        return [(2, encode((1, msp), (2, encode((3, value))))) for msp, value in values.items()]
+
+    consenters = []
+    for address, key in channel.consenters.items():
+        host, _, port = address.rpartition(":")
+        certificate = world.ledger(Ledgers).certificates.get(key, b"")
+        consenters.append((1, encode((1, host), (2, int(port)), (3, certificate), (4, certificate))))
+    consensus = encode((1, "ConsensusType"), (2, encode((2, encode((1, "etcdraft"), (2, encode(*consenters)))))))
+    ordering = (msp for msp in channel.block["orderer"] if msp not in channel.former_ordering)
+    groups = {
+        "Application": encode(*encode_organizations(channel.members)),
+        "Orderer": encode(*encode_organizations(ordering), (3, consensus)),
+    }
+    channel_group = encode(*((2, encode((1, name), (2, group))) for name, group in groups.items()))
+    return encode((1, channel.sequence), (2, channel_group))
+
+
+def _answer_call(world: World, call: _Call) -> bytes:
     """The message Response. Only the peers' own chaincodes have something to say."""
     payload = b""
     if (call.chaincode, call.arguments[:1]) == ("qscc", [b"GetChainInfo"]):
         payload = encode((1, call.channel.height))
+    elif (call.chaincode, call.arguments[:1]) == ("cscc", [b"GetChannelConfig"]):
+        payload = _encode_config(world, call.channel)
     elif (call.chaincode, call.arguments[:1]) == ("_lifecycle", [b"QueryChaincodeDefinitions"]):
         payload = encode(
             *(
@@ -140,7 +165,7 @@ def evaluate(world: World, component: Component, request: bytes) -> bytes:
         _refuse_unreachable(world, call, component, targets)
     if not peers or (targets and targets.isdisjoint(peers)):
         raise _refuse(refusals)
-    return encode((1, _answer_call(call)))
+    return encode((1, _answer_call(world, call)))
 
 
 def _refuse_unreachable(world: World, call: _Call, component: Component, targets: set[str]) -> None:
@@ -165,7 +190,7 @@ def endorse(world: World, component: Component, request: bytes) -> bytes:
         raise _refuse(refusals)
     identities = (identify_node(world, peers[msp], blocks.PEER_PORT) for msp in endorsers)
     endorsements = [(2, encode((1, encode((1, msp), (2, certificate))))) for msp, certificate in identities]
-    endorsed_action = encode((1, encode((2, encode((3, _answer_call(call)))))), *endorsements)
+    endorsed_action = encode((1, encode((2, encode((3, _answer_call(world, call)))))), *endorsements)
     # without the transient data
     action = encode((1, encode((1, read_bytes(signed, 1, 2, 1)))), (2, endorsed_action))
     header = read_bytes(signed, 1, 1)

@@ -13,7 +13,7 @@ from typing import Any
 import yaml
 
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
-from bevel_tui.sandbox.ledgers.fabric.ledgers import digest
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, digest
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
 _ABSENT = "Certficates absent in kuberenetes secrets"  # so spelled in the chart's script
@@ -168,13 +168,14 @@ async def _orderer_digest(context: PodContext, orderer: str, owner: str) -> str:
         secret = await context.read("Secret", f"{orderer}-tls")
         if secret is None:
             raise context.fail(_ABSENT)
-        return digest(secret.get("servercrt", b""))
+        return context.world.ledger(Ledgers).keep_certificate(secret.get("servercrt", b""))
     folder = f"${{OUTPUT_PATH_PEER}}/{owner}/orderers/{orderer}/tls"
     if f"> {folder}/server.crt" in context.args and f"mkdir -p {folder}" not in context.args:
         # the chart's defect: it does not create the directory for orderers of other organizations
         path = folder.replace("${OUTPUT_PATH_PEER}", "/templates/crypto-config/organizations")
         raise context.fail(f"bash: line 1: {path}/server.crt: No such file or directory")
-    return digest(_decode_secret(context, f"{orderer}-orderer-tls.json", handed).get("servercrt", b""))
+    certificate = _decode_secret(context, f"{orderer}-orderer-tls.json", handed).get("servercrt", b"")
+    return context.world.ledger(Ledgers).keep_certificate(certificate)
 
 
 def _read_profiles(context: PodContext) -> dict[str, Any]:

@@ -134,3 +134,10 @@ class Ledgers:
     installed: dict[str, dict[str, InstalledPackage]] = field(default_factory=dict)
     #: the claim (UID) of each node's volume, by the node's certificate
     volumes: dict[str, str] = field(default_factory=dict)
+    #: the TLS certificates (PEM) that configurations contain, by their `digest`
+    certificates: dict[str, bytes] = field(default_factory=dict)
+
+    def keep_certificate(self, pem: bytes) -> str:
+        """Store a consenter's certificate, and return the digest under which a configuration names it."""
+        self.certificates[digest(pem)] = pem
+        return digest(pem)

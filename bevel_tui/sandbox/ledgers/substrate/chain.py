@@ -132,6 +132,17 @@ def _read_data(site: Site, kind: str, pod: Object, name: str) -> Mapping[str, st
     return (site.view.get(kind, pod["metadata"]["namespace"], name) or {}).get("data") or {}
 
 
+def read_storage(site: Site, pod: Object) -> Mapping[str, str]:
+    """The storage of a node's chain, by key. No simulated transaction changes that of the genesis."""
+    with contextlib.suppress(ValueError, KeyError):
+        return dict(
+            json.loads(base64.b64decode(_read_data(site, "ConfigMap", pod, GENESIS)["genesis"]))["genesis"]["raw"][
+                "top"
+            ]
+        )
+    return {}
+
+
 def _read_authority(site: Site, pod: Object) -> str:
     text = "\n".join(str(arg) for c in pod["spec"]["containers"] for arg in c.get("args") or ())
     name = re.search(r'secretName="([^"]*)"', text)

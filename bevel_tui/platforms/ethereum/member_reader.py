@@ -1,0 +1,65 @@
+"""Read the validators of a Besu or GoQuorum ledger.
+
+The method that lists them belongs to the API for votes, which closed nodes do not publish. But every block of QBFT and IBFT
+has them in its header. Only Clique needs the method.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import AsyncExitStack
+from dataclasses import replace
+
+from bevel_tui.platforms.common.access.contract_access import ContractAccess
+from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
+from bevel_tui.platforms.ethereum.contracts.node_session import forward_node
+from bevel_tui.platforms.ethereum.ledger.abi import parse_hex
+from bevel_tui.platforms.ethereum.ledger.ledger_requests import request_batch
+from bevel_tui.platforms.ethereum.members import VALIDATORS
+from bevel_tui.platforms.ethereum.settings import read_settings
+from bevel_tui.platforms.ethereum.signing import decode
+from bevel_tui.reachability.protocols.streams import ProbeError
+from bevel_tui.records.network import Network
+
+
+async def read_members(network: Network, access: ContractAccess) -> dict[str, dict[str, str]]:
+    """See `MemberReader.read_members`. The node with the newest block counts.
+
+    Nodes are asked by their public names. If none answers, they are asked through the API servers.
+    """
+    nodes = await access.nodes("json-rpc")
+    public = [node for node in nodes if node.target is not None]
+    forwarded = [replace(node, target=None) for node in nodes if node.endpoint.cluster in access.clusters]
+    for group in (public, forwarded):
+        answers = await asyncio.gather(*(_ask_node(network, access, node) for node in group))
+        height, addresses = max(answers, default=(0, []))
+        if height:  # a node that has only the genesis knows no vote
+            return {VALIDATORS: dict.fromkeys(addresses, "")}
+    raise LedgerUnreadable("no node has reported the validators")
+
+
+async def _ask_node(network: Network, access: ContractAccess, node: NodeAccess) -> tuple[int, list[str]]:
+    """The number of the node's newest block, and its validators. 0 and none if it does not tell them."""
+    consensus = read_settings(network).consensus
+    try:
+        async with AsyncExitStack() as stack:
+            reached = node if node.target else await forward_node(network, access, node, stack)
+            (header,) = await request_batch(reached, [("eth_getBlockByNumber", ["latest", False])], required=True)
+            if consensus == "clique":
+                (signers,) = await request_batch(reached, [("clique_getSigners", ["latest"])], required=True)
+                addresses = [signer.lower() for signer in signers]
+            else:
+                addresses = list_validators(header["extraData"], consensus)
+        return int(header["number"], 16) if addresses else 0, addresses
+    except (ProbeError, LedgerUnreadable, LookupError, TypeError, ValueError, AttributeError):
+        return 0, []
+
+
+def list_validators(extra_data: str, consensus: str) -> list[str]:
+    """The addresses in a header. Empty if a contract manages the validators. Raises ValueError or IndexError for other data.
+
+    QBFT and IBFT 2.0 have an RLP list of 32 bytes, the validators and more. GoQuorum's IBFT has the 32 bytes before the list.
+    """
+    data = parse_hex(extra_data)
+    validators = decode(data[32:])[0] if consensus == "ibft" else decode(data)[1]
+    return [f"0x{address.hex()}" for address in validators]

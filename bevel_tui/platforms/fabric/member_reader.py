@@ -1,0 +1,78 @@
+"""Read the consenters and the organizations from the configuration of each channel, through the Gateway service of a peer.
+
+That way needs no pod. Fabric 2.2 has no such service, so its records count. The fields are those of [fabric-protos:
+common/configtx.proto, orderer/configuration.proto, orderer/etcdraft/configuration.proto, msp/msp_config.proto].
+"""
+
+from __future__ import annotations
+
+import contextlib
+from typing import TYPE_CHECKING
+
+from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable
+from bevel_tui.platforms.fabric.channel_members import name_list
+from bevel_tui.platforms.fabric.contracts.gateway import open_gateway
+from bevel_tui.platforms.fabric.contracts.messages import Proposal
+from bevel_tui.platforms.fabric.members import hash_public_key
+from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
+from bevel_tui.protobuf import read_bytes, read_fields, read_text
+from bevel_tui.records.errors import BevelError
+
+if TYPE_CHECKING:
+    from bevel_tui.platforms.common.access.contract_access import ContractAccess
+    from bevel_tui.records.network import Network
+
+#: the fields of a ConfigGroup
+_GROUPS, _VALUES = 2, 3
+
+
+async def read_members(network: Network, access: ContractAccess) -> dict[str, dict[str, str]]:
+    """See `MemberReader.read_members`. A channel that no peer of this operator reports is left out."""
+    if has_system_channel(network):
+        raise LedgerUnreadable("the peers of Fabric 2.2 have no Gateway service")
+    lists: dict[str, dict[str, str]] = {}
+    unread = {channel.name: channel.participants for channel in channels(network)}
+    for organization in network.organizations:
+        names = [name for name, participants in unread.items() if organization.name in participants]
+        is_usable = organization.managed and organization.cluster in access.clusters
+        if not (names and is_usable and fabric_roles(organization).peers):
+            continue
+        with contextlib.suppress(BevelError):
+            async with open_gateway(network, access, organization) as gateway:
+                for name in names:
+                    with contextlib.suppress(BevelError, KeyError):
+                        lists |= read_lists(
+                            name, await gateway.evaluate(Proposal(name, "cscc", ("GetChannelConfig", name)))
+                        )
+                        del unread[name]
+    if not lists:
+        raise LedgerUnreadable("no peer has reported the configuration of a channel")
+    return lists
+
+
+def read_lists(channel: str, config: bytes) -> dict[str, dict[str, str]]:
+    """The lists in the message Config. Raises KeyError if it lacks one."""
+    groups = _read_map(read_bytes(config, 2), _GROUPS)
+    metadata = read_bytes(_read_map(groups["Orderer"], _VALUES)["ConsensusType"], 2, 2)
+    consenters = {}
+    for consenter in read_fields(metadata)[1]:
+        host = read_text(consenter, 1)
+        try:
+            consenters[hash_public_key(read_bytes(consenter, 4))] = host
+        except ValueError:
+            consenters[host] = host
+    return {
+        name_list(channel, "consenters"): consenters,
+        name_list(channel, "Application"): _list_organizations(groups["Application"]),
+        name_list(channel, "Orderer"): _list_organizations(groups["Orderer"]),
+    }
+
+
+def _list_organizations(group: bytes) -> dict[str, str]:
+    """The name of each organization in a group, by its MSP id."""
+    organizations = _read_map(group, _GROUPS)
+    return {read_text(_read_map(each, _VALUES)["MSP"], 2, 2, 1): name for name, each in organizations.items()}
+
+
+def _read_map(message: bytes, number: int) -> dict[str, bytes]:
+    return {read_text(entry, 1): read_bytes(entry, 2) for entry in read_fields(message).get(number, ())}

@@ -1,0 +1,68 @@
+"""`plan --diff` and `deploy` ask the ledger for its members, and recognize the network's nodes by their keys."""
+
+from __future__ import annotations
+
+import copy
+
+import pytest
+
+from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
+from tests.sequences.operator import Operator
+from tests.sequences.test_irreversible_changes import DIFF, succeed, told
+
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
+
+
+def count_nodes(operator: Operator, index: int, **counts: int) -> None:
+    preset = copy.deepcopy(operator.preset)
+    preset["organizations"][index][operator.platform].update(counts)
+    operator.write_preset(preset, f"{counts}")
+
+
+async def vote_member_in(operator: Operator) -> None:
+    ledger = operator.world.ledger(Ledger)
+    member = next(node for node in ledger.nodes() if "member" in node.pod["metadata"]["name"])
+    for node in ledger.nodes():
+        ledger.vote(node, f"0x{member.key.address}", True)
+    await operator.wait(120)
+    assert f"0x{member.key.address}" in ledger.validators(member)
+
+
+async def remove_voted_member(operator: Operator) -> str:
+    await succeed(operator)
+    operator.write_preset({**operator.preset, "organizations": operator.preset["organizations"][:1]}, "beta leaves")
+    assert "validators" not in (await operator.run(f"{DIFF} --allow-destructive beta")).output
+    await vote_member_in(operator)
+    return (await operator.run(f"{DIFF} --allow-destructive beta")).output
+
+
+@told("besu", 1)
+async def test_a_besu_member_voted_in_by_hand_is_needed(operator: Operator) -> None:
+    assert "of beta, the ledger would stop for good" in await remove_voted_member(operator)
+    assert (await operator.deploy("--allow-destructive beta")).code != 0
+
+
+@told("quorum", 2)
+async def test_a_goquorum_member_voted_in_stays_listed(operator: Operator) -> None:
+    assert "of beta in its list of 5 validators" in " ".join((await remove_voted_member(operator)).split())
+
+
+@told("fabric", 1)
+async def test_a_consenter_added_by_hand_counts(operator: Operator) -> None:
+    count_nodes(operator, 0, orderers=2)
+    await succeed(operator)
+    count_nodes(operator, 0, orderers=1)
+    assert "for good" not in (await operator.run(DIFF)).output
+    operator.world.ledger(Ledgers).channels["goods"].consenters["orderer.example.test:443"] = "another key"
+    refused = await operator.deploy()
+    assert (refused.code != 0, "orderer.example.test" in refused.output) == (True, True)
+
+
+@told("substrate", 1)
+async def test_substrate_authorities_are_recognized_by_key(operator: Operator) -> None:
+    count_nodes(operator, 0, validators=4)
+    await succeed(operator)
+    count_nodes(operator, 0, validators=3)
+    output = " ".join((await operator.deploy("-o jsonl --allow-destructive alpha")).output.split())
+    assert "in its list of 4 validators" in output and "members-from-records" not in output
