@@ -11,9 +11,10 @@ from collections.abc import Awaitable, Callable, Mapping
 from typing import Any
 
 from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.plan.object_values import put_object_values
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import get_annotations
-from bevel_tui.records.steps import ClusterFact, ObjectRef
+from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, find_placeholders
 
 DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class"
 
@@ -81,3 +82,9 @@ async def _read_storage_class(client: ClusterClient, name: str | None) -> Mappin
         )
     # Kubernetes uses the newest default class for a claim without a class ("Storage Classes", default).
     return max(default, key=lambda c: str(c["metadata"].get("creationTimestamp") or ""))
+
+
+async def fill_object_values(tree: Any, client: ClusterClient) -> Any:
+    """Return a copy of a tree of values with every `ObjectValue` replaced. Raises BevelError(STEP_FAILED) and ApiError."""
+    refs = dict.fromkeys(value.ref for value in find_placeholders(tree, ObjectValue))
+    return put_object_values(tree, {ref: await client.get(ref) for ref in refs}.get)

@@ -19,11 +19,12 @@ from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError, ref_of
 from bevel_tui.clusters.kube.job_copies import copy_job
-from bevel_tui.clusters.survey.permissions import Need, describe_needs, find_missing_rights
+from bevel_tui.clusters.survey.permissions import find_missing_rights
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.diagnosis.relations import autoscaling
+from bevel_tui.plan.running.rights import describe_needs, list_job_rights
 from bevel_tui.reachability.probe_pod.job import ROLE
-from bevel_tui.records.kubernetes.readiness import has_exited_successfully
+from bevel_tui.records.kubernetes.readiness import State, has_exited_successfully, judge_readiness
 from bevel_tui.records.labels import NETWORK
 from bevel_tui.records.objects import Object, find_condition, get_name, get_pod_spec, get_spec, get_status
 from bevel_tui.records.problem import Problem, ProblemError
@@ -51,21 +52,10 @@ def name_job(role: str) -> str:
     return f"bevel-tui-{role}-{secrets.token_hex(4)}"
 
 
-def needed_rights(namespace: str) -> frozenset[Need]:
-    """The rights to run a Job in this namespace."""
-    rights = {
-        ("batch", "jobs"): ("create", "list", "delete"),
-        ("", "pods"): ("list", "watch"),
-        ("", "events"): ("list", "watch"),
-        ("", "pods/log"): ("get",),
-    }
-    return frozenset(Need(namespace, *resource, verb) for resource, verbs in rights.items() for verb in verbs)
-
-
 async def require_job_rights(access: ConnectedCluster, namespace: str) -> None:
     """Raise JobFailed with all rights that the user lacks, instead of the first one that a request would meet."""
     with _explain_api_errors(access, namespace):
-        denied = await find_missing_rights(access.client, needed_rights(namespace))
+        denied = await find_missing_rights(access.client, list_job_rights(namespace))
     if denied:
         cause = f"you do not have permission to start a pod in {access.name}: {'; '.join(describe_needs(denied))}"
         raise JobFailed(Problem(cause, _RIGHTS, code=DENIED))
@@ -293,3 +283,11 @@ async def replace_job(client: ClusterClient, ref: ObjectRef, job: Object) -> Non
         async with asyncio.timeout(_GONE):
             await until_gone(client, ref)
         await create_missing(client, copy_job(job))
+
+
+async def recreate_job(client: ClusterClient, ref: ObjectRef, state: State) -> None:
+    """Delete a Job and create it again, if it still has this state. Raises ApiError."""
+    job = await client.get(ref)
+    if job is None or judge_readiness("Job", job).state != state:
+        return
+    await replace_job(client, ref, job)

@@ -93,7 +93,7 @@ class ObjectCache:
         return self._stamp
 
     async def changed(self, since: int, within: float) -> None:
-        """Return when the board has changed since stamp `since`, or after `within` seconds."""
+        """Return when the cache has changed since stamp `since`, or after `within` seconds."""
         if self._stamp != since:
             return
         self._changed.clear()
@@ -165,7 +165,7 @@ class Watcher:
         self._clocks: dict[str, ServerClock] = {}
 
     def object_cache(self, cluster: str, client: ClusterClient, namespace: str | None) -> ObjectCache:
-        """Return the board of a namespace. It is created on first use."""
+        """Return the cache of a namespace. It is created on first use."""
         key = (cluster, namespace)
         if key not in self._object_caches:
             clock = self._clocks.setdefault(cluster, ServerClock())

@@ -17,17 +17,18 @@ from typing import Any, TypeVar
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.helm.release_records import unpacked
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.clusters.state import received_bundles
-from bevel_tui.clusters.survey.permissions import MissingRights, find_missing_rights
+from bevel_tui.clusters.survey.permissions import find_missing_rights
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.running import cluster_identities, stored_records
 from bevel_tui.plan.running.questions import BundleReports, ImportedBundles, ReleaseValues
+from bevel_tui.plan.running.release_records import unpacked
+from bevel_tui.plan.running.rights import MissingRights
 from bevel_tui.plan.running.running import (
     Forbidden,
     NoAnswer,

@@ -20,7 +20,7 @@ from bevel_tui.clusters.observe import Readers, apply_rule, evaluate, observe
 from bevel_tui.clusters.state.lease import hold_network_leases
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.model import Network
-from bevel_tui.plan.decide.operation import decide_operation
+from bevel_tui.plan.decide.decide import decide_operation
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.running.running import ObservedCluster, Running
 from bevel_tui.records.errors import BevelError, Code
@@ -49,7 +49,7 @@ class StopSignal:
             raise BevelError(Code.INTERRUPTED, "Stopped before the next change.", remedy=_AGAIN)
 
 
-class Operation:
+class NetworkOperation:
     """One command in connected clusters. Each decision starts from a new observation."""
 
     def __init__(self, network: Network, clusters: Mapping[str, ConnectedCluster], *, changes: bool = True) -> None:

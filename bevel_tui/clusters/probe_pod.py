@@ -12,7 +12,7 @@ from bevel_tui.clusters.jobs import DENIED, JobFailed, delete_leftover_jobs, nam
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network
 from bevel_tui.plan.pod_settings import apply_to_job
-from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.plan.running.rights import find_probe_namespace
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.job import ROLE_PROBE, START, job, longest_duration
 from bevel_tui.reachability.probe_pod.script import HostQuestion, read
@@ -39,8 +39,8 @@ class Place:
 def place_in(network: Network, cluster: str) -> Place | None:
     """The namespace of this operator's first organization in a cluster. None without such
     an organization."""
-    ours = [o for o in network.organizations if o.cluster == cluster and o.managed]
-    return Place(namespace_of(network, ours[0])) if ours else None
+    namespace = find_probe_namespace(network, cluster)
+    return None if namespace is None else Place(namespace)
 
 
 async def run_probe(

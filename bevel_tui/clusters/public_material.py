@@ -14,8 +14,8 @@ from dataclasses import dataclass
 from bevel_tui.clusters.connect_clusters import Connect, close_connections, connect_client, connect_some
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.private_material_filter import looks_private
 from bevel_tui.network.model import Network
+from bevel_tui.plan.private_material_filter import looks_private
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ObjectRef
 

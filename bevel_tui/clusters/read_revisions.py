@@ -1,11 +1,27 @@
-"""Revisions of Helm releases. They are read from labels, which spares unpacking each record."""
+"""Revisions of Helm releases. Their list is read from labels, which spares unpacking each record."""
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+from typing import Any
+
 from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.plan.running.release_records import decode
 from bevel_tui.records.release_revision import HELM_RECORDS, Record, group_revisions
+from bevel_tui.records.steps import ObjectRef
 
 
 async def release_records(client: ClusterClient, namespace: str) -> dict[str, tuple[Record, ...]]:
     """Return all releases of a namespace, read from the labels of Helm's Secrets. Raises ApiError."""
     return group_revisions(await client.list("v1", "Secret", namespace, labels=HELM_RECORDS))
+
+
+async def installed_objects(client: ClusterClient, namespace: str, secret: str) -> tuple[Mapping[str, Any], ...]:
+    """Return the objects of a release's revision, without hooks; empty if its record cannot be read. Raises ApiError."""
+    record_secret = await client.get(ObjectRef("v1", "Secret", secret, namespace))
+    if record_secret is None:
+        return ()
+    try:
+        return decode(record_secret).objects
+    except ValueError:
+        return ()

@@ -21,7 +21,7 @@ CHART = "bevel-tui.dev/chart"
 PATCHED = "bevel-tui.dev/patched"
 #: on a release record, followed by the name of a patch or a correction: its revision (`plan.corrections`)
 REVISION_PREFIX = "revision.bevel-tui.dev/"
-#: on a release record: the stamp of the Secret with its variables (`operations.deploy.decide.secret_variables`)
+#: on a release record: the stamp of the Secret with its variables (`plan.decide.steps.secret_variables`)
 ENV_STAMP = "bevel-tui.dev/env-stamp"
 #: on a release record: another program installed the release, and the user permitted to replace it
 TAKEN_OVER = "bevel-tui.dev/taken-over"

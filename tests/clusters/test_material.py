@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from bevel_tui.clusters.private_material_filter import extract, looks_private
+from bevel_tui.plan.private_material_filter import extract, looks_private
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import HandoffStep, ObjectRef
 

@@ -8,8 +8,8 @@ from typing import Any, cast
 
 import pytest
 
+from bevel_tui.clusters.cluster_values import fill_object_values
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.object_values import fill_object_values
 from bevel_tui.plan.masked_json import masked
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ObjectRef, ObjectValue

@@ -14,7 +14,7 @@ from bevel_tui.gateways.common import keep_installed_balancer
 from bevel_tui.gateways.registry import MODULES, gateway
 from bevel_tui.network.model import Network
 from bevel_tui.network.rules.load_balancers import AWS_INTERNAL, AWS_SCHEME
-from bevel_tui.operations.deploy.decide.release_digests import expected_digest, release_digest
+from bevel_tui.plan.decide.steps.release_digests import expected_digest, release_digest
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS
 from bevel_tui.records.steps import AddressStep, DnsStep, Endpoint, NamespaceStep, ObjectRef, ReleaseStep, Step
 from tests.gateways.networks import endpoint, network_of

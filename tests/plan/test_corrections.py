@@ -9,7 +9,6 @@ from pathlib import Path
 import pytest
 
 from bevel_tui.network.load import load
-from bevel_tui.operations.deploy.decide.release_digests import release_digest
 from bevel_tui.plan.build import build
 from bevel_tui.plan.corrections import (
     group_corrections,
@@ -17,6 +16,7 @@ from bevel_tui.plan.corrections import (
     list_revisions,
     take_back_corrections,
 )
+from bevel_tui.plan.decide.steps.release_digests import release_digest
 from bevel_tui.platforms.patch_catalogue import load_patches
 from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.patches import Patch

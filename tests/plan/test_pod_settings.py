@@ -10,7 +10,7 @@ import yaml
 from bevel_tui.network import rules
 from bevel_tui.network.load import parse, validate_data
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.compare.changed_workloads import is_newer
+from bevel_tui.operations.deploy.install.changed_workloads import is_newer
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.shared_gateways import Neighbour, OtherNetworks, join_shared_releases

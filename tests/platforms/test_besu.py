@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.decide.release_digests import expected_digest, release_digest
 from bevel_tui.plan.corrections import take_back_corrections
+from bevel_tui.plan.decide.steps.release_digests import expected_digest, release_digest
 from bevel_tui.platforms.besu.expected_objects import manifests
 from bevel_tui.platforms.besu.planner import DROP_WS_MAPPING, steps
 from bevel_tui.platforms.common.step_ids import address_step_id, gateway_crds_id

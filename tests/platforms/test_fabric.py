@@ -8,8 +8,8 @@ import pytest
 
 from bevel_tui.network.load import load
 from bevel_tui.network.model import Network, Organization
-from bevel_tui.operations.deploy.decide.release_digests import expected_digest
 from bevel_tui.plan.build import build
+from bevel_tui.plan.decide.steps.release_digests import expected_digest
 from bevel_tui.platforms.common.step_ids import dns_step_id
 from bevel_tui.platforms.fabric.steps.planner import steps
 from bevel_tui.platforms.fabric.steps.subjects import ca_subject, subject_of

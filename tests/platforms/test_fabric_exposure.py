@@ -10,9 +10,9 @@ import pytest
 from cryptography import x509
 
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.decide.release_digests import expected_digest, release_digest
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.corrections import take_back_corrections
+from bevel_tui.plan.decide.steps.release_digests import expected_digest, release_digest
 from bevel_tui.platforms.common.pod_commands import PodAnswer
 from bevel_tui.platforms.fabric.health.issued_certificates import judge
 from bevel_tui.platforms.fabric.patch_names import GOSSIP_ENDPOINT, NO_DOCKER, NO_JOB_TOKEN

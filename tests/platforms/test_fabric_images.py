@@ -11,9 +11,9 @@ from pydantic import ValidationError
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.decide.release_digests import expected_digest
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.decide.steps.release_digests import expected_digest
 from bevel_tui.platforms.common.versions.version_facts import read_current
 from bevel_tui.platforms.fabric import images
 from bevel_tui.records.objects import Object

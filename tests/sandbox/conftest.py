@@ -274,7 +274,7 @@ class Rehearsal:
 
     async def told(self, step: Any, context: str) -> Any:
         """The values of a release with what its clusters tell; what is asked of StorageClasses stays."""
-        from bevel_tui.clusters import object_values as objectvalues
+        from bevel_tui.clusters.cluster_values import fill_object_values
         from bevel_tui.operations.deploy.dns.addresses import find_address
         from bevel_tui.records.steps import ClusterFact
 
@@ -286,7 +286,7 @@ class Rehearsal:
                 return {key: await put(value) for key, value in node.items()}
             return [await put(value) for value in node] if isinstance(node, list) else node
 
-        return await objectvalues.fill_object_values(await put(step.values), cast("Any", self.box.clients[context]))
+        return await fill_object_values(await put(step.values), cast("Any", self.box.clients[context]))
 
     async def release(self, step: Any, context: str) -> None:
         self.values[step.id] = await self.told(step, context)
@@ -362,7 +362,7 @@ class Rehearsal:
         """What of an object (or a log) may leave it, as an object where it is needed."""
         import re
 
-        from bevel_tui.clusters.private_material_filter import extract
+        from bevel_tui.plan.private_material_filter import extract
 
         client, source = self.box.clients[self.contexts[step.cluster]], step.source
         if step.log is not None:

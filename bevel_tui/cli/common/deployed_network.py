@@ -117,12 +117,10 @@ def refuse_uncertain_network(deployed: DeployedNetwork, kubeconfig: str | None, 
 def list_operated(found: FoundNetwork) -> set[str]:
     """The organizations that the last deployment to any of the clusters that were found has managed there."""
     operated = set()
-    for sighting in found.sightings:
-        if text := sighting.history.last_inventory.get(NETWORK_KEY):
+    for copy in found.copies:
+        if text := copy.history.last_inventory.get(NETWORK_KEY):
             stored = parse_inventory(found.name, text)
-            operated |= {
-                each.name for each in stored.organizations if each.managed and each.cluster == sighting.cluster
-            }
+            operated |= {each.name for each in stored.organizations if each.managed and each.cluster == copy.cluster}
     return operated
 
 

@@ -230,7 +230,7 @@ def _is_manifest(name: str) -> bool:
 def _from_manifest(source: FolderSource | ArchiveSource, name: str, version: str) -> Tree:
     """Return a chart built from a file of plain manifests. Edge Stack publishes its CRDs only as such a file."""
     from bevel_tui.clusters.helm.generated_charts import chart_of
-    from bevel_tui.clusters.helm.release_records import objects
+    from bevel_tui.plan.running.release_records import objects
 
     try:
         return source.read(name, version)

@@ -10,7 +10,7 @@ from typing import Any
 
 from bevel_tui.clusters.helm.driver import HelmDriver, Operation
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
-from bevel_tui.clusters.helm.release_records import objects
+from bevel_tui.plan.running.release_records import objects
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ClusterFact, ObjectValue, ReleaseStep, SecretValue
 

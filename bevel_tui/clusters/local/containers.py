@@ -1,6 +1,6 @@
 """Create, start and delete the containers of a local network.
 
-Each step looks at what exists, so the same call continues after an interruption and after a restart of the machine. kind cannot give
+Each step checks what exists, so the same call continues after an interruption and after a restart of the machine. kind cannot give
 a node a fixed address. So a node keeps its first address: it is connected with that address whenever it has another one or none.
 """
 

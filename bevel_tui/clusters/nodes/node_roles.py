@@ -11,7 +11,6 @@ from bevel_tui.diagnosis.logs.log_lines import remove_escape_codes
 from bevel_tui.plan.running.node_roles import find_consensus_container, find_endorser, list_consensus_sets
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import Behaviour, Leadership
-from bevel_tui.records.steps import ObjectRef
 
 __all__ = [
     "START_REPORT",
@@ -45,16 +44,13 @@ async def reports_start(client: ClusterClient, pod: Object, endorser: Behaviour)
     return any(endorser.endorser_line in line for lines in await _read_logs(client, pod, endorser) for line in lines)
 
 
-async def count_led_channels(client: ClusterClient, stateful_set: ObjectRef, node: Behaviour) -> int:
-    """The number of channels that the node of a StatefulSet leads. Raises ApiError if the cluster does not answer.
+async def count_led_channels(client: ClusterClient, pod: Object, node: Behaviour) -> int:
+    """The number of channels that the node in a pod leads. Raises ApiError if the cluster does not answer.
 
     The result is 0 if the ledger has no lasting leader, or if the log cannot be read. A leader logs each block, so the end
     of its log shows all channels that have transactions.
     """
     if node.consensus is None or node.consensus.leadership is None:
-        return 0
-    pod = await client.get(ObjectRef("v1", "Pod", f"{stateful_set.name}-0", stateful_set.namespace))
-    if pod is None:
         return 0
     logs = await _read_logs(client, pod, node)
     return sum(len(find_led_channels(lines, node.consensus.leadership)) for lines in logs)

@@ -10,6 +10,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.nodes.node_answers import ask_program
+from bevel_tui.clusters.nodes.node_control import read_pods
 from bevel_tui.clusters.nodes.node_pods import NodePods, is_ready, judge_pod
 from bevel_tui.clusters.nodes.node_roles import (
     count_led_channels,
@@ -75,8 +76,11 @@ class NodeReader:
         container, stateful_sets = find_consensus_container(step.chart), list_consensus_sets(step)
         if container is None or not stateful_sets or node.cluster not in self.clusters:
             return 0
+        if container.consensus is None or container.consensus.leadership is None:
+            return 0
+        own = NodePods.of_stateful_set(self.clusters[node.cluster], node.namespace, stateful_sets[0].name)
         try:
-            return await count_led_channels(self.clusters[node.cluster].client, stateful_sets[0], container)
+            return sum([await count_led_channels(own.access.client, pod, container) for pod in await read_pods(own)])
         except ApiError:
             return 0
 

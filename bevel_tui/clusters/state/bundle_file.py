@@ -22,7 +22,7 @@ from typing import Annotated, Any, Literal
 import yaml
 from pydantic import BaseModel, ConfigDict, Field, ValidationError
 
-from bevel_tui.clusters.private_material_filter import Material, extract, looks_private
+from bevel_tui.plan.private_material_filter import Material, extract, looks_private
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import HandoffStep, ObjectRef, ReleaseStep, Step
 from bevel_tui.records.text import text_files

@@ -37,7 +37,7 @@ class ContextLocation(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Sighting:
+class RecordCopy:
     """The records of a network in one cluster. `cluster` is the network's name for it; empty if no record tells."""
 
     place: ContextLocation
@@ -51,38 +51,38 @@ class FoundNetwork:
     """A network, with its records in each cluster that has some."""
 
     name: str
-    sightings: list[Sighting] = field(default_factory=list)
+    copies: list[RecordCopy] = field(default_factory=list)
 
     @property
     def contexts(self) -> tuple[str, ...]:
         """The contexts in which the network was found."""
-        return tuple(dict.fromkeys(sighting.place.context for sighting in self.sightings))
+        return tuple(dict.fromkeys(copy.place.context for copy in self.copies))
 
     @property
     def state(self) -> Literal["running", "stopped", "unrecorded"]:
         """``unrecorded``: only the founding record is left, as after `destroy` of version 0.3 or earlier."""
-        if any(sighting.history.inventory for sighting in self.sightings):
+        if any(copy.history.inventory for copy in self.copies):
             return "running"
-        return "stopped" if any(sighting.history.last_inventory for sighting in self.sightings) else "unrecorded"
+        return "stopped" if any(copy.history.last_inventory for copy in self.copies) else "unrecorded"
 
     @property
     def founding(self) -> Mapping[str, str]:
         """The data of the founding record. Empty without one."""
-        return next((sighting.history.founding for sighting in self.sightings if sighting.history.founding), {})
+        return next((copy.history.founding for copy in self.copies if copy.history.founding), {})
 
     def has_several_operators(self) -> bool:
         """Whether the clusters were deployed for different organizations (`--as`). Raises BevelError."""
-        texts = {sighting.history.last_inventory.get(inventory.NETWORK_KEY) for sighting in self.sightings}
+        texts = {copy.history.last_inventory.get(inventory.NETWORK_KEY) for copy in self.copies}
         networks = [parse_stored(text, source=f"the inventory of {self.name}") for text in texts if text]
         everybody = frozenset.intersection(*(_list_names(network) for network in networks)) if networks else frozenset()
         return len({everybody.intersection(managed_organizations(network)) for network in networks}) > 1
 
     def parse(self) -> Network:
         """Return the last preset with the contexts of this machine. Raises BevelError if it cannot be read."""
-        network = recorded_state.recall_network(self.name, [sighting.history for sighting in self.sightings])
+        network = recorded_state.recall_network(self.name, [copy.history for copy in self.copies])
         clusters = []
         for cluster in network.clusters:
-            places = [sighting.place for sighting in self.sightings if sighting.cluster == cluster.name]
+            places = [copy.place for copy in self.copies if copy.cluster == cluster.name]
             if places:
                 place = next((place for place in places if place.context == cluster.context), places[0])
                 clusters.append(cluster.model_copy(update=place._asdict()))
@@ -90,20 +90,20 @@ class FoundNetwork:
                 clusters.append(cluster)
         return network.model_copy(update={"clusters": tuple(clusters)})
 
-    def includes(self, new: Sighting) -> bool:
+    def includes(self, new: RecordCopy) -> bool:
         """Whether the records are of this network, and not of another one with the same name."""
         recorded = set(recorded_state.recall_uids({"": new.history}).values())
-        for known in self.sightings:
+        for known in self.copies:
             if new.uid and new.uid == known.uid:
                 return True
             if new.uid and known.uid and new.cluster and new.cluster == known.cluster:
                 return False
-        known_uids = {uid for each in self.sightings for uid in recorded_state.recall_uids({"": each.history}).values()}
+        known_uids = {uid for each in self.copies for uid in recorded_state.recall_uids({"": each.history}).values()}
         if not recorded or not known_uids or not recorded.isdisjoint(known_uids):
             return True
         # operators of one network record only their own clusters
         return _read_managed_clusters(self.name, new).isdisjoint(
-            cluster for each in self.sightings for cluster in _read_managed_clusters(self.name, each)
+            cluster for each in self.copies for cluster in _read_managed_clusters(self.name, each)
         )
 
 
@@ -128,41 +128,41 @@ async def find_networks(name: str | None, named_contexts: Sequence[str], kubecon
     places = [ContextLocation(context.name) for context in merged.contexts]
     places += dict.fromkeys(ContextLocation(hidden.name, str(hidden.file)) for hidden in merged.hidden)
     chosen = [ContextLocation(merged.context(context).name) for context in named_contexts] or places
-    sightings, failures = await _read_places(chosen, name, kubeconfig)
+    copies, failures = await _read_places(chosen, name, kubeconfig)
     networks: list[FoundNetwork] = []
-    for network_name, sighting in sightings:
-        if not _add_sighting(networks, network_name, sighting):
-            networks.append(FoundNetwork(network_name, [sighting]))
+    for network_name, copy in copies:
+        if not _add_copy(networks, network_name, copy):
+            networks.append(FoundNetwork(network_name, [copy]))
     if len(networks) == 1 and len(chosen) < len(places) and _lacks_clusters(networks[0]):
         other_places = [place for place in places if place not in chosen]
-        recorded_uids = recorded_state.recall_uids({"": networks[0].sightings[0].history}).values()
-        for _, sighting in (await _read_places(other_places, networks[0].name, kubeconfig))[0]:
-            if sighting.uid in recorded_uids:
-                networks[0].sightings.append(sighting)
+        recorded_uids = recorded_state.recall_uids({"": networks[0].copies[0].history}).values()
+        for _, copy in (await _read_places(other_places, networks[0].name, kubeconfig))[0]:
+            if copy.uid in recorded_uids:
+                networks[0].copies.append(copy)
     reasons = {place.context: reason for place, reason in failures.items()}
     return Search(tuple(networks), reasons, len(failures) == len(chosen))
 
 
-def _add_sighting(networks: Iterable[FoundNetwork], name: str, sighting: Sighting) -> bool:
+def _add_copy(networks: Iterable[FoundNetwork], name: str, copy: RecordCopy) -> bool:
     for network in networks:
-        if network.name == name and network.includes(sighting):
-            network.sightings.append(sighting)
+        if network.name == name and network.includes(copy):
+            network.copies.append(copy)
             return True
     return False
 
 
 def _lacks_clusters(network: FoundNetwork) -> bool:
-    recorded_uids = recorded_state.recall_uids({"": network.sightings[0].history})
-    return not recorded_uids.keys() <= {sighting.cluster for sighting in network.sightings}
+    recorded_uids = recorded_state.recall_uids({"": network.copies[0].history})
+    return not recorded_uids.keys() <= {copy.cluster for copy in network.copies}
 
 
 def _list_names(network: Network) -> frozenset[str]:
     return frozenset(organization.name for organization in network.organizations)
 
 
-def _read_managed_clusters(name: str, sighting: Sighting) -> set[str]:
+def _read_managed_clusters(name: str, copy: RecordCopy) -> set[str]:
     try:
-        network = recorded_state.recall_network(name, [sighting.history])
+        network = recorded_state.recall_network(name, [copy.history])
     except BevelError:  # of a newer version
         return set()
     return {organization.cluster for organization in network.organizations if organization.managed}
@@ -170,8 +170,8 @@ def _read_managed_clusters(name: str, sighting: Sighting) -> set[str]:
 
 async def _read_places(
     places: Sequence[ContextLocation], name: str | None, kubeconfig: str | None
-) -> tuple[list[tuple[str, Sighting]], dict[ContextLocation, str]]:
-    sightings: dict[ContextLocation, list[tuple[str, Sighting]]] = {place: [] for place in places}
+) -> tuple[list[tuple[str, RecordCopy]], dict[ContextLocation, str]]:
+    copies: dict[ContextLocation, list[tuple[str, RecordCopy]]] = {place: [] for place in places}
     failures: dict[ContextLocation, str] = {}
 
     async def read(place: ContextLocation) -> None:
@@ -179,7 +179,7 @@ async def _read_places(
             async with asyncio.timeout(_PATIENCE):
                 client = await connect_client(place.context, place.kubeconfig or kubeconfig)
                 try:
-                    sightings[place] = await _read_cluster(client, place, name)
+                    copies[place] = await _read_cluster(client, place, name)
                 finally:
                     await client.close()
         except (ApiError, BevelError) as error:
@@ -188,10 +188,12 @@ async def _read_places(
             failures[place] = f"no response within {_PATIENCE:.0f} s"
 
     await asyncio.gather(*map(read, places))
-    return [sighting for place in places for sighting in sightings[place]], failures
+    return [copy for place in places for copy in copies[place]], failures
 
 
-async def _read_cluster(client: ClusterClient, place: ContextLocation, name: str | None) -> list[tuple[str, Sighting]]:
+async def _read_cluster(
+    client: ClusterClient, place: ContextLocation, name: str | None
+) -> list[tuple[str, RecordCopy]]:
     if name is None:
         histories = recorded_state.group_records(await client.list("v1", "ConfigMap", HOME))
     else:  # this needs no permission to list
@@ -199,7 +201,7 @@ async def _read_cluster(client: ClusterClient, place: ContextLocation, name: str
         histories = {name: history} if history.inventory or history.founding else {}
     uid = await _read_uid(client) if histories else ""
     return [
-        (network, Sighting(place, uid, history.name_cluster(uid), history)) for network, history in histories.items()
+        (network, RecordCopy(place, uid, history.name_cluster(uid), history)) for network, history in histories.items()
     ]
 
 

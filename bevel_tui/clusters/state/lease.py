@@ -39,7 +39,7 @@ RELEASE = 10.0
 #: seconds between attempts while the cluster does not respond
 AWAY = 2.0
 #: seconds between two reads of a Lease that seems expired
-LOOK = 5.0
+READ_EVERY = 5.0
 #: maximum difference in seconds between clocks that both work with a cluster; with more, tokens and certificates fail
 SKEW = 3600.0
 
@@ -229,7 +229,7 @@ class Lease:
         loop = asyncio.get_running_loop()
         end = loop.time() + lasts
         while (seconds_left := end - loop.time()) > 0:
-            await asyncio.sleep(min(LOOK, seconds_left))
+            await asyncio.sleep(min(READ_EVERY, seconds_left))
             current_lease = await self._client.get(self._ref)
             if current_lease is None:
                 return holder

@@ -15,7 +15,8 @@ from typing import Any, Protocol
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.contexts import Context, Kubeconfig
 from bevel_tui.clusters.survey import providers
-from bevel_tui.clusters.survey.permissions import Need, describe_needs, find_missing_rights
+from bevel_tui.clusters.survey.permissions import find_missing_rights
+from bevel_tui.plan.running.rights import Need, describe_needs
 from bevel_tui.records.errors import REMEDY, BevelError, Code
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_GROUP
 from bevel_tui.records.network_record import HOME
@@ -107,7 +108,7 @@ async def survey_contexts(
         async with gate:
             await _survey_context(kubeconfig, row, queue.put_nowait, connect or _connect_client, budget)
 
-    tasks = [asyncio.create_task(one(row), name=f"look at {row.context}") for row in rows]
+    tasks = [asyncio.create_task(one(row), name=f"survey of {row.context}") for row in rows]
     rows_by_context: dict[str, SurveyRow] = {}
     open_rows = {row.context for row in rows}
     try:

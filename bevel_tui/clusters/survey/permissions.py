@@ -8,10 +8,9 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterable
-from dataclasses import dataclass
 from typing import Any, Protocol
 
-from bevel_tui.plan.running.running import Question
+from bevel_tui.plan.running.rights import Need
 from bevel_tui.records.objects import Object, get_status
 
 #: number of parallel reviews per cluster
@@ -22,24 +21,6 @@ class ReviewClient(Protocol):
     """Interface of the client that the check uses."""
 
     async def create(self, obj: Object) -> dict[str, Any]: ...
-
-
-@dataclass(frozen=True, slots=True, order=True)
-class Need:
-    """One permission: `verb` on `resource` (plural) of `group` in `namespace` (None: cluster-wide)."""
-
-    namespace: str | None
-    group: str
-    resource: str
-    verb: str
-
-
-@dataclass(frozen=True, slots=True)
-class MissingRights(Question[tuple[Need, ...]]):
-    """Those of `needs` that the user lacks."""
-
-    cluster: str
-    needs: frozenset[Need]
 
 
 async def find_missing_rights(client: ReviewClient, needs: Iterable[Need]) -> tuple[Need, ...]:
@@ -86,41 +67,3 @@ async def _is_allowed(client: ReviewClient, need: Need) -> bool:
         }
     )
     return bool(get_status(answer).get("allowed"))
-
-
-def describe_needs(needs: Iterable[Need]) -> tuple[str, ...]:
-    """Return one line for each namespace and resource: ``namespace x: create, patch deployments.apps``."""
-    grouped: dict[tuple[str | None, str, str], list[str]] = {}
-    for need in needs:
-        grouped.setdefault((need.namespace, need.group, need.resource), []).append(need.verb)
-    return tuple(
-        f"{f'namespace {namespace}' if namespace else 'cluster-wide'}: {', '.join(verbs)} "
-        f"{resource}{f'.{group}' if group else ''}"
-        for (namespace, group, resource), verbs in grouped.items()
-    )
-
-
-def render_roles(needs: Iterable[Need], name: str) -> str:
-    """Return Roles and a ClusterRole that grant exactly these needs, as YAML for kubectl apply."""
-    lines: list[str] = []
-    needs = tuple(needs)
-    for namespace in sorted({need.namespace or "" for need in needs}):
-        here = [need for need in needs if (need.namespace or "") == namespace]
-        lines += [
-            "---",
-            "apiVersion: rbac.authorization.k8s.io/v1",
-            f"kind: {'Role' if namespace else 'ClusterRole'}",
-            f"metadata: {{name: {name}{f', namespace: {namespace}' if namespace else ''}}}",
-            "rules:",
-        ]
-        rules: dict[tuple[str, tuple[str, ...]], list[str]] = {}
-        by_resource: dict[tuple[str, str], list[str]] = {}
-        for need in here:
-            by_resource.setdefault((need.group, need.resource), []).append(need.verb)
-        for (group, resource), verbs in by_resource.items():
-            rules.setdefault((group, tuple(verbs)), []).append(resource)
-        lines += [
-            f'- {{apiGroups: ["{group}"], resources: [{", ".join(resources)}], verbs: [{", ".join(verbs)}]}}'
-            for (group, verbs), resources in rules.items()
-        ]
-    return "\n".join(lines) + "\n" if lines else ""

@@ -16,15 +16,15 @@ from typing import Any, NamedTuple
 
 from bevel_tui.clusters.connect_clusters import Connect, cluster_error, connect_client
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.helm.argocd_applications import IN_CLUSTER, application_release, values_files
-from bevel_tui.clusters.helm.release_records import decode
-from bevel_tui.clusters.helm.running_values import RevisionValues, merge_values, nest_value, running
 from bevel_tui.clusters.interfaces import ClusterClient, Objects
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate_in
 from bevel_tui.clusters.survey.providers import find_gateways
-from bevel_tui.operations.deploy.decide.cluster_view import ClusterView
-from bevel_tui.operations.deploy.decide.gitops_releases import running_tags
+from bevel_tui.plan.decide.steps.gitops_releases import running_tags
+from bevel_tui.plan.running.argocd_applications import IN_CLUSTER, application_release, values_files
+from bevel_tui.plan.running.release_records import decode
+from bevel_tui.plan.running.running_cluster import RunningCluster
+from bevel_tui.plan.running.running_values import RevisionValues, merge_values, nest_value, running
 from bevel_tui.platforms.common.adoption_records import AdoptedNamespace, InstalledRelease, natural_key
 from bevel_tui.platforms.common.module_protocols import Adoption
 from bevel_tui.platforms.registry import PLATFORMS, platform
@@ -280,4 +280,4 @@ def _convert_release(release: RevisionValues) -> InstalledRelease:
 
 
 async def _list_applications(client: ClusterClient) -> tuple[Object, ...]:
-    return await evaluate_in(client, lambda running: ClusterView(running, client.context).applications())
+    return await evaluate_in(client, lambda running: RunningCluster(running, client.context).applications())

@@ -22,7 +22,7 @@ from bevel_tui.clusters.nodes.node_control import (
 from bevel_tui.clusters.nodes.node_pods import NodePods
 from bevel_tui.clusters.nodes.node_roles import find_endorser
 from bevel_tui.clusters.nodes.node_stops import NodeStops
-from bevel_tui.clusters.operation import Operation, StopSignal
+from bevel_tui.clusters.operation import NetworkOperation, StopSignal
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup import volume_snapshots
 from bevel_tui.operations.backup.decide.decide_volumes import (
@@ -115,7 +115,7 @@ async def save(
         if any(result.error is None for result in results.values()):
             rule = partial(decide_volumes, organizations=results.keys(), method=method, releases=releases)
             stop_signal = StopSignal()
-            async with Operation(network, clusters).hold(rule, stop_signal) as proposal:
+            async with NetworkOperation(network, clusters).hold(rule, stop_signal) as proposal:
                 settings = _SaveSettings(proposal.network, recipients, folder, tell, clusters, stop_signal)
                 await execute(settings, proposal, homes, results)
         for name, result in results.items():

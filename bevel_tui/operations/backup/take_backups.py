@@ -8,7 +8,7 @@ from functools import partial
 
 from bevel_tui.clusters.connect_clusters import close_connections, connect_some
 from bevel_tui.clusters.observe import apply_rule
-from bevel_tui.clusters.operation import Operation
+from bevel_tui.clusters.operation import NetworkOperation
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup import vault_secrets
 from bevel_tui.operations.backup.decide.select_objects import select_backup
@@ -28,7 +28,7 @@ async def take_backups(
     saved: list[Backup] = []
     failures: dict[str, BevelError] = {}
     try:
-        proposal = await Operation(network, clusters).propose()
+        proposal = await NetworkOperation(network, clusters).propose()
         for organization in own_organizations:
             try:
                 if organization.cluster in unreachable:

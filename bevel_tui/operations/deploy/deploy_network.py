@@ -14,11 +14,9 @@ from bevel_tui.operations.deploy.admission.review import find_obstacles, refuse_
 from bevel_tui.operations.deploy.announce import announce_decisions, announce_effects, announce_steps
 from bevel_tui.operations.deploy.build_images import build_images
 from bevel_tui.operations.deploy.compare.compare_steps import compare_steps
-from bevel_tui.operations.deploy.dns import external_dns_credentials
 from bevel_tui.operations.deploy.execute import execute
 from bevel_tui.operations.deploy.install.render_check import render_each_chart
 from bevel_tui.operations.deploy.install.terminating_objects import wait_for_namespaces
-from bevel_tui.operations.deploy.permission_review import judge_permissions
 from bevel_tui.operations.deploy.probe.cross_cluster_checks import final_check_steps
 from bevel_tui.operations.deploy.propose import list_readers, list_used_clusters
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
@@ -27,6 +25,8 @@ from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.auto_domains import find_undecided
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.steps import external_dns_credentials
+from bevel_tui.plan.decide.steps.permissions import judge_permissions
 
 
 async def deploy_network(run: Run) -> bool:

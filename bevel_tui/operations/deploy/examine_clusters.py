@@ -6,10 +6,10 @@ from bevel_tui.clusters.observe import apply_rule
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.admission.review import find_obstacles
-from bevel_tui.operations.deploy.permission_review import judge_permissions
 from bevel_tui.operations.deploy.plan_diff import compare_deployment
 from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.steps.permissions import judge_permissions
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.survey import Answer
 

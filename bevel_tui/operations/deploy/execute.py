@@ -20,7 +20,6 @@ from bevel_tui.operations.deploy import gateways_first
 from bevel_tui.operations.deploy.announce import announce_network_changes
 from bevel_tui.operations.deploy.compare.compare_steps import compare_again
 from bevel_tui.operations.deploy.confirm import confirm_proposal
-from bevel_tui.operations.deploy.decide.lost_objects import list_repairs
 from bevel_tui.operations.deploy.execute_plan import begin_execution, execute_plan
 from bevel_tui.operations.deploy.install.node_turns import wait_for_removals
 from bevel_tui.operations.deploy.remove.destroy import Removal, found_releases
@@ -40,7 +39,8 @@ from bevel_tui.operations.deploy.running import founding_record, volumes
 from bevel_tui.operations.renewal.expiry_alert import update_expiry_alerts
 from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.step_effects import list_changed_releases
+from bevel_tui.plan.decide.steps.lost_objects import list_repairs
+from bevel_tui.plan.decide.steps.step_effects import list_changed_releases
 from bevel_tui.plan.removal_order import cluster_of
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice

@@ -8,20 +8,23 @@ from typing import Any
 
 import yaml
 
-from bevel_tui.clusters import jobs, probe_pod
+from bevel_tui.clusters import probe_pod
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.survey.permissions import Need, find_missing_rights, render_roles
+from bevel_tui.clusters.survey.permissions import find_missing_rights
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.build_images import read_versions
-from bevel_tui.operations.deploy.permission_review import CREATE_NAMESPACES, needed_permissions
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.plan.decide.steps.permissions import CREATE_NAMESPACES, needed_permissions
+from bevel_tui.plan.running.rights import Need, list_job_rights, render_roles
+from bevel_tui.plan.running.running import Forbidden
 from bevel_tui.records.labels import HOME
-from bevel_tui.records.steps import HandoffStep, NamespaceStep, ObjectRef, Step
+from bevel_tui.records.steps import HandoffStep, NamespaceStep, Step
 
 _RBAC = "rbac.authorization.k8s.io"
 _INSTRUCTION = """\
@@ -71,7 +74,7 @@ async def find_missing_roles(
             needs = permissions[cluster] | set(_list_operating_rights(own_steps))
             place = probe_pod.place_in(network, cluster)
             if place is not None and network.probe.pods:
-                needs |= jobs.needed_rights(place.namespace)
+                needs |= list_job_rights(place.namespace)
             try:
                 scopes = {need.namespace for need in await find_missing_rights(access.client, needs)}
                 # complete roles, because they replace those that the owner applied for an earlier preset
@@ -141,10 +144,8 @@ async def _make_objects(
 async def _has_namespace(access: ConnectedCluster, name: str) -> bool:
     """Whether a namespace exists. One that the user may not read counts as missing."""
     try:
-        return await access.client.get(ObjectRef("v1", "Namespace", name)) is not None
-    except ApiError as error:
-        if error.status != 403:
-            raise
+        return await evaluate_in(access, lambda running: running.namespace(access.name, name).manifest) is not None
+    except Forbidden:
         return False
 
 

@@ -12,19 +12,14 @@ from collections.abc import AsyncIterator, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any, Literal
 
-from bevel_tui.clusters.helm.release_records import unpacked
 from bevel_tui.clusters.observe import apply_rule, evaluate
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.admission.obstacle import Obstacle
 from bevel_tui.operations.deploy.admission.review import find_obstacles
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.build_images import read_versions
 from bevel_tui.operations.deploy.compare.compare_steps import compare_steps
-from bevel_tui.operations.deploy.decide.lost_objects import list_repairs
-from bevel_tui.operations.deploy.decide.secret_variables import STAMP_VARIABLE
-from bevel_tui.operations.deploy.dns import external_dns_credentials
 from bevel_tui.operations.deploy.propose import propose
 from bevel_tui.operations.deploy.run.step_tools import StepTools, open_tools
 from bevel_tui.plan.corrections import AvailableCorrection
@@ -33,9 +28,14 @@ from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
 from bevel_tui.plan.decide.decision import Action, Decision, list_available_corrections, may_change
 from bevel_tui.plan.decide.destructive_changes import begins_new_ledger, is_harmless
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
+from bevel_tui.plan.decide.obstacle import Obstacle
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.steps import external_dns_credentials
+from bevel_tui.plan.decide.steps.lost_objects import list_repairs
+from bevel_tui.plan.decide.steps.secret_variables import STAMP_VARIABLE
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.masked_json import MASK, is_secret_key, masked
+from bevel_tui.plan.running.release_records import unpacked
 from bevel_tui.platforms.common.step_ids import gateway_ready_id
 from bevel_tui.platforms.common.versions.version_facts import describe_maintenance
 from bevel_tui.records.effects import GENESIS, USER_STAYS, Effect, Fact, make_effect

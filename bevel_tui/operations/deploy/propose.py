@@ -17,8 +17,8 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state import lease
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.backends import Backends
-from bevel_tui.operations.deploy.compare.newest_blocks import read_newest_blocks
 from bevel_tui.operations.deploy.dns.dns_cleanup import has_dns_records
+from bevel_tui.operations.deploy.probe.newest_blocks import read_newest_blocks
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.plan.decide.auto_domains import require_domains
 from bevel_tui.plan.decide.decide import decide

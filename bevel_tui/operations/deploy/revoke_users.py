@@ -1,8 +1,7 @@
-"""Execute the revocations that `decide.revocations` has planned. They follow the steps, because a new channel needs the lists too."""
+"""Execute the revocations that `plan.decide.steps.revocations` has planned. They follow the steps, because a new channel needs the lists too."""
 
 from __future__ import annotations
 
-from bevel_tui.operations.deploy.decide.revocations import list_strangers, select_subjects
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.renewal import revocation
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, read_own_organizations, renewal_error
@@ -12,12 +11,13 @@ from bevel_tui.operations.renewal.revocation_record import (
     read_record,
     write_record,
 )
+from bevel_tui.plan.decide.steps.revocations import list_strangers, select_subjects
 from bevel_tui.records.effects import USER, USER_STAYS
 from bevel_tui.records.events import Notice
 
 
 async def begin_revocations(run: Run) -> None:
-    """Store that channels may lack lists, so that the next run looks if this one fails. Raises BevelError and ApiError."""
+    """Store that channels may lack lists, so that the next run checks them if this one fails. Raises BevelError and ApiError."""
     for org in await read_own_organizations(run.network, run.clusters) if run.proposal.revoking else ():
         if org.organization.name in run.proposal.revoking:
             record = await read_record(org)

@@ -10,7 +10,7 @@ from contextlib import aclosing, asynccontextmanager
 
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_some
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.operation import Operation
+from bevel_tui.clusters.operation import NetworkOperation
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.ledger_access import ClusterLedger
@@ -81,7 +81,7 @@ async def open_ledger(
     names = {organization.cluster for organization in network.organizations if organization.managed}
     clusters, errors = await connect_some(network, names, kubeconfig, (parts or Backends()).connect)
     try:
-        proposal = await Operation(network, clusters, changes=changes).decide(lambda proposal: proposal)
+        proposal = await NetworkOperation(network, clusters, changes=changes).decide(lambda proposal: proposal)
         if not errors:
             require_domains(proposal.network, proposal.plan)
         unwanted = "" if network.probe.pods else "the preset disables pods for checks (probe.pods)"

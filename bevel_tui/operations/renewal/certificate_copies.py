@@ -8,11 +8,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.helm.running_values import FLUX_NAME
 from bevel_tui.clusters.kube.client import ApiError, ref_of
 from bevel_tui.clusters.operation import evaluate_in
-from bevel_tui.operations.renewal.decide.organization_certificates import renewal_error
+from bevel_tui.plan.running.organization_certificates import renewal_error
 from bevel_tui.plan.running.running import Running
+from bevel_tui.plan.running.running_values import FLUX_NAME
 from bevel_tui.records.argocd import application_of
 from bevel_tui.records.objects import Object, get_labels, get_name
 

@@ -12,8 +12,8 @@ from bevel_tui.clusters.operation import StopSignal, evaluate_in
 from bevel_tui.operations.renewal.certificate_copies import replace_copies
 from bevel_tui.operations.renewal.decide.certificate_secrets import CertificateSecret
 from bevel_tui.operations.renewal.decide.decide_renewal import RenewalProposal
-from bevel_tui.operations.renewal.decide.organization_certificates import read_expiry
 from bevel_tui.operations.renewal.replace_nodes import replace_pod
+from bevel_tui.plan.running.organization_certificates import read_expiry
 from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.objects import Object, get_labels, get_name, get_status

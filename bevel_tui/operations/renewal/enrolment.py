@@ -6,10 +6,10 @@ from collections.abc import Sequence
 from datetime import UTC, datetime, timedelta
 
 from bevel_tui.clusters.jobs import name_job
-from bevel_tui.operations.renewal.decide.organization_certificates import renewal_error
 from bevel_tui.operations.renewal.job_results import RENEWAL, read_job_result
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
 from bevel_tui.operations.renewal.signatures import find_job_settings, sign_with_ca
+from bevel_tui.plan.running.organization_certificates import renewal_error
 from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
 from bevel_tui.platforms.common.renewal.renewal_records import (
     EnrolledIdentity,

@@ -14,10 +14,10 @@ from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.kube.client import ApiError, ref_of
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network
-from bevel_tui.operations.renewal.decide.organization_certificates import OrganizationCertificates, read_expiry
-from bevel_tui.operations.renewal.decide.user_states import find_users
 from bevel_tui.operations.renewal.organization_state import read_own_organizations
+from bevel_tui.plan.running.organization_certificates import OrganizationCertificates, read_expiry
 from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind
+from bevel_tui.plan.running.user_states import find_users
 from bevel_tui.platforms.common.monitoring.alert_rules import build_expiry_rules
 from bevel_tui.platforms.common.monitoring.monitoring_chart import NAME, OPERATOR
 from bevel_tui.records.labels import network_labels

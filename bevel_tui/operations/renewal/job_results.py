@@ -8,8 +8,8 @@ from typing import Any
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import JobFailed, run_job
 from bevel_tui.network.model import Network
-from bevel_tui.operations.renewal.decide.organization_certificates import renewal_error
 from bevel_tui.plan.pod_settings import apply_to_job
+from bevel_tui.plan.running.organization_certificates import renewal_error
 from bevel_tui.records.objects import get_name, get_pod_spec
 from bevel_tui.records.restricted_job import MARK
 

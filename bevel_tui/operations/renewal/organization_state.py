@@ -10,7 +10,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.observe import begin_observation, evaluate
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network
-from bevel_tui.operations.renewal.decide.organization_certificates import (
+from bevel_tui.plan.running.organization_certificates import (
     OrganizationCertificates,
     list_own_organizations,
     read_organization,

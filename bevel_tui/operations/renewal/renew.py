@@ -14,7 +14,7 @@ from functools import partial
 from bevel_tui.clusters.connect_clusters import close_connections, connect_all
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.operation import Operation, StopSignal
+from bevel_tui.clusters.operation import NetworkOperation, StopSignal
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.model import Network
 from bevel_tui.operations.renewal import self_signed
@@ -48,7 +48,7 @@ async def find_due_renewals(
         return ()
     async with _connect_own_clusters(network, kubeconfig) as clusters:
         return tuple(
-            (await Operation(network, clusters).decide(partial(list_due_renewals, scope=wanted))).list_reports()
+            (await NetworkOperation(network, clusters).decide(partial(list_due_renewals, scope=wanted))).list_reports()
         )
 
 
@@ -64,7 +64,7 @@ async def renew(
     stop_signal = StopSignal(cancel)
     async with (
         _connect_own_clusters(network, kubeconfig) as clusters,
-        Operation(network, clusters).hold(partial(decide_renewal, scope=wanted), stop_signal) as proposal,
+        NetworkOperation(network, clusters).hold(partial(decide_renewal, scope=wanted), stop_signal) as proposal,
     ):
         for line in proposal.list_reports():
             yield line

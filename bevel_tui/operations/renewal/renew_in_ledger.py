@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bevel_tui.clusters.jobs import name_job
-from bevel_tui.operations.renewal.decide.organization_certificates import renewal_error
 from bevel_tui.operations.renewal.job_results import RENEWAL, read_job_result
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
 from bevel_tui.operations.renewal.signatures import find_job_settings
+from bevel_tui.plan.running.organization_certificates import renewal_error
 from bevel_tui.platforms.common.renewal.renewal_records import CertificateChange
 from bevel_tui.records.labels import network_labels
 

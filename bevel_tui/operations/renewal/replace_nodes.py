@@ -1,5 +1,8 @@
-"""Replace nodes one at a time: write certificates, replace the pod, check the ledger. If a check fails, the old
-certificates are restored."""
+"""Replace nodes one at a time: write certificates, restart the node, and check that the ledger accepts the certificates.
+
+`judge_pod` says whether the node works, as after any restart. It cannot tell whether the node serves its new certificate and
+still has its channels, because that needs the organization's keys. A Job asks that. If a check fails, the old certificates return.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +15,6 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.node_control import read_pods, restart_node
 from bevel_tui.clusters.nodes.node_pods import NodePods
-from bevel_tui.operations.renewal.decide.organization_certificates import REMEDY, read_expiry, renewal_error
 from bevel_tui.operations.renewal.enrolment import run_renewal_job
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
 from bevel_tui.operations.renewal.secret_data import (
@@ -20,6 +22,7 @@ from bevel_tui.operations.renewal.secret_data import (
     restore_old_certificates,
     write_new_certificates,
 )
+from bevel_tui.plan.running.organization_certificates import REMEDY, read_expiry, renewal_error
 from bevel_tui.platforms.common.renewal.renewal_records import EnrolledIdentity, RenewedNode, parse_certificate
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import get_status
@@ -38,9 +41,11 @@ async def replace_node(
     await write_new_certificates(org, one)
     yield org.report("enrolled", one, remark)
     seconds = _READY_AFTER_OUTAGE if one.name in org.down else None
+    node = NodePods.of_stateful_set(org.access, org.namespace, org.own.workload(one))
+    node = replace(node, network=org.network, role=one.role)
     try:
-        await replace_pod(org.access, org.namespace, org.own.workload(one), seconds)
-        await require_working_nodes(
+        await _restart(node, seconds)
+        await _require_accepted_certificates(
             org,
             [
                 _describe_expected_node(org, one, replaced=True),
@@ -51,7 +56,7 @@ async def replace_node(
         if min(read_expiry(entry.before or entry.pem) for entry in one.held) > time.time():
             await restore_old_certificates(org, one)
             with contextlib.suppress(BevelError):  # the failure may have other causes than the certificates
-                await replace_pod(org.access, org.namespace, org.own.workload(one), seconds)
+                await _restart(node, seconds)
             yield org.report("restored", one, error.message)
         raise
     org.down.discard(one.name)
@@ -63,7 +68,7 @@ async def require_working_orderers(org: OrganizationRenewal) -> None:
     """Check that the orderers that count as working have their channels, except those whose renewal was interrupted.
     Raises BevelError."""
     orderers = [orderer for orderer in org.known.of("orderer") if not orderer.cut_off and orderer.name not in org.down]
-    await require_working_nodes(org, [_describe_expected_node(org, orderer) for orderer in orderers])
+    await _require_accepted_certificates(org, [_describe_expected_node(org, orderer) for orderer in orderers])
 
 
 def _list_other_orderers(org: OrganizationRenewal, identity: EnrolledIdentity) -> tuple[EnrolledIdentity, ...]:
@@ -97,8 +102,8 @@ async def _add_pod_address(org: OrganizationRenewal, node: RenewedNode) -> Renew
     return node
 
 
-async def require_working_nodes(org: OrganizationRenewal, nodes: Sequence[RenewedNode]) -> None:
-    """Check that all nodes work within their timeouts. Raises BevelError."""
+async def _require_accepted_certificates(org: OrganizationRenewal, nodes: Sequence[RenewedNode]) -> None:
+    """Check that the nodes serve the expected certificates and have their channels, within their timeouts. Raises BevelError."""
     if not nodes:
         return
     answers = await run_renewal_job(org, [await _add_pod_address(org, node) for node in nodes])
@@ -118,9 +123,13 @@ async def require_working_nodes(org: OrganizationRenewal, nodes: Sequence[Renewe
         raise BevelError(Code.STEP_FAILED, message, remedy=REMEDY, details=tuple(problems))
 
 
-async def replace_pod(access: ConnectedCluster, namespace: str, workload: str, seconds: float | None = None) -> None:
-    """Restart a StatefulSet with one pod, and wait until the pod is ready. Raises BevelError."""
+async def replace_pod(access: ConnectedCluster, namespace: str, workload: str) -> None:
+    """Restart a StatefulSet with one pod that is no node of the ledger, and wait until it is ready. Raises BevelError."""
+    await _restart(NodePods.of_stateful_set(access, namespace, workload), None)
+
+
+async def _restart(node: NodePods, seconds: float | None) -> None:
     try:
-        await restart_node(NodePods.of_stateful_set(access, namespace, workload), seconds or _READY)
+        await restart_node(node, seconds or _READY)
     except ApiError as error:
-        raise renewal_error(f"Pod {namespace}/{workload}-0 cannot be replaced: {error.message}") from None
+        raise renewal_error(f"Pod {node.namespace}/{node.name}-0 cannot be replaced: {error.message}") from None

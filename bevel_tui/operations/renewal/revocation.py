@@ -12,8 +12,14 @@ from collections.abc import Collection, Iterable, Sequence
 from cryptography import x509
 
 from bevel_tui.clusters.jobs import name_job
-from bevel_tui.operations.renewal.decide.organization_certificates import renewal_error
-from bevel_tui.operations.renewal.decide.user_states import (
+from bevel_tui.operations.renewal.job_results import RENEWAL, read_job_result
+from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, reread_secrets
+from bevel_tui.operations.renewal.revocation_record import publish_lists
+from bevel_tui.operations.renewal.secret_data import patch_secret
+from bevel_tui.operations.renewal.signatures import find_job_settings, sign_with_ca
+from bevel_tui.operations.renewal.user_keys import replace_keys, replace_passwords
+from bevel_tui.plan.running.organization_certificates import renewal_error
+from bevel_tui.plan.running.user_states import (
     RevocationRecord,
     find_users,
     list_deviations,
@@ -21,12 +27,6 @@ from bevel_tui.operations.renewal.decide.user_states import (
     list_unfinished,
     refuse_own,
 )
-from bevel_tui.operations.renewal.job_results import RENEWAL, read_job_result
-from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, reread_secrets
-from bevel_tui.operations.renewal.revocation_record import publish_lists
-from bevel_tui.operations.renewal.secret_data import patch_secret
-from bevel_tui.operations.renewal.signatures import find_job_settings, sign_with_ca
-from bevel_tui.operations.renewal.user_keys import replace_keys, replace_passwords
 from bevel_tui.platforms.common.renewal.renewal_records import (
     EARLIER_SERIALS,
     REPLACED,

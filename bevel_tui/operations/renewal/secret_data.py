@@ -8,9 +8,9 @@ from collections.abc import Mapping
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.operations.renewal.decide.organization_certificates import renewal_error
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
 from bevel_tui.operations.renewal.vault import write_to_vault
+from bevel_tui.plan.running.organization_certificates import renewal_error
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, EnrolledIdentity, parse_certificate
 from bevel_tui.records.steps import ObjectRef
 

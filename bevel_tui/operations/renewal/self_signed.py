@@ -19,11 +19,11 @@ from bevel_tui.network.model import Network
 from bevel_tui.operations.renewal.certificate_readers import replace_readers
 from bevel_tui.operations.renewal.decide.certificate_secrets import CertificateSecret
 from bevel_tui.operations.renewal.decide.decide_renewal import RenewalProposal
-from bevel_tui.operations.renewal.decide.organization_certificates import renewal_error
 from bevel_tui.operations.renewal.job_results import RENEWAL, read_job_result
 from bevel_tui.operations.renewal.secret_data import encode_certificate, patch_secret
 from bevel_tui.operations.renewal.signatures import sign_certificates
 from bevel_tui.operations.renewal.vault import replace_in_vault
+from bevel_tui.plan.running.organization_certificates import renewal_error
 from bevel_tui.platforms.common.renewal import wait_for_certificate_job
 from bevel_tui.platforms.common.renewal.certificates import with_certificate
 from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate, lifetime

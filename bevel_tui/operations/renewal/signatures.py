@@ -10,9 +10,9 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import name_job
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network
-from bevel_tui.operations.renewal.decide.organization_certificates import find_preparing_container, renewal_error
 from bevel_tui.operations.renewal.job_results import RENEWAL, read_job_result
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
+from bevel_tui.plan.running.organization_certificates import find_preparing_container, renewal_error
 from bevel_tui.platforms.common.renewal import signing_job
 from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
 from bevel_tui.platforms.common.renewal.revocation_lists import RevocationList

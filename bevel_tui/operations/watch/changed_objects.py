@@ -12,9 +12,9 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
-from bevel_tui.clusters.helm.release_records import SECRET_PREFIX, decode
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.operations.watch.release_and_vault_details import release_record
+from bevel_tui.plan.running.release_records import SECRET_PREFIX, decode
 from bevel_tui.records.masking.redaction import MASK, SECRET_NAME, mask_text
 from bevel_tui.records.objects import Object, get_metadata
 from bevel_tui.records.snapshot import ChangedObject, ReleaseState

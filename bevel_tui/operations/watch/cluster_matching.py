@@ -30,7 +30,7 @@ class ContextChoice(NamedTuple):
         return cls(context) if kubeconfig_paths() == (path,) else cls(context, str(path))
 
 
-class ObservedCluster(Protocol):
+class WatchedCluster(Protocol):
     """A way to a cluster, and what is known about the cluster.
 
     `roles` are its names in the networks that have an inventory there. `limits` is the number of kinds that may not be
@@ -43,7 +43,7 @@ class ObservedCluster(Protocol):
     limits: int
 
 
-Seen = TypeVar("Seen", bound=ObservedCluster)
+Seen = TypeVar("Seen", bound=WatchedCluster)
 
 
 def match_clusters(

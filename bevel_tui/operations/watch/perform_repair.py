@@ -21,9 +21,9 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.node_control import delete_pods
 from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.observe import Readers
-from bevel_tui.clusters.operation import Operation, evaluate_in
-from bevel_tui.operations.deploy.compare.changed_workloads import take_back_revision
-from bevel_tui.operations.deploy.install.immutable_fields import installed_objects
+from bevel_tui.clusters.operation import NetworkOperation, evaluate_in
+from bevel_tui.clusters.read_revisions import installed_objects
+from bevel_tui.operations.deploy.install.changed_workloads import take_back_revision
 from bevel_tui.operations.watch.decide_repair import RepairProposal, RevisionObjects, decide_repair, find_network
 from bevel_tui.operations.watch.watch_one_cluster import Connect
 from bevel_tui.plan.running.running import Forbidden
@@ -76,7 +76,7 @@ async def _take_turn(action: Action, access: ConnectedCluster, kubeconfig: str |
     clusters, _ = await connect_some(network, [name for name, _, _ in action.clusters], kubeconfig)
     async with contextlib.AsyncExitStack() as stack:
         stack.push_async_callback(close_connections, clusters.values())
-        operation = Operation(network, clusters)
+        operation = NetworkOperation(network, clusters)
         try:
             proposal = await stack.enter_async_context(operation.hold(lambda proposal: proposal))
         except ApiError as error:
@@ -118,7 +118,7 @@ async def _roll_back(access: ConnectedCluster, action: Action, proposal: RepairP
     helm = GuardedDriver(await choose())
 
     async def apply(revision: int | None) -> driver.Outcome:
-        rollback = driver.Operation(
+        rollback = driver.NetworkOperation(
             verb="rollback",
             release=action.name,
             namespace=namespace,

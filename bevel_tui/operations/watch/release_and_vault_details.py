@@ -67,7 +67,7 @@ async def release_record(client: KubeClient, where: str, record: str) -> Object 
 
 async def read_helm_description(client: KubeClient, where: str, record: str) -> str:
     """Return Helm's description of one revision ("Release "x" failed: ..."). The values in the record are discarded."""
-    from bevel_tui.clusters.helm.release_records import decode
+    from bevel_tui.plan.running.release_records import decode
 
     try:
         record_object = await release_record(client, where, record)

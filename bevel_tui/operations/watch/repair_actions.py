@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from bevel_tui.clusters.helm.release_records import SECRET_PREFIX
 from bevel_tui.clusters.kube.job_copies import CONTROLLER_LABELS
 from bevel_tui.diagnosis.finding import bevel_tui_command
 from bevel_tui.diagnosis.relations.node_losses import judge_restart
+from bevel_tui.plan.running.release_records import SECRET_PREFIX
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.actions import Action
 from bevel_tui.records.argocd import application_of

@@ -12,7 +12,7 @@ from collections.abc import Callable, Mapping
 from sys import intern
 from typing import NamedTuple
 
-from bevel_tui.clusters.helm.running_values import FLUX_NAME
+from bevel_tui.plan.running.running_values import FLUX_NAME
 from bevel_tui.records.argocd import TRACKING
 from bevel_tui.records.gateways.facts import AMBASSADOR_API, GATEWAY_API, GATEWAY_API_ROUTES
 from bevel_tui.records.labels import HOME

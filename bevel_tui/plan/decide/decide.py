@@ -5,18 +5,22 @@ Rules are about states, not about commands. So each command passes the same rule
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
+from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide import cluster_rules, loss_gate, network_state, removals, shared_gateways
+from bevel_tui.plan.decide.cluster_rules import list_wrong_clusters
 from bevel_tui.plan.decide.final_plan import plan_command
 from bevel_tui.plan.decide.listener_names import name_listeners
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.decide.root_owned_volumes import warn_of_root_owned_volumes
 from bevel_tui.plan.decide.single_node_clusters import lift_budgets
 from bevel_tui.plan.removal_order import removal_order
-from bevel_tui.plan.running.running import Running
+from bevel_tui.plan.running import stored_records
+from bevel_tui.plan.running.running import Forbidden, Running
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import (
@@ -118,3 +122,25 @@ def _pass_gate(proposal: Proposal, effects: Sequence[Effect]) -> Proposal:
     if proposal.error is not None:
         return proposal
     return replace(proposal, permit=loss_gate.issue_permit(effects, proposal.command.allowed))
+
+
+def decide_operation(network: Network, running: Running, command: Command) -> Proposal:
+    """As `decide`, for commands that change no gateway, and whose users may have few rights.
+
+    A backup must be possible when no deployment is. So if the records cannot be read or planned, the command gets the
+    preset's plan, and the guards that the user's rights allow.
+    """
+    try:
+        proposal = decide(network, running, command)
+        if proposal.conflict is None:
+            return proposal
+        proposal = replace(proposal, conflict=None)
+    except BevelError:
+        applied = None
+        with contextlib.suppress(BevelError):
+            applied = stored_records.find_applied_network(network.name, running.records.values())
+        network = resolve_defaults(network, applied)
+        proposal = Proposal(command=command, running=running, network=network, plan=command.planner(network, None))
+    with contextlib.suppress(Forbidden):
+        return proposal.judge(list_wrong_clusters(proposal) if command.name == "operate" else ())
+    return proposal

@@ -10,7 +10,7 @@ from bevel_tui.plan.corrections import AvailableCorrection, group_corrections
 from bevel_tui.plan.decide.repair_table import Repair
 from bevel_tui.records.located_chart import Located
 from bevel_tui.records.release_revision import Record
-from bevel_tui.records.steps import Correction, ReleaseStep
+from bevel_tui.records.steps import Correction, ObjectRef, ReleaseStep
 
 Action = Literal["none", "create", "update", "install", "upgrade", "adopt", "repair", "refuse"]
 
@@ -61,3 +61,33 @@ def list_available_corrections(decisions: Mapping[str, Decision]) -> tuple[Avail
 def may_change(decision: Decision) -> bool:
     """Whether a decision changes something, or may do so when the handed-off files are known."""
     return decision.changes or (decision.located is not None and not decision.ready and decision.digest is None)
+
+
+@dataclass(frozen=True, slots=True)
+class LostResults:
+    """The Jobs to repeat, by step, and the StatefulSets with new volumes, each with its cluster."""
+
+    jobs: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    emptied: frozenset[tuple[str, ObjectRef]] = frozenset()
+
+
+@dataclass(frozen=True, slots=True)
+class ForgetfulNodes:
+    """The `returning` nodes have lost blocks, and the `crashed` ones among them have ended for it. The `others` have a leader."""
+
+    returning: tuple[ReleaseStep, ...]
+    others: tuple[ReleaseStep, ...]
+    crashed: tuple[ReleaseStep, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class ReturningNodes:
+    """What must happen before such nodes start. The default value is for a deployment without any."""
+
+    #: by the step of a validator, those that need the ledger before it may start
+    after: Mapping[str, tuple[ReleaseStep, ...]] = field(default_factory=dict)
+    #: the nodes that have the ledger, and their newest block
+    holders: tuple[ReleaseStep, ...] = ()
+    height: int = 0
+    forgetful: ForgetfulNodes | None = None
+    lost: LostResults = field(default_factory=LostResults)

@@ -41,7 +41,7 @@ class Cost(IntEnum):
 
 @dataclass(frozen=True, slots=True)
 class WayOut:
-    """One thing that the user can do about a refusal."""
+    """An action with which the user can resolve a refusal."""
 
     cost: Cost
     text: str

@@ -10,10 +10,9 @@ from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide import loss_gate
-from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.plan.decide.decision import Decision, ReturningNodes
 from bevel_tui.plan.decide.loss_gate import Refusal
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps, list_added_steps
-from bevel_tui.plan.decide.returning_nodes import ReturningNodes
 from bevel_tui.plan.decide.shared_gateways import OtherNetworks
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.running.running import Running, RunningNamespace

@@ -33,7 +33,7 @@ def is_eks_auto_mode(nodes: Sequence[Object]) -> bool:
 
 
 def can_grow(running: Running, cluster: str) -> bool:
-    """Whether the cluster adds nodes by itself. That is assumed for a user who may not look. Raises NoAnswer."""
+    """Whether the cluster adds nodes by itself. That is assumed for a user who may not read that. Raises NoAnswer."""
     try:
         if creates_nodes_for_pods(running.list(cluster, "v1", "Node")) or running.get(cluster, _AUTOSCALER_STATUS):
             return True

@@ -15,8 +15,8 @@ from bevel_tui.clusters.helm.chart_sources import ChartLocator, parse
 from bevel_tui.clusters.helm.choose_driver import choose
 from bevel_tui.clusters.helm.driver import Operation
 from bevel_tui.clusters.helm.private_copy import prepare
-from bevel_tui.clusters.helm.release_records import objects
 from bevel_tui.clusters.helm.source_chart import SourceChart
+from bevel_tui.plan.running.release_records import objects
 from bevel_tui.records.chart_files import digest
 from bevel_tui.records.errors import BevelError, Code
 

@@ -14,7 +14,7 @@ from bevel_tui.clusters.helm.chart_sources import ChartLocator, parse
 from bevel_tui.clusters.helm.choose_driver import choose
 from bevel_tui.clusters.helm.driver import Operation
 from bevel_tui.clusters.helm.private_copy import prepare
-from bevel_tui.clusters.helm.release_records import objects
+from bevel_tui.plan.running.release_records import objects
 from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import (
     TESSERA_MODE,
     TESSERA_SCRIPT,

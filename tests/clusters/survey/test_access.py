@@ -7,7 +7,8 @@ from typing import Any
 
 import yaml
 
-from bevel_tui.clusters.survey.permissions import Need, describe_needs, find_missing_rights, render_roles
+from bevel_tui.clusters.survey.permissions import find_missing_rights
+from bevel_tui.plan.running.rights import Need, describe_needs, render_roles
 
 NEEDS = (
     Need("org", "apps", "statefulsets", "create"),

@@ -19,12 +19,12 @@ from bevel_tui.clusters.helm.driver import Operation
 from bevel_tui.clusters.helm.generated_charts import chart_of
 from bevel_tui.clusters.helm.private_copy import prepare
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
-from bevel_tui.clusters.helm.running_values import merge_values
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.network.load import parse
 from bevel_tui.network.model import ChartSource
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import behaviours, manifests
+from bevel_tui.plan.running.running_values import merge_values
 from bevel_tui.records.chart_files import dump_yaml
 from bevel_tui.records.kubernetes.readiness import balancer_addresses, judge_readiness
 from bevel_tui.records.steps import ObjectRef, ReleaseStep

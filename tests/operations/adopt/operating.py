@@ -9,13 +9,13 @@ from typing import Any
 import yaml
 
 from bevel_tui import api
-from bevel_tui.clusters.helm.running_values import running
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.load import parse
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump
 from bevel_tui.operations.deploy.plan_diff import Change
+from bevel_tui.plan.running.running_values import running
 from bevel_tui.records.events import AnyEvent, CheckDone, Notice, ReleaseApplied, RunFinished
 from bevel_tui.records.steps import ObjectRef
 from tests.cli.operating import KINDS

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from bevel_tui import api
-from bevel_tui.clusters.helm.argocd_applications import application_release, values_files
 from bevel_tui.diagnosis.relations.argocd_releases import advise_on_argocd
+from bevel_tui.plan.running.argocd_applications import application_release, values_files
 from bevel_tui.records.argocd import application_of
 from bevel_tui.ui.dashboard.object_and_logs_screen import ScreenSubject
 from bevel_tui.views.deployment.release_tree import releases

@@ -9,8 +9,8 @@ import pytest
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.operation import evaluate_in
-from bevel_tui.clusters.survey.permissions import MissingRights
 from bevel_tui.operations.backup.decide.decide_volumes import require_rights
+from bevel_tui.plan.running.rights import MissingRights
 from bevel_tui.records.errors import BevelError
 
 

@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.operations.deploy.compare.changed_workloads import is_newer
-from bevel_tui.operations.deploy.decide.manual_changes import foreign_managers, other_programs
-from bevel_tui.operations.deploy.decide.step_actions import inspect_objects
+from bevel_tui.operations.deploy.install.changed_workloads import is_newer
+from bevel_tui.plan.decide.steps.manual_changes import foreign_managers, other_programs
+from bevel_tui.plan.decide.steps.step_actions import inspect_objects
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
 from tests.operations.deploy.views import apply_rule

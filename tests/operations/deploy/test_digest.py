@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from bevel_tui.operations.deploy.decide.release_digests import expected_digest, release_digest
+from bevel_tui.plan.decide.steps.release_digests import expected_digest, release_digest
 from bevel_tui.records.steps import EarlierForm, ReleaseStep
 
 STEP = ReleaseStep(

@@ -13,9 +13,9 @@ import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
 from bevel_tui.clusters.helm.driver import Operation
-from bevel_tui.operations.deploy.decide.gitops_releases import ApplyingProgram, staying_releases
 from bevel_tui.plan.decide.removals import is_removable
 from bevel_tui.plan.decide.shared_gateways import OtherNetworks
+from bevel_tui.plan.decide.steps.gitops_releases import ApplyingProgram, staying_releases
 from bevel_tui.plan.running.running import Running
 from bevel_tui.records.labels import NETWORK, TAKEN_OVER
 from bevel_tui.records.release_revision import Record

@@ -8,9 +8,8 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.operations.deploy.decide.lost_objects import find_lost_results, list_repairs
-from bevel_tui.plan.decide.decision import NOTHING
-from bevel_tui.plan.decide.returning_nodes import ReturningNodes
+from bevel_tui.plan.decide.decision import NOTHING, ReturningNodes
+from bevel_tui.plan.decide.steps.lost_objects import find_lost_results, list_repairs
 from bevel_tui.plan.running.running import ObjectList, Running
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
 

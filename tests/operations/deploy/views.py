@@ -3,11 +3,13 @@
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.operations.deploy.compare.compare_steps import unpack_record
-from bevel_tui.operations.deploy.decide.cluster_view import ClusterView
-from bevel_tui.operations.deploy.decide.questions import Unpacked
 from bevel_tui.plan.running.running import Running
+from bevel_tui.plan.running.running_cluster import RunningCluster
+from bevel_tui.plan.running.step_questions import Unpacked
 
 
 async def apply_rule(cluster, rule):
     clusters = {"east": ConnectedCluster("east", "east", None, cluster)}
-    return await evaluate(lambda now: rule(ClusterView(now, "east")), Running(""), clusters, {Unpacked: unpack_record})
+    return await evaluate(
+        lambda now: rule(RunningCluster(now, "east")), Running(""), clusters, {Unpacked: unpack_record}
+    )

@@ -13,7 +13,6 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.clusters.private_material_filter import extract, recode_data
 from bevel_tui.network import shipped
 from bevel_tui.network.load import load
 from bevel_tui.network.ownership import seen_by
@@ -21,6 +20,7 @@ from bevel_tui.operations.export.files import ExportTarget, render_texts
 from bevel_tui.operations.export.handoffs import outgoing_file, render_script, slug
 from bevel_tui.operations.export.releases import Work
 from bevel_tui.plan.build import build
+from bevel_tui.plan.private_material_filter import extract, recode_data
 from bevel_tui.records.steps import HandoffStep
 
 pytestmark = pytest.mark.skipif(shutil.which("jq") is None or shutil.which("sh") is None, reason="needs sh and jq")

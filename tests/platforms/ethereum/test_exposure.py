@@ -14,11 +14,11 @@ import pytest
 
 from bevel_tui.network import rules
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.decide.release_digests import expected_digest, release_digest
 from bevel_tui.operations.export.prerequisites import list_commands
 from bevel_tui.operations.export.releases import Work
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.decide.steps.release_digests import expected_digest, release_digest
 from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.ethereum.exposure import find_exposures
 from bevel_tui.platforms.ethereum.validator_votes import Candidate, plan_vote

@@ -7,12 +7,12 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any, Literal
 
-from bevel_tui.clusters.survey.permissions import MissingRights, Need, describe_needs, render_roles
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.operations.backup.decide.volume_nodes import VolumeNode, list_volume_nodes
 from bevel_tui.operations.backup.encrypted_backup_file import SavedVolume
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running import volume_marks
+from bevel_tui.plan.running.rights import MissingRights, Need, describe_needs, render_roles
 from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError, Code

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-from bevel_tui.clusters.helm.running_values import FLUX_NAME
+from bevel_tui.plan.running.running_values import FLUX_NAME
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.argocd import application_of
 from bevel_tui.records.labels import STOPPED

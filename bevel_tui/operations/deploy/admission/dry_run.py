@@ -21,7 +21,6 @@ from bevel_tui.diagnosis.messages.admission_refusals import (
     find_least_level,
     find_refusal,
 )
-from bevel_tui.operations.deploy.admission.obstacle import Obstacle, make_problem
 from bevel_tui.operations.deploy.admission.planned_workloads import (
     WORKLOADS,
     PlannedRelease,
@@ -30,6 +29,7 @@ from bevel_tui.operations.deploy.admission.planned_workloads import (
     build_pod,
     is_created_now,
 )
+from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
 from bevel_tui.plan.running.running import Question
 from bevel_tui.records.objects import MutableObject, Object, get_name, get_spec
 from bevel_tui.records.text.shell import kubectl

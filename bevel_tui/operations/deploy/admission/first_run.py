@@ -11,9 +11,9 @@ from collections.abc import Iterator, Sequence
 
 from bevel_tui.clusters.survey.providers import detect_provider
 from bevel_tui.network.model import Cluster, Network
-from bevel_tui.operations.deploy.admission.obstacle import Obstacle, make_problem
 from bevel_tui.operations.deploy.admission.planned_workloads import WORKLOADS, PlannedRelease, list_containers
 from bevel_tui.operations.deploy.admission.quotas import Usage, measure_pod
+from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
 from bevel_tui.plan.pod_settings import has_restricted_pods
 from bevel_tui.plan.running import capacity
 from bevel_tui.plan.running.running import Running

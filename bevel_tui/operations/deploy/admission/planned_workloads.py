@@ -10,11 +10,11 @@ import json
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
-from bevel_tui.clusters.helm.release_records import objects
 from bevel_tui.operations.deploy.install.render_check import render_releases
 from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.chart_manifests import behaviours, manifests
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.running.release_records import objects
 from bevel_tui.platforms.common.volumes import list_claims
 from bevel_tui.records.objects import (
     MutableObject,

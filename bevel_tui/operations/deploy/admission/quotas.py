@@ -9,8 +9,8 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from decimal import Decimal
 
-from bevel_tui.operations.deploy.admission.obstacle import Obstacle, make_problem
 from bevel_tui.operations.deploy.admission.planned_workloads import WORKLOADS, PlannedRelease, is_created_now
+from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
 from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.volumes import get_size, list_claims
 from bevel_tui.records.objects import Object, find_owner, get_name, get_pod_spec, get_spec, get_status

@@ -15,11 +15,11 @@ from bevel_tui.gateways.common import exposed_endpoints
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.admission.first_run import judge_new_releases
 from bevel_tui.operations.deploy.admission.gateway import judge_gateway
-from bevel_tui.operations.deploy.admission.obstacle import Obstacle
 from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelease, list_planned_releases
 from bevel_tui.operations.deploy.admission.quotas import judge_quotas
 from bevel_tui.operations.deploy.admission.volumes import PatchTrial, judge_volumes, try_patch
 from bevel_tui.operations.deploy.run.step_tools import StepTools
+from bevel_tui.plan.decide.obstacle import Obstacle
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.masked_json import MASK
 from bevel_tui.plan.route_chart import list_needs

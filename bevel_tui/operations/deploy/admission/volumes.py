@@ -17,8 +17,8 @@ from bevel_tui.clusters.volume_expansion import (
     list_claim_refs,
     list_planned_claims,
 )
-from bevel_tui.operations.deploy.admission.obstacle import Obstacle, make_problem
 from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
 from bevel_tui.plan.running.capacity import is_eks_auto_mode
 from bevel_tui.plan.running.running import Forbidden, Question, Running, apply_to_each
 from bevel_tui.platforms.common.volumes import CLUSTER_CLASS, get_size, list_claims

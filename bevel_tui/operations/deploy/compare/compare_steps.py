@@ -16,37 +16,37 @@ from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.helm import bevel_release
 from bevel_tui.clusters.helm.generated_charts import PLACEHOLDER_ANNOTATION
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
-from bevel_tui.clusters.helm.release_records import unpacked
 from bevel_tui.clusters.interfaces import ChartProvider
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import Readers, apply_rule, begin_observation, evaluate
-from bevel_tui.operations.deploy.compare.newest_blocks import read_newest_blocks
-from bevel_tui.operations.deploy.decide.adopted_release_values import list_secret_texts
-from bevel_tui.operations.deploy.decide.cluster_view import ClusterView
-from bevel_tui.operations.deploy.decide.foreign_releases import judge_replacements
-from bevel_tui.operations.deploy.decide.questions import (
+from bevel_tui.operations.deploy.probe.newest_blocks import read_newest_blocks
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.step_tools import StepTools
+from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.steps.adopted_release_values import list_secret_texts
+from bevel_tui.plan.decide.steps.foreign_releases import judge_replacements
+from bevel_tui.plan.decide.steps.release_digests import LENGTH
+from bevel_tui.plan.decide.steps.returning_nodes import plan_returns
+from bevel_tui.plan.decide.steps.revocations import plan_revocations
+from bevel_tui.plan.decide.steps.step_actions import decide_steps, list_own_steps
+from bevel_tui.plan.decide.steps.step_effects import judge_step_effects
+from bevel_tui.plan.running.questions import NewestBlocks
+from bevel_tui.plan.running.release_records import unpacked
+from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.plan.running.running_cluster import RunningCluster
+from bevel_tui.plan.running.step_questions import (
     ChartFiles,
     ChartPin,
-    ContainerLog,
     GivenSecrets,
     ImportedSource,
+    LastLogLines,
     PatchedDigest,
     PinnedChart,
     UncorrectedChart,
     Unpacked,
     ZoneChange,
 )
-from bevel_tui.operations.deploy.decide.release_digests import LENGTH
-from bevel_tui.operations.deploy.decide.returning_validators import plan_returns
-from bevel_tui.operations.deploy.decide.revocations import plan_revocations
-from bevel_tui.operations.deploy.decide.step_actions import decide_steps, list_own_steps
-from bevel_tui.operations.deploy.run.run_context import RunContext
-from bevel_tui.operations.deploy.run.step_tools import StepTools
-from bevel_tui.plan.decide.decision import Decision
-from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.step_effects import judge_step_effects
-from bevel_tui.plan.running.questions import NewestBlocks
-from bevel_tui.plan.running.running import Running, apply_to_each
 from bevel_tui.reachability.dns.updates import UpdateError
 from bevel_tui.records.objects import Object, get_metadata
 from bevel_tui.records.problem import Problem
@@ -128,7 +128,7 @@ async def _keep_placeholders(running: Running, tools: StepTools, releases: Seque
 def _has_placeholder(running: Running, step: ReleaseStep) -> bool:
     revisions = running.revisions(step)
     try:
-        release = ClusterView(running, step.cluster).unpack(step, revisions[-1], unpacked) if revisions else {}
+        release = RunningCluster(running, step.cluster).unpack(step, revisions[-1], unpacked) if revisions else {}
     except ValueError:
         return False
     return PLACEHOLDER_ANNOTATION in (get_metadata(release.get("chart") or {}).get("annotations") or {})
@@ -169,7 +169,7 @@ def _list_readers(tools: StepTools) -> Readers:
             return error.problem
         return change.outcome, change.words
 
-    async def read_log(question: ContainerLog) -> tuple[str, ...]:
+    async def read_log(question: LastLogLines) -> tuple[str, ...]:
         client, lines = tools.clusters[question.cluster].client, list[str]()
         for previous in (False, True):
             try:
@@ -182,7 +182,7 @@ def _list_readers(tools: StepTools) -> Readers:
         return tuple(lines)
 
     return {
-        ContainerLog: read_log,
+        LastLogLines: read_log,
         NewestBlocks: partial(read_newest_blocks, tools.reach, tools.clusters),
         Unpacked: unpack_record,
         UncorrectedChart: lambda question: charts.locate(question.step),

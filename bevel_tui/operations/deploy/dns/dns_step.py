@@ -32,7 +32,7 @@ AGAIN = 5.0
 #: seconds until names that contain an address must resolve; there is no record that somebody could still create
 ADDRESS_NAMES_PATIENCE = 60.0
 #: seconds between two examinations of external-dns while the records are missing, at first and at most
-FIRST_LOOK, LONGEST_LOOK = 2.0, 20.0
+FIRST_PAUSE, LONGEST_PAUSE = 2.0, 20.0
 #: request ids and local ports, which differ each time that an error recurs
 _NUMBERED_WORD = re.compile(r"\S*\d\S*")
 
@@ -99,10 +99,10 @@ class _RecordWait:
             next_state = asyncio.ensure_future(anext(states))
             try:
                 # the answers of the name servers stay the same when external-dns begins to fail
-                pause = FIRST_LOOK
+                pause = FIRST_PAUSE
                 while not (await asyncio.wait({next_state}, timeout=pause))[0]:
                     await self._report_obstacle(state)
-                    pause = min(pause * 1.5, LONGEST_LOOK)
+                    pause = min(pause * 1.5, LONGEST_PAUSE)
                 state = next_state.result()
             finally:
                 next_state.cancel()

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice, StepWaiting
-from bevel_tui.records.steps import DnsStep, ObjectRef, ReleaseStep
+from bevel_tui.records.steps import DnsStep, ReleaseStep
 from bevel_tui.records.text.shell import kubectl
 
 if TYPE_CHECKING:
@@ -76,7 +76,7 @@ async def query_early(ctx: RunContext, cluster: str) -> None:
         s for s in _waiting_releases(ctx, cluster) if s.id in ctx.decisions and ctx.decisions[s.id].action != "none"
     )
     step = next(changing, None)
-    if step is None or await ctx.access(step).client.get(ObjectRef("v1", "Namespace", str(step.namespace))) is None:
+    if step is None or not await ctx.evaluate(lambda now: now.running.namespace(cluster, step.namespace).manifest):
         return
     async with ctx.dns.locks[cluster]:
         _record_resolved(ctx, await _run_query(ctx, step))

@@ -22,14 +22,14 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.network.save import dump_record
 from bevel_tui.operations.deploy.backends import Backends
-from bevel_tui.operations.deploy.decide.cluster_view import ClusterView
-from bevel_tui.operations.deploy.decide.step_actions import inspect_objects
 from bevel_tui.operations.deploy.dns.addresses import find_address
 from bevel_tui.operations.deploy.install.handoff_step import source_object
 from bevel_tui.operations.deploy.run.reachability_interface import Reach
+from bevel_tui.plan.decide.steps.step_actions import inspect_objects
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import acting_in, facts_of, owed_steps, owners_of
 from bevel_tui.plan.running.running import Running
+from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
@@ -188,7 +188,7 @@ def _is_ready(running: Running, name: str, step: ReleaseStep | NamespaceStep | S
         return running.namespace(name, step.namespace).manifest is not None
     if not isinstance(step, ReleaseStep):
         return running.get(name, ObjectRef("v1", "Secret", step.name, step.namespace)) is not None
-    cluster = ClusterView(running, name)
+    cluster = RunningCluster(running, name)
     records = cluster.records(str(step.namespace), step.release)
     return bool(records) and records[-1].status == "deployed" and inspect_objects(cluster, step) == ("", True)
 

@@ -30,7 +30,7 @@ PATIENCE = 300.0
 #: maximum number of retries per step, in case the cluster responds to bevel-tui but never to Helm
 TIMES = 5
 #: seconds between two checks whether the cluster responds; the pause grows by this value with each retry
-LOOK = 2.0
+PAUSE = 2.0
 #: timeout in seconds for one check
 _ANSWER = 10.0
 #: HTTP statuses that do not come from the API server or say nothing about the request; 0: no response
@@ -105,7 +105,7 @@ async def retry_after_outage(
         except (ApiError, BevelError) as error:
             if not is_silence(error) or times > TIMES or cancel.stopping.is_set():
                 raise
-            pause = LOOK * times
+            pause = PAUSE * times
             for cluster in acting_in(step):
                 if cluster in where.clusters and not await _wait_for_cluster(
                     where, step, cluster, cancel, error, pause

@@ -7,18 +7,13 @@ import contextlib
 import time
 from dataclasses import replace
 
-from bevel_tui.clusters import object_values
-from bevel_tui.clusters.cluster_values import fill_cluster_values
+from bevel_tui.clusters.cluster_values import fill_cluster_values, fill_object_values
 from bevel_tui.clusters.helm.driver import Operation, Outcome
-from bevel_tui.clusters.read_revisions import release_records
+from bevel_tui.clusters.read_revisions import installed_objects, release_records
 from bevel_tui.clusters.stop_pause_retry import GRACE
 from bevel_tui.clusters.volume_expansion import expand_claims, read_planned_claims
 from bevel_tui.operations.deploy.compare.compare_steps import digest_patched_chart
-from bevel_tui.operations.deploy.decide.adopted_release_values import KEPT
-from bevel_tui.operations.deploy.decide.release_digests import LENGTH, release_digest
-from bevel_tui.operations.deploy.decide.secret_variables import add_stamp, stamp_secret
 from bevel_tui.operations.deploy.dns.addresses import in_plan
-from bevel_tui.operations.deploy.install import immutable_fields
 from bevel_tui.operations.deploy.install.api_outage import check_response
 from bevel_tui.operations.deploy.install.delete_before_upgrade import remove_obstacles
 from bevel_tui.operations.deploy.install.release_objects import awaited_objects
@@ -28,6 +23,9 @@ from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.corrections import list_revisions
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.repair_table import TABLE, TAKE_OVER, find_situation, hooks_of
+from bevel_tui.plan.decide.steps.adopted_release_values import KEPT
+from bevel_tui.plan.decide.steps.release_digests import LENGTH, release_digest
+from bevel_tui.plan.decide.steps.secret_variables import add_stamp, stamp_secret
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import LogLine, Notice, ReleaseApplied
 from bevel_tui.records.findings import Finding
@@ -151,7 +149,7 @@ async def _prepare_operation(
     """Write the chart's private copy, and fill in the values that only the cluster knows. Raises ApiError, BevelError."""
     access = ctx.access(step)
     values = await fill_cluster_values(step.values, access.client, in_plan(ctx, step.cluster))
-    values = await object_values.fill_object_values(values, access.client)
+    values = await fill_object_values(values, access.client)
     labels = await _record_labels(ctx, step, decision, digest)
     if step.env_secret is not None and decision.form is None:
         labels[ENV_STAMP] = stamp_secret(await access.client.get(step.env_secret) or {})
@@ -247,7 +245,7 @@ async def _follow_rendered_objects(
     Another chart version may contain other objects than the plan.
     """
     secret = f"sh.helm.release.v1.{step.release}.v{revision or 1}"
-    objects = await immutable_fields.installed_objects(ctx.access(step).client, str(step.namespace), secret)
+    objects = await installed_objects(ctx.access(step).client, str(step.namespace), secret)
     if not objects:
         return
     rendered_refs = []

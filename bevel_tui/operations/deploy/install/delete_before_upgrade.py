@@ -4,16 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from bevel_tui.clusters.helm.driver import Operation
-from bevel_tui.clusters.helm.release_records import objects
-from bevel_tui.operations.deploy.compare import changed_workloads
-from bevel_tui.operations.deploy.install import aggregated_roles, immutable_fields
+from bevel_tui.clusters.read_revisions import installed_objects
+from bevel_tui.operations.deploy.install import aggregated_roles, changed_workloads, immutable_fields
 from bevel_tui.operations.deploy.install.api_outage import check_response
-from bevel_tui.operations.deploy.install.immutable_fields import installed_objects
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.plan.decide.repair_table import Repair, to_forget
+from bevel_tui.plan.running.release_records import objects
+from bevel_tui.plan.running.running import apply_to_each
 from bevel_tui.records.events import Notice
 from bevel_tui.records.objects import get_status
 from bevel_tui.records.release_revision import Record
@@ -32,8 +33,10 @@ async def remove_obstacles(
         removal = replace(operation, verb="uninstall", chart=None, values={}, labels={}, keep_hooks=False)
         check_response(await ctx.tools.driver.run(removal))
         return
-    jobs = [job for ref in _planned_objects(step, "Job") if (job := await client.get(ref)) is not None]
-    stateful_sets = [ref.name for ref in _planned_objects(step, "StatefulSet") if await client.get(ref) is not None]
+    refs = [*_planned_objects(step, "Job"), *_planned_objects(step, "StatefulSet")]
+    existing = await ctx.evaluate(lambda now: apply_to_each(partial(now.running.get, step.cluster), refs))
+    jobs = [obj for ref, obj in zip(refs, existing, strict=True) if obj is not None and ref.kind == "Job"]
+    stateful_sets = [ref.name for ref, obj in zip(refs, existing, strict=True) if obj is not None and ref.kind != "Job"]
     old_objects: Iterable[Mapping[str, Any]] = ()
     new_objects: Iterable[Mapping[str, Any]] = ()
     if records and (stateful_sets or not all(_has_failed(job) for job in jobs)):
@@ -70,6 +73,6 @@ def _running_revision(records: tuple[Record, ...]) -> Record:
     return records[-1]
 
 
-def _has_failed(job: dict[str, Any]) -> bool:
+def _has_failed(job: Mapping[str, Any]) -> bool:
     conditions = get_status(job).get("conditions") or ()
     return any(c.get("type") == "Failed" and c.get("status") == "True" for c in conditions)

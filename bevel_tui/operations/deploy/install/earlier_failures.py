@@ -5,10 +5,10 @@ from __future__ import annotations
 import asyncio
 from dataclasses import dataclass, field
 
+from bevel_tui.clusters.jobs import recreate_job
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.operations.deploy.install.outdated_pods import find_stuck_pods, is_backing_off, may_fail_once_more
 from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload, uid_of
-from bevel_tui.operations.deploy.install.rerun_jobs_without_output import recreate_job
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.kubernetes.readiness import judge_readiness

@@ -7,11 +7,11 @@ from typing import Any
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
-from bevel_tui.clusters.private_material_filter import Material, extract, recode_data
 from bevel_tui.operations.deploy.install.wait_for_bundle import wait_for_content
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.ownership import senders
+from bevel_tui.plan.private_material_filter import Material, extract, recode_data
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import HandoffMoved
 from bevel_tui.records.labels import network_labels

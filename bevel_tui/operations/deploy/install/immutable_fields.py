@@ -11,11 +11,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
-from bevel_tui.clusters.helm.release_records import decode
-from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import Object, get_annotations, get_metadata, get_spec, get_status
-from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.text.shell import kubectl
 
 #: immutable fields in the spec of a Job
@@ -115,17 +113,6 @@ def jobs_to_delete(
 def _immutable_values(job: Object) -> dict[str, Any]:
     spec = get_spec(job)
     return {field: spec.get(field) for field in _FIXED}
-
-
-async def installed_objects(client: ClusterClient, namespace: str, secret: str) -> tuple[Mapping[str, Any], ...]:
-    """Return the objects of a release's revision, without hooks; empty if its record cannot be read. Raises ApiError."""
-    record_secret = await client.get(ObjectRef("v1", "Secret", secret, namespace))
-    if record_secret is None:
-        return ()
-    try:
-        return decode(record_secret).objects
-    except ValueError:
-        return ()
 
 
 def refuse_immutable_changes(

@@ -13,8 +13,8 @@ from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.kube.exec_streams import CommandFailed
-from bevel_tui.operations.deploy.decide.lost_objects import find_deleted
 from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.plan.decide.steps.lost_objects import find_deleted
 from bevel_tui.plan.running.mounted_objects import MountedObject
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice

@@ -21,7 +21,7 @@ from bevel_tui.records.steps import ObjectRef
 
 _LOG_LINES = 40
 #: seconds between two reads of the logs of running containers
-_LOOK_EVERY = 2.0
+_READ_EVERY = 2.0
 _NUMBERS = re.compile(r"[0-9a-f]{8,}|\d+")
 
 
@@ -124,7 +124,7 @@ class ReleaseLogs:
         """Report the output of running containers while a user watches this step, and what a long Job waits for."""
         step, control, now = self.objects.step, self.objects.ctx.control, asyncio.get_running_loop().time()
         is_watched = control is not None and control.watched == step.id
-        if not (is_watched or step.waits_up_to) or now - self._followed_at < _LOOK_EVERY:
+        if not (is_watched or step.waits_up_to) or now - self._followed_at < _READ_EVERY:
             return
         self._followed_at = now
         own_workloads = self.objects.own_workloads(hooks=True)

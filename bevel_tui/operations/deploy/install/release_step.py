@@ -14,8 +14,8 @@ from bevel_tui.operations.deploy.install.apply_release import apply_release
 from bevel_tui.operations.deploy.install.node_turns import wait_for_turn
 from bevel_tui.operations.deploy.install.release_milestones import ReleaseParts
 from bevel_tui.operations.deploy.install.reset_round_timers import resume_ledger
-from bevel_tui.operations.deploy.install.returning_validators import take_ledger
 from bevel_tui.operations.deploy.install.terminating_objects import wait_for_deleted_objects
+from bevel_tui.operations.deploy.install.wait_for_ledger import take_ledger
 from bevel_tui.operations.deploy.install.wait_for_return import wait_for_return
 from bevel_tui.operations.deploy.install.wait_until_ready import ReleaseWait
 from bevel_tui.operations.deploy.run.run_context import RunContext

@@ -11,7 +11,8 @@ import asyncio
 from collections.abc import Iterable
 from typing import NoReturn
 
-from bevel_tui.clusters import cluster_values, object_values
+from bevel_tui.clusters import cluster_values
+from bevel_tui.clusters.cluster_values import fill_object_values
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.helm.driver import Operation
 from bevel_tui.operations.deploy.run.step_tools import StepTools
@@ -48,7 +49,7 @@ async def render_releases(tools: StepTools, steps: Iterable[ReleaseStep]) -> dic
         access = tools.clusters[step.cluster]
         try:
             known_values = await cluster_values.fill_cluster_values(step.values, access.client, _not_yet)
-            values = tools.secrets.fill(await object_values.fill_object_values(known_values, access.client))
+            values = tools.secrets.fill(await fill_object_values(known_values, access.client))
         except BevelError as error:
             if error.code is not Code.STEP_FAILED:
                 raise

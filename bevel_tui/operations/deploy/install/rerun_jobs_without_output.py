@@ -10,11 +10,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.jobs import replace_job
+from bevel_tui.clusters.jobs import recreate_job
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.records.events import Notice
-from bevel_tui.records.kubernetes.readiness import State, judge_readiness
+from bevel_tui.records.kubernetes.readiness import judge_readiness
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
@@ -58,11 +57,3 @@ class JobReruns:
             )
             client = self.ctx.access(self.step).client
             await recreate_job(client, ObjectRef("batch/v1", "Job", name, self.step.namespace), "ready")
-
-
-async def recreate_job(client: ClusterClient, ref: ObjectRef, state: State) -> None:
-    """Delete a Job and create it again, if it still has this state. Raises ApiError."""
-    job = await client.get(ref)
-    if job is None or judge_readiness("Job", job).state != state:
-        return
-    await replace_job(client, ref, job)

@@ -13,7 +13,7 @@ from bevel_tui.clusters.nodes.node_pods import NodePods
 from bevel_tui.clusters.nodes.node_roles import list_consensus_sets
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
-from bevel_tui.plan.decide.returning_nodes import ForgetfulNodes
+from bevel_tui.plan.decide.decision import ForgetfulNodes
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.objects import get_name

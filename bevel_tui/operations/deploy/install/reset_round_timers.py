@@ -7,11 +7,16 @@ The Job that admits validators needs blocks, so it cannot wait for the checks, w
 from __future__ import annotations
 
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.nodes.node_roles import reports_consensus
-from bevel_tui.operations.deploy.probe.grown_rounds import list_validators, locate_pod, restart_validators, wait_until
+from bevel_tui.clusters.nodes.node_control import read_pods
+from bevel_tui.clusters.nodes.node_pods import judge_pod
+from bevel_tui.operations.deploy.probe.grown_rounds import (
+    describe_validator,
+    list_validators,
+    restart_validators,
+    wait_until,
+)
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
-from bevel_tui.plan.running.node_roles import find_consensus_container
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.steps import ReleaseStep
 
@@ -30,7 +35,7 @@ async def resume_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
         return None
 
     async def has_blocks() -> bool:
-        return any(await gather_all(_has_logged_block(ctx, node) for node in returned))
+        return any(await gather_all(_is_working(ctx, node) for node in returned))
 
     had_lost_quorum = 0 < len(validators) - len(returned) < timers.needed_validators
     if not had_lost_quorum or await wait_until(ctx, has_blocks, timers.pause):
@@ -39,7 +44,7 @@ async def resume_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
     return Result("cancelled", "stopped while the ledger made no blocks") if ctx.cancel.stopping.is_set() else None
 
 
-async def _has_logged_block(ctx: RunContext, node: ReleaseStep) -> bool:
-    client, container = ctx.access(node).client, find_consensus_container(node.chart)
-    pod = await client.get(locate_pod(node))
-    return pod is not None and container is not None and await reports_consensus(client, pod, container)
+async def _is_working(ctx: RunContext, validator: ReleaseStep) -> bool:
+    """A validator that has just started only works when it has got or made a block."""
+    node = describe_validator(ctx, validator)
+    return "working" in [await judge_pod(node, pod, waited=0.0) for pod in await read_pods(node)]

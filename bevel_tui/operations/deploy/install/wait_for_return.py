@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Iterable
 
 from bevel_tui.clusters.nodes.node_control import read_pods
 from bevel_tui.clusters.nodes.node_pods import NodePods, judge_pod
@@ -13,10 +14,11 @@ from bevel_tui.clusters.nodes.node_roles import (
 )
 from bevel_tui.operations.deploy.install.wait_until_ready import ReleaseWait, WaitResult
 from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.plan.running.running import Running, apply_to_each
 from bevel_tui.records.events import StepWaiting
 from bevel_tui.records.kubernetes.readiness import judge_readiness
 from bevel_tui.records.objects import get_name
-from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 #: seconds between two reads of a log
 _AGAIN = 1.0
@@ -32,8 +34,7 @@ async def wait_for_return(ctx: RunContext, step: ReleaseStep, waiting: ReleaseWa
     began, is_reported = loop.time(), False
     while is_voter or find_endorser(step.chart) is not None:
         # the step itself does not wait for these; they are read first, so that the list has their new pods
-        later_sets = [(ref, await node.access.client.get(ref)) for ref in sets if ref in step.later]
-        unready = [f"{ref.name}-0" for ref, obj in later_sets if judge_readiness(ref.kind, obj).state != "ready"]
+        unready = await ctx.evaluate(lambda now: _list_unready_pods(now.running, step, sets))
         # list the pods again, because the watch of pods can be later than that of StatefulSets
         new_pods = [pod for pod in await read_pods(node) if str(pod["metadata"]["uid"]) not in waiting.objects.history]
         waited = loop.time() - began
@@ -52,3 +53,13 @@ async def wait_for_return(ctx: RunContext, step: ReleaseStep, waiting: ReleaseWa
     if ctx.schedule.stops is not None:
         ctx.schedule.stops.note_return(step.id)
     return WaitResult(ready=True)
+
+
+def _list_unready_pods(running: Running, step: ReleaseStep, sets: Iterable[ObjectRef]) -> list[str]:
+    later = [ref for ref in sets if ref in step.later]
+    found = apply_to_each(lambda ref: running.get(step.cluster, ref), later)
+    return [
+        f"{ref.name}-0"
+        for ref, obj in zip(later, found, strict=True)
+        if judge_readiness(ref.kind, obj).state != "ready"
+    ]

@@ -12,6 +12,8 @@ import time
 from collections.abc import Awaitable, Callable, Sequence
 
 from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.nodes.node_control import delete_pods, read_pods
+from bevel_tui.clusters.nodes.node_pods import NodePods
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.operations.deploy.probe.ledger_verdict import read_health
 from bevel_tui.operations.deploy.run.run_context import RunContext
@@ -19,7 +21,7 @@ from bevel_tui.plan.running.node_roles import list_consensus_sets
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.events import Notice, StepWaiting
-from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
+from bevel_tui.records.steps import ReleaseStep, Step
 
 #: seconds between two readings
 _AGAIN = 2.0
@@ -75,14 +77,18 @@ async def restart_validators(
     elif not ctx.cancel.stopping.is_set():
         text = "bevel-tui is restarting all validators, because their round timeouts have grown."
         ctx.emit(Notice(step=step.id, cluster=step.cluster, text=text))
-        await gather_all(ctx.access(node).client.delete(locate_pod(node)) for node in validators)
+        await gather_all(_delete_pods(describe_validator(ctx, node)) for node in validators)
         ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=("the validators to make a block",)))
         await wait_until(ctx, has_blocks, _PATIENCE)
 
 
-def locate_pod(validator: ReleaseStep) -> ObjectRef:
-    """The pod of a validator."""
-    return ObjectRef("v1", "Pod", f"{list_consensus_sets(validator)[0].name}-0", validator.namespace)
+async def _delete_pods(node: NodePods) -> None:
+    await delete_pods(node.access, await read_pods(node))
+
+
+def describe_validator(ctx: RunContext, validator: ReleaseStep) -> NodePods:
+    """The pods of one of this operator's validators."""
+    return NodePods.of_release(ctx.access(validator), ctx.network, validator, list_consensus_sets(validator))
 
 
 async def wait_until(ctx: RunContext, is_reached: Callable[[], Awaitable[bool]], seconds: float) -> bool:

@@ -32,6 +32,7 @@ from bevel_tui.records.steps import AddressStep, ReleaseStep
 _API_VERSIONS = {"Pod": "v1", "StatefulSet": "apps/v1", "Deployment": "apps/v1", "Job": "batch/v1"}
 #: seconds between two attempts
 _AGAIN = 5.0
+_SEVERITY = {"warning": 1, "failed": 2}
 
 
 async def judge_ledger(
@@ -45,25 +46,22 @@ async def judge_ledger(
 ) -> CheckResult | None:
     """The check ``ledger-works``, after the other `results`.
 
-    It is repeated for `retry` seconds while only this line fails, and once if only this line warns.
+    It is repeated while it is worse than all of them, because nodes may have just started: a failure for `retry` seconds, and
+    a warning once.
 
     None if no cluster can forward ports. `holds_lease`: the caller is the run that changes the network.
     """
-    deadline = time.monotonic() + retry
-    has_other_failure = any(result.status == "failed" for result in results)
-    # A node that has just started, or one slow answer, can cause a warning that is outdated when the run ends.
-    may_repeat_warning = retry >= _AGAIN and all(result.status in {"ok", "skipped"} for result in results)
+    deadline, attempts = time.monotonic() + retry, 0
+    worst_other = max((_SEVERITY.get(result.status, 0) for result in results), default=0)
+    is_shared = holds_lease and not all(organization.managed for organization in network.organizations)
     while snapshot := await _read_snapshot(network, plan, clusters, results, holds_lease=holds_lease):
         (line,) = list_ledger_lines(snapshot)
-        if line.status == "warning" and may_repeat_warning:
-            may_repeat_warning = False
-            await asyncio.sleep(_AGAIN)
-            continue
-        if line.status != "failed" or has_other_failure:
+        attempts += 1
+        if _SEVERITY.get(line.status, 0) <= worst_other:
             return line
-        if holds_lease and not all(organization.managed for organization in network.organizations):
+        if line.status == "failed" and is_shared:
             return line.model_copy(update={"status": "warning"})  # the other operators may deploy later
-        if time.monotonic() + _AGAIN > deadline:
+        if time.monotonic() + _AGAIN > deadline or (line.status == "warning" and attempts > 1):
             return line
         await asyncio.sleep(_AGAIN)
     return None

@@ -29,7 +29,6 @@ from bevel_tui.clusters.observe import begin_observation, evaluate
 from bevel_tui.clusters.state import inventory, received_bundles, recorded_state
 from bevel_tui.clusters.stop_pause_retry import GRACE, Cancellation
 from bevel_tui.clusters.wait_until_gone import until_gone
-from bevel_tui.operations.deploy.decide.gitops_releases import ApplyingProgram, applied_by, release_of, staying_releases
 from bevel_tui.operations.deploy.dns.dns_cleanup import withdraw_records
 from bevel_tui.operations.deploy.install import aggregated_roles, terminating_crds
 from bevel_tui.operations.deploy.install.api_outage import (
@@ -42,6 +41,7 @@ from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import Hold, Result, Task, execute
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removals import is_removable, records_id
+from bevel_tui.plan.decide.steps.gitops_releases import ApplyingProgram, applied_by, release_of, staying_releases
 from bevel_tui.plan.removal_order import (
     cluster_of,
     in_order,

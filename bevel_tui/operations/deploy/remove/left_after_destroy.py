@@ -13,7 +13,7 @@ from bevel_tui.records.steps import DnsStep, ReleaseStep, Step
 
 
 async def report(run: Run, steps: tuple[Step, ...], kept: frozenset[str]) -> None:
-    """Send a notice for each kind of thing that a removal of `steps` has left. Others need the `kept` ones. Raises BevelError."""
+    """Send a notice for each kind of object that a removal of `steps` has left. Others need the `kept` ones. Raises BevelError."""
     if others := [organization.name for organization in run.network.organizations if not organization.managed]:
         run.emit(Notice(text=f"Nothing of {', '.join(others)} was removed.", code=OTHERS_STAY))
     await report_ledger_data(run, steps)

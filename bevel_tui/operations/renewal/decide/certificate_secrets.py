@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from bevel_tui.clusters.secret_certificates import take_certificates
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope
-from bevel_tui.operations.renewal.decide.organization_certificates import read_expiry
+from bevel_tui.plan.running.organization_certificates import read_expiry
 from bevel_tui.plan.running.running import Running, apply_to_each
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.renewal.certificates import SelfSignedSecret, certificates_in

@@ -8,15 +8,15 @@ from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from bevel_tui.network.model import Network, Organization
-from bevel_tui.operations.renewal.decide.organization_certificates import (
+from bevel_tui.plan.running.organization_certificates import (
     CA_PERIOD,
     UNFINISHED,
     OrganizationCertificates,
     read_expiry,
     read_organization,
 )
-from bevel_tui.operations.renewal.decide.user_states import find_record, find_users, list_unfinished
 from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.plan.running.user_states import find_record, find_users, list_unfinished
 from bevel_tui.platforms.common.renewal.renewal_records import REVOKED
 from bevel_tui.records.effects import USER
 from bevel_tui.records.errors import BevelError, Code

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.clusters.private_material_filter import extract
 from bevel_tui.clusters.state.bundle_file import Item, explain_misfit, item_of
+from bevel_tui.plan.private_material_filter import extract
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ContainerLog, HandoffStep, ObjectRef
 

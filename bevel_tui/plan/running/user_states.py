@@ -6,7 +6,7 @@ import json
 from collections.abc import Collection
 from dataclasses import dataclass, field
 
-from bevel_tui.operations.renewal.decide.organization_certificates import OrganizationCertificates
+from bevel_tui.plan.running.organization_certificates import OrganizationCertificates
 from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.renewal.renewal_records import (
     IDENTITIES_KEY,

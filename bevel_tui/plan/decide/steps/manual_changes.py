@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
-from bevel_tui.clusters.helm.release_records import decode
-from bevel_tui.operations.deploy.decide.cluster_view import ClusterView
+from bevel_tui.plan.running.release_records import decode
+from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.records.objects import Object, get_metadata, get_pod_spec, get_spec
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
@@ -31,7 +31,7 @@ _CONTROLLERS = "kube-"
 
 
 def changed_workload(
-    observed: ClusterView, step: ReleaseStep, records: Sequence[Record], *, adopted: bool = False
+    observed: RunningCluster, step: ReleaseStep, records: Sequence[Record], *, adopted: bool = False
 ) -> str:
     """Describe the first workload of an installed release that somebody changed. Empty if there is none.
 
@@ -57,13 +57,13 @@ def changed_workload(
     return ""
 
 
-def is_in_manifest(observed: ClusterView, step: ReleaseStep, records: Sequence[Record], ref: ObjectRef) -> bool:
+def is_in_manifest(observed: RunningCluster, step: ReleaseStep, records: Sequence[Record], ref: ObjectRef) -> bool:
     """Whether the installed revision contains an object. True if its manifest cannot be read."""
     installed = _read_manifest(observed, step, records)
     return not installed or find_object(ref, installed) is not None
 
 
-def _read_manifest(observed: ClusterView, step: ReleaseStep, records: Sequence[Record]) -> Sequence[Object]:
+def _read_manifest(observed: RunningCluster, step: ReleaseStep, records: Sequence[Record]) -> Sequence[Object]:
     """The objects of the newest revision. Empty if Helm's record cannot be read."""
     if not records:
         return ()

@@ -9,16 +9,16 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from bevel_tui.operations.deploy.decide.cluster_view import ClusterView
-from bevel_tui.operations.deploy.decide.former_repository import find_installed_form
-from bevel_tui.operations.deploy.decide.questions import (
+from bevel_tui.plan.corrections import list_missing_corrections, take_back_corrections, takes_corrections
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.steps.former_repository import find_installed_form
+from bevel_tui.plan.decide.steps.recorded_values import find_difference, has_unfinished_job
+from bevel_tui.plan.decide.steps.release_digests import expected_digest, release_digest
+from bevel_tui.plan.running.running_cluster import RunningCluster
+from bevel_tui.plan.running.step_questions import (
     PatchedDigest,
     UncorrectedChart,
 )
-from bevel_tui.operations.deploy.decide.recorded_values import find_difference, has_unfinished_job
-from bevel_tui.operations.deploy.decide.release_digests import expected_digest, release_digest
-from bevel_tui.plan.corrections import list_missing_corrections, take_back_corrections, takes_corrections
-from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.records.located_chart import Located
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Correction, ReleaseStep
@@ -44,7 +44,7 @@ class Comparison:
 
 def compare_release(
     proposal: Proposal,
-    cluster: ClusterView,
+    cluster: RunningCluster,
     step: ReleaseStep,
     records: tuple[Record, ...],
     located: Located,
@@ -71,7 +71,7 @@ def compare_release(
 
 def _find_expected_digest(
     proposal: Proposal,
-    cluster: ClusterView,
+    cluster: RunningCluster,
     step: ReleaseStep,
     installed: Record,
     located: Located,

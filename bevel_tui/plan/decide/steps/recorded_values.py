@@ -12,14 +12,14 @@ import base64
 from collections.abc import Mapping
 from typing import Any, Literal
 
-from bevel_tui.clusters.helm.release_records import unpacked
-from bevel_tui.operations.deploy.decide.cluster_view import ClusterView
-from bevel_tui.operations.deploy.decide.questions import (
-    GivenSecrets,
-)
 from bevel_tui.plan.corrections import has_only_jobs
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.object_values import put_object_values
+from bevel_tui.plan.running.release_records import unpacked
+from bevel_tui.plan.running.running_cluster import RunningCluster
+from bevel_tui.plan.running.step_questions import (
+    GivenSecrets,
+)
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.kubernetes.readiness import judge_readiness
 from bevel_tui.records.release_revision import Record
@@ -30,7 +30,7 @@ Difference = Literal["chart", "policy", "other"]
 
 
 def find_difference(
-    proposal: Proposal, cluster: ClusterView, step: ReleaseStep, installed: Record, followed: Mapping[str, bytes]
+    proposal: Proposal, cluster: RunningCluster, step: ReleaseStep, installed: Record, followed: Mapping[str, bytes]
 ) -> Difference:
     """Return why a release has another digest than planned."""
     if step.origin != "own" and not has_only_jobs(step):
@@ -49,7 +49,7 @@ def find_difference(
     return "policy" if is_policy else "other"
 
 
-def read_release(cluster: ClusterView, step: ReleaseStep, record: Record) -> dict[str, Any] | None:
+def read_release(cluster: RunningCluster, step: ReleaseStep, record: Record) -> dict[str, Any] | None:
     """Return Helm's record with its values, which must not be shown. None if it is damaged."""
     try:
         return cluster.unpack(step, record, unpacked)
@@ -80,7 +80,7 @@ def _without_policy(values: Mapping[str, Any]) -> dict[str, Any]:
     return {**values, "global": {**(values.get("global") or {}), "podPolicy": None}}
 
 
-def has_unfinished_job(cluster: ClusterView, step: ReleaseStep) -> bool:
+def has_unfinished_job(cluster: RunningCluster, step: ReleaseStep) -> bool:
     """Whether a Job of the release exists and has not succeeded. Hooks do not count."""
     jobs = [cluster.find(item.ref) for item in step.expects if item.ref.kind == "Job" and not item.hook]
     return any(job is not None and judge_readiness("Job", job).state != "ready" for job in jobs)

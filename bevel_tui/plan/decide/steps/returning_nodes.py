@@ -9,19 +9,27 @@ validator can make blocks, the gate has refused the run (`lost_volumes`).
 
 from __future__ import annotations
 
+import re
+from collections.abc import Container
 from dataclasses import replace
+from itertools import compress
 
-from bevel_tui.operations.deploy.decide.forgotten_ledgers import find_forgetful_nodes
-from bevel_tui.operations.deploy.decide.lost_objects import find_lost_results
 from bevel_tui.plan.decide import lost_volumes
-from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.plan.decide.decision import Decision, ForgetfulNodes, ReturningNodes
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.returning_nodes import ReturningNodes
+from bevel_tui.plan.decide.steps.lost_objects import find_lost_results
+from bevel_tui.plan.running.node_roles import find_consensus_container, list_consensus_sets
 from bevel_tui.plan.running.questions import NewestBlocks
+from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.plan.running.step_questions import LastLogLines
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.effects import GENESIS
+from bevel_tui.records.effects import GENESIS, Effect
 from bevel_tui.records.events import Notice
-from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.kubernetes.readiness import judge_readiness
+from bevel_tui.records.steps import (
+    ObjectRef,
+    ReleaseStep,
+)
 
 #: blocks that a node may be behind the others although it has the ledger
 _LAG = 3
@@ -86,3 +94,46 @@ def _order_validators(proposal: Proposal) -> Proposal:
 
 def _will_install(decision: Decision) -> bool:
     return decision.repair is not None and decision.repair.verb == "install"
+
+
+def find_forgetful_nodes(
+    proposal: Proposal, emptied: Container[tuple[str, ObjectRef]]
+) -> tuple[ForgetfulNodes | None, list[Effect]]:
+    """Return these nodes, or else the effect if they would begin a new ledger while other nodes have the old one.
+
+    `emptied` are running StatefulSets with new volumes, each with its cluster.
+    """
+    running, orderers = proposal.running, lost_volumes.list_orderers(proposal)
+    own_nodes = [step for step in orderers if step.managed]
+    absent = list(
+        compress(own_nodes, apply_to_each(lambda s: not running.revisions(s) and not running.claims_of(s), own_nodes))
+    )
+    present = [step for step in own_nodes if step not in absent]
+    new = [step for step in present if any((step.cluster, ref) in emptied for ref in list_consensus_sets(step))]
+    old = [step for step in present if step not in new]
+    crashed = tuple(compress(old, apply_to_each(lambda step: _has_lost_blocks(running, step), old)))
+    returning = (*absent, *new, *crashed)
+    # Volumes without a release may come from a backup. Only a majority of running nodes can have kept a leader.
+    restored = [step for step in present if step not in returning and not running.revisions(step)]
+    if (len(returning) + len(restored)) * 2 < len(orderers):
+        returning = (*returning, *restored)
+    others = tuple(step for step in orderers if step not in returning)
+    if returning and len(others) * 2 > len(orderers):
+        return ForgetfulNodes(returning, others, crashed), []
+    # together with nodes that run without their blocks, the absent ones are the majority
+    return None, lost_volumes.list_lost_majority(proposal, absent, len(orderers)) if absent else []
+
+
+def _has_lost_blocks(running: Running, step: ReleaseStep) -> bool:
+    """Whether a node ended with the error that follows from lost blocks."""
+    node = find_consensus_container(step.chart)
+    if node is None or node.consensus is None or node.consensus.lost is None:
+        return False
+    for ref in list_consensus_sets(step):
+        stateful_set = running.get(step.cluster, ref)
+        if stateful_set is None or judge_readiness("StatefulSet", stateful_set).state == "ready":
+            continue
+        lines = running.answer(LastLogLines(step.cluster, str(step.namespace), f"{ref.name}-0", node.container))
+        if any(re.search(node.consensus.lost, line) for line in lines):
+            return True
+    return False

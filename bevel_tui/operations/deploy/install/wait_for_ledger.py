@@ -1,26 +1,30 @@
-"""Let a node that returns without its data wait, as `decide.returning_validators` has planned."""
+"""Let a node that returns without its data wait, as `plan.decide.steps.returning_nodes` has planned."""
 
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Iterable
 
 from bevel_tui.clusters.create_missing import create_missing
+from bevel_tui.clusters.jobs import replace_job
 from bevel_tui.clusters.nodes.node_roles import list_consensus_sets
-from bevel_tui.operations.deploy.compare.newest_blocks import read_newest_blocks
-from bevel_tui.operations.deploy.decide.lost_objects import find_derived_objects
-from bevel_tui.operations.deploy.install import mounted_objects, rerun_jobs_after_volume_loss, reset_raft_leader
+from bevel_tui.operations.deploy.install import mounted_objects, reset_raft_leader
 from bevel_tui.operations.deploy.probe.check_step import choose_retry_time
+from bevel_tui.operations.deploy.probe.newest_blocks import read_newest_blocks
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.plan.decide.steps.lost_objects import find_derived_objects
 from bevel_tui.plan.running.questions import NewestBlocks
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, StepWaiting
+from bevel_tui.records.kubernetes.readiness import judge_readiness
+from bevel_tui.records.objects import Object
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import kubectl
 
-#: seconds between two requests for the newest blocks
-_AGAIN = 2.0
+#: seconds between two requests for the newest blocks, and between two reads of a repeated Job
+_AGAIN, _JOB_AGAIN = 2.0, 1.0
 
 
 async def take_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
@@ -37,7 +41,7 @@ async def take_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
         if ended is not None:
             return ended
     if step.id in returning.lost.jobs:
-        return await rerun_jobs_after_volume_loss.repeat_jobs(ctx, step, returning.lost.jobs[step.id])
+        return await _repeat_jobs(ctx, step, returning.lost.jobs[step.id])
     if step.id not in returning.after:
         return None
     earlier, height = returning.after[step.id], returning.height
@@ -97,3 +101,32 @@ def _no_blocks_result(ctx: RunContext, late: list[ReleaseStep]) -> Result:
             code=str(Code.DESTRUCTIVE),
         ),
     )
+
+
+async def _repeat_jobs(ctx: RunContext, step: ReleaseStep, names: Iterable[str]) -> Result | None:
+    """Run the Jobs again whose results were lost with a volume (`ReleaseStep.stores_in`). None if they succeed. Raises ApiError."""
+    client = ctx.access(step).client
+
+    async def read_job(ref: ObjectRef) -> Object | None:
+        return await ctx.evaluate(lambda now: now.running.get(step.cluster, ref))
+
+    for name in names:
+        ref = ObjectRef("batch/v1", "Job", name, step.namespace)
+        job = await read_job(ref)
+        if job is None:
+            continue
+        text = f"Job {step.namespace}/{name} is running again because the volume that stored its result was lost."
+        ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
+        await replace_job(client, ref, job)
+        while (state := judge_readiness("Job", await read_job(ref)).state) != "ready":
+            if state == "failed":
+                command = f"{kubectl(ctx.access(step).context, step.namespace)} logs job/{name} --all-containers"
+                return Result(
+                    "failed",
+                    problem=Problem(
+                        f"Job {name} failed when it was rerun", f"Find the cause, then deploy again: {command}"
+                    ),
+                )
+            if await ctx.cancel.pause(_JOB_AGAIN):
+                return Result("cancelled", f"stopped while Job {name} was being rerun")
+    return None

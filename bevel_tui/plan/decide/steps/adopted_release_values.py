@@ -11,14 +11,14 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from bevel_tui.clusters.helm.argocd_applications import application_release
-from bevel_tui.clusters.helm.running_values import FLUX, RevisionValues, merge_values, nest_value, running
-from bevel_tui.operations.deploy.decide.cluster_view import ClusterView
-from bevel_tui.operations.deploy.decide.gitops_releases import applied_by, running_tags
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.repair_table import TABLE, Repair, find_situation, hooks_of
+from bevel_tui.plan.decide.steps.gitops_releases import applied_by, running_tags
 from bevel_tui.plan.masked_json import is_secret_key
+from bevel_tui.plan.running.argocd_applications import application_release
+from bevel_tui.plan.running.running_cluster import RunningCluster
+from bevel_tui.plan.running.running_values import FLUX, RevisionValues, merge_values, nest_value, running
 from bevel_tui.platforms.common.chart_values import text, value
 from bevel_tui.platforms.common.release_steps import POD_PLACEMENT, expected_objects
 from bevel_tui.platforms.common.versions.version_facts import VERSION_PATCH
@@ -57,7 +57,7 @@ def keeps_values(step: ReleaseStep, records: tuple[Record, ...]) -> bool:
 
 
 def decide_kept_release(
-    proposal: Proposal, observed: ClusterView, step: ReleaseStep, records: tuple[Record, ...], chart_version: str
+    proposal: Proposal, observed: RunningCluster, step: ReleaseStep, records: tuple[Record, ...], chart_version: str
 ) -> KeptReleaseDecision:
     """Compare a release with the values that the preset determines. Raises BevelError."""
     owner = proposal.shared.owner(step, proposal.plan.network_name)
@@ -112,7 +112,7 @@ def decide_kept_release(
     )
 
 
-def _decide_without_records(observed: ClusterView, step: ReleaseStep, manager: str) -> KeptReleaseDecision:
+def _decide_without_records(observed: RunningCluster, step: ReleaseStep, manager: str) -> KeptReleaseDecision:
     """Compare a release that another program applies without Helm. Its objects show the running version."""
     tags = running_tags(step, determined_paths(step), observed.get)
     changed_tags = {path: tag for path, tag in tags.items() if tag != text(step.values, path)}
@@ -152,7 +152,7 @@ def with_values(step: ReleaseStep, found: RevisionValues) -> ReleaseStep:
     return replace(form, expects=expected_objects(manifests(form)))
 
 
-def _with_common_values(proposal: Proposal, observed: ClusterView, step: ReleaseStep) -> ReleaseStep:
+def _with_common_values(proposal: Proposal, observed: RunningCluster, step: ReleaseStep) -> ReleaseStep:
     """Return the step for a new release, with the common values of the organization's other releases in its namespace."""
     installed_values = _values_of_others(proposal, observed, step)
     adoption = platform(proposal.network.platform.type).adoption()
@@ -163,7 +163,7 @@ def _with_common_values(proposal: Proposal, observed: ClusterView, step: Release
     return replace(step, values=values)
 
 
-def _values_of_others(proposal: Proposal, observed: ClusterView, step: ReleaseStep) -> Mapping[str, Any]:
+def _values_of_others(proposal: Proposal, observed: RunningCluster, step: ReleaseStep) -> Mapping[str, Any]:
     """Return the values of a running release in the same namespace, preferably one with the same chart."""
     other_releases = [
         other_release
@@ -187,7 +187,7 @@ def _values_of_others(proposal: Proposal, observed: ClusterView, step: ReleaseSt
     return next((r.given for r in sorted(same, key=lambda r: r.chart != step.chart)), {})
 
 
-def _read_running_values(observed: ClusterView, step: ReleaseStep, record: Record) -> RevisionValues:
+def _read_running_values(observed: RunningCluster, step: ReleaseStep, record: Record) -> RevisionValues:
     try:
         return observed.unpack(step, record, running)
     except ValueError as error:

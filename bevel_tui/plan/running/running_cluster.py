@@ -7,12 +7,12 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
-from bevel_tui.clusters.helm.argocd_applications import API, KIND
-from bevel_tui.clusters.helm.release_records import unpacked
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.decide.questions import Unpacked
 from bevel_tui.plan.running import stored_records
+from bevel_tui.plan.running.argocd_applications import API, KIND
+from bevel_tui.plan.running.release_records import unpacked
 from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each
+from bevel_tui.plan.running.step_questions import Unpacked
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import Object, get_name, get_namespace
 from bevel_tui.records.release_revision import Record
@@ -31,7 +31,7 @@ class StoredRecord:
 
 
 @dataclass(frozen=True, slots=True)
-class ClusterView:
+class RunningCluster:
     """The methods raise as those of `Running` do."""
 
     running: Running

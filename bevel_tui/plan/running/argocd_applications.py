@@ -13,7 +13,7 @@ from typing import Any
 
 import yaml
 
-from bevel_tui.clusters.helm.running_values import RevisionValues, merge_values, nest_value
+from bevel_tui.plan.running.running_values import RevisionValues, merge_values, nest_value
 from bevel_tui.records.argocd import MANAGER
 from bevel_tui.records.objects import get_spec
 

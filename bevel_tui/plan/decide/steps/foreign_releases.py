@@ -13,12 +13,12 @@ from typing import Any
 
 from bevel_tui.gateways.running import RunningGateway, running_gateways
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.decide.cluster_view import ClusterView
-from bevel_tui.operations.deploy.decide.gitops_releases import WORKLOADS, program_of, release_of
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.repair_table import TABLE, TAKE_OVER, Repair, find_situation, hooks_of
+from bevel_tui.plan.decide.steps.gitops_releases import WORKLOADS, program_of, release_of
 from bevel_tui.plan.running.running import apply_to_each
+from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
@@ -39,7 +39,7 @@ def full_name(step: ReleaseStep) -> str:
 
 
 def choose_action(
-    proposal: Proposal, observed: ClusterView, step: ReleaseStep, records: tuple[Record, ...]
+    proposal: Proposal, observed: RunningCluster, step: ReleaseStep, records: tuple[Record, ...]
 ) -> Repair | None:
     """Return the action for a release that bevel-tui did not install. None if it did, or if nothing is in the way.
 
@@ -53,7 +53,7 @@ def choose_action(
 
 
 def _choose_for_recorded(
-    proposal: Proposal, observed: ClusterView, step: ReleaseStep, records: tuple[Record, ...]
+    proposal: Proposal, observed: RunningCluster, step: ReleaseStep, records: tuple[Record, ...]
 ) -> Repair | None:
     """Return the action for a release with records of Helm in its namespace, the newest of which is not ours."""
     newest, network = records[-1], proposal.plan.network_name
@@ -78,7 +78,7 @@ def _choose_for_recorded(
     )
 
 
-def _choose_for_unrecorded(proposal: Proposal, observed: ClusterView, step: ReleaseStep) -> Repair | None:
+def _choose_for_unrecorded(proposal: Proposal, observed: RunningCluster, step: ReleaseStep) -> Repair | None:
     """Return the action for a release without a record in its namespace, whose objects may exist all the same."""
     existing = _find_existing_objects(observed, step)
     own_release = (str(step.namespace), step.release)
@@ -122,7 +122,7 @@ def _choose_for_unrecorded(proposal: Proposal, observed: ClusterView, step: Rele
     return None
 
 
-def defer_to_gitops(observed: ClusterView, step: ReleaseStep, repair: Repair) -> Repair:
+def defer_to_gitops(observed: RunningCluster, step: ReleaseStep, repair: Repair) -> Repair:
     """Return the action for an own release, which a GitOps program may have taken over: then only that program acts.
 
     Raises BevelError if the cluster does not respond.
@@ -165,7 +165,7 @@ def list_replacements(proposal: Proposal, decisions: Mapping[str, Decision]) -> 
 # ---------------------------------------------------------------- what exists
 
 
-def _find_existing_objects(observed: ClusterView, step: ReleaseStep) -> list[Object]:
+def _find_existing_objects(observed: RunningCluster, step: ReleaseStep) -> list[Object]:
     """Return the existing objects of a release that bevel-tui did not create, without hooks."""
 
     def get(ref: ObjectRef) -> Object | None:
@@ -199,7 +199,7 @@ def _describe_owner(obj: Mapping[str, Any]) -> str:
     return f"Helm release {'/'.join(release)}" if release else "another program"
 
 
-def _find_running_gateways(proposal: Proposal, observed: ClusterView) -> Sequence[RunningGateway]:
+def _find_running_gateways(proposal: Proposal, observed: RunningCluster) -> Sequence[RunningGateway]:
     """Return the gateways of the network's type that run in a cluster, whoever installed them."""
     workloads = [
         *observed.everywhere("apps/v1", "Deployment"),
@@ -215,7 +215,7 @@ def _make_refusal(cause: str, way: str, *, replaceable: bool = False) -> Repair:
     return Repair("refuse", f"{cause}. {way}", replaceable=replaceable)
 
 
-def _how_to_use(proposal: Proposal, observed: ClusterView, step: ReleaseStep) -> str:
+def _how_to_use(proposal: Proposal, observed: RunningCluster, step: ReleaseStep) -> str:
     """Return the setting of the preset that uses what exists, as a sentence without its full stop."""
     if step.id == external_dns_id(step.cluster):
         return "To use that external-dns instance, remove dns.external_dns from the preset"

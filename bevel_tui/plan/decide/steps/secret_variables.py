@@ -12,12 +12,12 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
-from bevel_tui.operations.deploy.decide.cluster_view import ClusterView
-from bevel_tui.operations.deploy.decide.questions import (
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.steps.release_digests import LENGTH
+from bevel_tui.plan.running.running_cluster import RunningCluster
+from bevel_tui.plan.running.step_questions import (
     GivenSecrets,
 )
-from bevel_tui.operations.deploy.decide.release_digests import LENGTH
-from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.platforms.common.pod_policy import extend_policy, read_policy
 from bevel_tui.records.labels import is_ours
 from bevel_tui.records.objects import Object, get_metadata
@@ -33,7 +33,7 @@ def stamp_secret(secret: Object) -> str:
     return hashlib.sha256(text.encode()).hexdigest()[:LENGTH]
 
 
-def has_old_secrets(proposal: Proposal, cluster: ClusterView, step: ReleaseStep, installed: Record) -> bool:
+def has_old_secrets(proposal: Proposal, cluster: RunningCluster, step: ReleaseStep, installed: Record) -> bool:
     """Whether a release was installed with other secret variables than its Secret has, or will have in this run."""
     if step.env_secret is None:
         return False

@@ -6,25 +6,25 @@ import contextlib
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from bevel_tui.clusters.private_material_filter import extract, recode_data
-from bevel_tui.operations.deploy.decide import foreign_releases
-from bevel_tui.operations.deploy.decide.adopted_release_values import KEPT, decide_kept_release, keeps_values
-from bevel_tui.operations.deploy.decide.cluster_view import ClusterView
-from bevel_tui.operations.deploy.decide.installed_release import compare_release
-from bevel_tui.operations.deploy.decide.manual_changes import changed_workload, is_in_manifest
-from bevel_tui.operations.deploy.decide.questions import (
+from bevel_tui.plan.decide.decision import NOTHING, Decision
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.repair_table import TABLE, find_situation, hooks_of
+from bevel_tui.plan.decide.steps import foreign_releases
+from bevel_tui.plan.decide.steps.adopted_release_values import KEPT, decide_kept_release, keeps_values
+from bevel_tui.plan.decide.steps.installed_release import compare_release
+from bevel_tui.plan.decide.steps.manual_changes import changed_workload, is_in_manifest
+from bevel_tui.plan.decide.steps.secret_variables import has_old_secrets
+from bevel_tui.plan.ownership import acting_in
+from bevel_tui.plan.private_material_filter import extract, recode_data
+from bevel_tui.plan.producers import find_producer, list_private_keys
+from bevel_tui.plan.running.gateway_service import find_gateway_service
+from bevel_tui.plan.running.running import apply_to_each
+from bevel_tui.plan.running.running_cluster import RunningCluster
+from bevel_tui.plan.running.step_questions import (
     GivenSecrets,
     ImportedSource,
     ZoneChange,
 )
-from bevel_tui.operations.deploy.decide.secret_variables import has_old_secrets
-from bevel_tui.plan.decide.decision import NOTHING, Decision
-from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.repair_table import TABLE, find_situation, hooks_of
-from bevel_tui.plan.ownership import acting_in
-from bevel_tui.plan.producers import find_producer, list_private_keys
-from bevel_tui.plan.running.gateway_service import find_gateway_service
-from bevel_tui.plan.running.running import apply_to_each
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS, announced, list_names
 from bevel_tui.records.kubernetes.readiness import (
@@ -67,7 +67,7 @@ def decide_steps(
 
     `charts` are those of the releases, by step. Raises BevelError.
     """
-    observed = {name: ClusterView(proposal.running, name) for name in proposal.running.clusters}
+    observed = {name: RunningCluster(proposal.running, name) for name in proposal.running.clusters}
     decisions = dict(known)
 
     def decide_alone(step: Step) -> Decision | None:
@@ -153,7 +153,7 @@ def _list_handoffs_into(proposal: Proposal, release: ReleaseStep) -> list[Handof
 
 
 def _decide_object(
-    proposal: Proposal, observed: Mapping[str, ClusterView], step: NamespaceStep | SecretStep | KeysStep
+    proposal: Proposal, observed: Mapping[str, RunningCluster], step: NamespaceStep | SecretStep | KeysStep
 ) -> Decision:
     if isinstance(step, NamespaceStep):
         existing_object = observed[step.cluster].get(ObjectRef("v1", "Namespace", str(step.namespace)))
@@ -180,7 +180,7 @@ def _decide_object(
 
 
 def _decide_release(
-    proposal: Proposal, observed: Mapping[str, ClusterView], step: ReleaseStep, located: Located
+    proposal: Proposal, observed: Mapping[str, RunningCluster], step: ReleaseStep, located: Located
 ) -> Decision:
     cluster = observed[step.cluster]
     records = cluster.records(str(step.namespace), step.release)
@@ -246,7 +246,7 @@ def _decide_release(
 
 
 def _decide_kept_release(
-    proposal: Proposal, observed: ClusterView, step: ReleaseStep, records: tuple[Record, ...], located: Located
+    proposal: Proposal, observed: RunningCluster, step: ReleaseStep, records: tuple[Record, ...], located: Located
 ) -> Decision:
     """Return the decision for a release of an existing organization, which another program deployed."""
     kept_release = decide_kept_release(proposal, observed, step, records, located.version)
@@ -264,7 +264,7 @@ def _decide_kept_release(
 
 
 def followed_files(
-    proposal: Proposal, observed: Mapping[str, ClusterView], step: ReleaseStep
+    proposal: Proposal, observed: Mapping[str, RunningCluster], step: ReleaseStep
 ) -> dict[str, bytes] | None:
     """Return the current contents of a release's followed files; None if a source is missing."""
     files = {}
@@ -300,14 +300,14 @@ def _defer_for_sources(
     return decision
 
 
-def _read_source(proposal: Proposal, observed: Mapping[str, ClusterView], step: HandoffStep) -> Object | None:
+def _read_source(proposal: Proposal, observed: Mapping[str, RunningCluster], step: HandoffStep) -> Object | None:
     """Return the current source object of a handoff: from its cluster, or from another operator's imported bundle."""
     if step.crossing == "import":
         return proposal.running.answer(ImportedSource(step.id, step))
     return observed[step.cluster].get(step.source) if step.cluster in observed else None
 
 
-def inspect_objects(observed: ClusterView, step: ReleaseStep, records: Sequence[Record] = ()) -> tuple[str, bool]:
+def inspect_objects(observed: RunningCluster, step: ReleaseStep, records: Sequence[Record] = ()) -> tuple[str, bool]:
     """Return (damage, whether all objects are ready) of a release that Helm reports as deployed.
 
     With its `records`, an object that the installed chart does not contain is no damage: an upgrade would not create it.
@@ -355,7 +355,7 @@ def _is_done_without(proposal: Proposal, step: HandoffStep, decisions: Mapping[s
 
 def _decide_handoff_object(
     proposal: Proposal,
-    observed: Mapping[str, ClusterView],
+    observed: Mapping[str, RunningCluster],
     step: HandoffStep,
     target: ObjectRef,
     decisions: Mapping[str, Decision],

@@ -5,13 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import product
 
-from bevel_tui.clusters import jobs
-from bevel_tui.clusters.probe_pod import place_in
-from bevel_tui.clusters.survey.permissions import MissingRights, Need, describe_needs
 from bevel_tui.network.model import Network
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.running.rights import MissingRights, Need, describe_needs, find_probe_namespace, list_job_rights
 from bevel_tui.plan.running.running import Running, apply_to_each
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
@@ -153,8 +151,9 @@ def _list_alternatives(network: Network, name: str, denied: Iterable[Need]) -> I
 
 
 def _describe_skipped_checks(proposal: Proposal, clusters: Iterable[str]) -> list[Notice]:
-    places = {name: place_in(proposal.network, name) for name in clusters if proposal.network.probe.pods}
-    needs = {name: jobs.needed_rights(place.namespace) for name, place in places.items() if place is not None}
+    network = proposal.network
+    places = {name: find_probe_namespace(network, name) for name in clusters if network.probe.pods}
+    needs = {name: list_job_rights(namespace) for name, namespace in places.items() if namespace is not None}
     return [
         Notice(
             cluster=cluster,

@@ -9,7 +9,7 @@ from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.kube.transport import FIELD_MANAGER
 from bevel_tui.diagnosis.object_fields import containers, selects
-from bevel_tui.operations.deploy.decide.manual_changes import (
+from bevel_tui.plan.decide.steps.manual_changes import (
     KINDS,
     find_object,
     foreign_managers,

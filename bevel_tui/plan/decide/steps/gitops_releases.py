@@ -7,9 +7,9 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from bevel_tui.clusters.helm.running_values import FLUX, FLUX_NAME, merge_values, nest_value
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.running.running import apply_to_each
+from bevel_tui.plan.running.running_values import FLUX, FLUX_NAME, merge_values, nest_value
 from bevel_tui.records.argocd import MANAGER, TRACKING, application_of
 from bevel_tui.records.objects import Object, get_annotations, get_labels, get_pod_spec
 from bevel_tui.records.steps import ObjectRef, ReleaseStep

@@ -10,14 +10,14 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from bevel_tui.operations.renewal.decide import user_states
-from bevel_tui.operations.renewal.decide.organization_certificates import (
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.running import user_states
+from bevel_tui.plan.running.organization_certificates import (
     OrganizationCertificates,
     list_own_organizations,
 )
-from bevel_tui.operations.renewal.decide.user_states import RevocationRecord, is_published
-from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running.running import apply_to_each
+from bevel_tui.plan.running.user_states import RevocationRecord, is_published
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.effects import CERTIFICATE, IDENTITY, USER, USER_STAYS, Effect, make_effect
 from bevel_tui.records.errors import BevelError, Code

@@ -7,9 +7,8 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.plan.decide.decision import Decision, LostResults
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.returning_nodes import LostResults
 from bevel_tui.plan.running.mounted_objects import MountedObject, find_mounted, list_necessary_keys, read_secret_data
 from bevel_tui.plan.running.running import Running, apply_to_each
 from bevel_tui.plan.running.volume_marks import is_claim_of

@@ -95,7 +95,7 @@ class ZoneChange(Question[tuple[str, str] | Problem]):
 
 
 @dataclass(frozen=True, slots=True)
-class ContainerLog(Question[tuple[str, ...]]):
+class LastLogLines(Question[tuple[str, ...]]):
     """The last lines of a container's present run and of the one before. Empty if there are none."""
 
     cluster: str

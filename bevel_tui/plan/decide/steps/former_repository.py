@@ -9,14 +9,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from bevel_tui.operations.deploy.decide.cluster_view import ClusterView
-from bevel_tui.operations.deploy.decide.questions import (
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.steps.recorded_values import has_values, list_chart_files, read_release
+from bevel_tui.plan.running.running_cluster import RunningCluster
+from bevel_tui.plan.running.step_questions import (
     ChartFiles,
     ChartPin,
     GivenSecrets,
 )
-from bevel_tui.operations.deploy.decide.recorded_values import has_values, list_chart_files, read_release
-from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.records.located_chart import Located
 from bevel_tui.records.objects import get_metadata
 from bevel_tui.records.release_revision import Record
@@ -25,7 +25,7 @@ from bevel_tui.records.steps import EarlierForm, ReleaseStep
 
 def find_installed_form(
     proposal: Proposal,
-    cluster: ClusterView,
+    cluster: RunningCluster,
     step: ReleaseStep,
     record: Record,
     located: Located,

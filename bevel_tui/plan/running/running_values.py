@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from bevel_tui.clusters.helm.release_records import unpacked, unreadable_record
+from bevel_tui.plan.running.release_records import unpacked, unreadable_record
 from bevel_tui.records.argocd import MANAGER, TRACKING
 from bevel_tui.records.objects import Object, get_metadata
 
