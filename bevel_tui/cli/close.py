@@ -12,8 +12,9 @@ from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.confirmation import describe_contexts
 from bevel_tui.cli.common.effects_question import confirm_effects
+from bevel_tui.cli.common.run_output import show_run, write_summary
 from bevel_tui.cli.common.signals import cancel_on_signals
-from bevel_tui.cli.deploy import RUN_BUDGET, show_run, write_summary
+from bevel_tui.cli.deploy import RUN_BUDGET
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:

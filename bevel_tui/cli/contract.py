@@ -293,8 +293,8 @@ def _make_run_options(given: dict[str, Any]) -> api.RunOptions:
 
 
 async def _deploy_contract(network: Network, source: ContractSource, given: dict[str, Any]) -> ContractResult:
+    from bevel_tui.cli.common.run_output import show_run, write_summary
     from bevel_tui.cli.common.signals import cancel_on_signals
-    from bevel_tui.cli.deploy import show_run, write_summary
 
     run_options = _make_run_options(given)
 

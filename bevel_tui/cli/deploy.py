@@ -1,4 +1,4 @@
-"""`bevel-tui deploy`, and functions that other commands share.
+"""`bevel-tui deploy`.
 
 Simulated clusters run in a child process, so that a deployment treats them like any others.
 """
@@ -6,12 +6,8 @@ Simulated clusters run in a child process, so that a deployment treats them like
 from __future__ import annotations
 
 import asyncio
-import os
-import shutil
-import sys
-import time
-from collections.abc import AsyncIterator, Callable
-from contextlib import aclosing, asynccontextmanager
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
@@ -24,21 +20,16 @@ from bevel_tui.cli.common import help_format
 from bevel_tui.cli.common import options as shared
 from bevel_tui.cli.common.confirmation import describe_contexts
 from bevel_tui.cli.common.effects_question import confirm_effects
+from bevel_tui.cli.common.local_deployment import deploy_in_started_clusters, start_local_clusters
 from bevel_tui.cli.common.options import is_served, shows_screens
+from bevel_tui.cli.common.run_output import onto_path, show_run, write_summary
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.cli.common.tls_buffers import shrink_tls_buffers
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.text.shell import quoted
 from bevel_tui.views.confirmation_text import size
 
 if TYPE_CHECKING:
-    from bevel_tui.clusters.options import RunOptions
-    from bevel_tui.clusters.stop_pause_retry import Cancellation
     from bevel_tui.network.model import Network
-    from bevel_tui.records.events import AnyEvent
-    from bevel_tui.ui.deployment.session import StartClusters
-    from bevel_tui.views.next_steps import NextStep
-    from bevel_tui.views.state import RunView
 
 
 #: seconds for a whole run without --timeout
@@ -108,7 +99,7 @@ async def _run_deployment(preset: str, options: DeployArguments) -> int:
     plan = api.plan(network)
     for source in filter(None, (options.charts, options.gateway_charts)):
         _must_exist(source)
-    start_clusters = partial(_start_local_clusters, preset) if is_local(network) and not options.sandbox else None
+    start_clusters = partial(start_local_clusters, preset) if is_local(network) and not options.sandbox else None
     # a question needs running clusters, and JSON lines begin with run-started
     if start_clusters is not None and (options.output == "jsonl" or not (options.local or options.yes)):
         network, start_clusters = await start_clusters(network, None), None
@@ -131,11 +122,17 @@ async def _run_deployment(preset: str, options: DeployArguments) -> int:
             remedy="Add --yes to deploy without a prompt, or --sandbox to rehearse on simulated clusters.",
         )
     if options.output == "screen":
-        code, view = await _on_screen(preset_file, network, run_options, options, start_clusters)
+        from bevel_tui.cli.common.deployment_screen import deploy_on_screen
+
+        simulate = partial(_open_clusters, options=options) if options.sandbox else None
+        flags = shared.repeat_options(options.own)
+        code, view = await deploy_on_screen(preset_file, network, run_options, flags, simulate, start_clusters)
     else:
         with cancel_on_signals() as cancel:
             async with _open_clusters(network, options) as (network, kubeconfig):
-                events = _deploy(network, replace(run_options, kubeconfig=kubeconfig), cancel, start_clusters)
+                events = deploy_in_started_clusters(
+                    network, replace(run_options, kubeconfig=kubeconfig), cancel, start_clusters
+                )
                 code, view = await show_run(events, options.output, options.color)
     if options.output in ("text", "plain") or (options.output == "screen" and not is_served()):
         steps = after(
@@ -163,46 +160,6 @@ async def _run_deployment(preset: str, options: DeployArguments) -> int:
 # ---------------------------------------------------------------- parts of the above
 
 
-def onto_path() -> tuple[NextStep, ...]:
-    """The command that puts bevel-tui on the PATH, if the shell would not find it. The other commands need it."""
-    from bevel_tui.views.next_steps import NextStep
-
-    program = Path(sys.argv[0])
-    if os.name == "nt" or program.name != "bevel-tui" or shutil.which(program.name):
-        return ()
-    return (NextStep("Add bevel-tui to this shell's PATH", f'export PATH={quoted(program.absolute().parent)}:"$PATH"'),)
-
-
-async def _on_screen(
-    preset: str | None,
-    network: Network,
-    run_options: RunOptions,
-    options: DeployArguments,
-    start_clusters: StartClusters | None,
-) -> tuple[int, RunView]:
-    """Show the run on a screen. Simulated clusters stay until the user leaves it. Raises BevelError."""
-    from bevel_tui import settings
-    from bevel_tui.ui.app import BevelApp
-    from bevel_tui.ui.deployment.run_screen import DeployScreen
-    from bevel_tui.ui.deployment.session import Deployment as Shown
-
-    chosen = settings.load()
-    clusters = (lambda network: _open_clusters(network, options)) if options.sandbox else None
-    deployment = Shown(
-        network=network,
-        options=run_options,
-        preset=preset,
-        clusters=clusters,
-        start_clusters=start_clusters,
-        flags=shared.repeat_options(options.own),
-        rehearsal=options.sandbox,
-    )
-    app = BevelApp(DeployScreen(deployment), theme=chosen.theme, keymap=chosen.keymap)
-    code = await app.run_async()
-    view = app.sessions[0].view
-    return view.finished.exit_code if view.finished is not None else code or 0, view
-
-
 @asynccontextmanager
 async def _open_clusters(network: Network, options: DeployArguments) -> AsyncIterator[tuple[Network, str | None]]:
     """Yield the Network and the kubeconfig: the given ones, or those of simulated clusters that end with the context."""
@@ -215,42 +172,6 @@ async def _open_clusters(network: Network, options: DeployArguments) -> AsyncIte
         yield simulated
 
 
-async def _deploy(
-    network: Network, run_options: RunOptions, cancel: Cancellation, start_clusters: StartClusters | None
-) -> AsyncIterator[AnyEvent]:
-    """The events of a deployment, after those of starting its clusters."""
-    from bevel_tui.views.deployment.preparation import Preparation
-
-    if start_clusters is not None:
-        preparation = Preparation(partial(start_clusters, network), cancel)
-        async for event in preparation.follow():
-            yield event
-        network = preparation.result
-    async with aclosing(api.deploy(network, run_options, cancel=cancel)) as events:
-        async for event in events:
-            yield event
-
-
-async def _start_local_clusters(preset: str, network: Network, emit: Callable[[AnyEvent], None] | None) -> Network:
-    """Create or start the clusters, and return the network to deploy. Raises BevelError.
-
-    A name cannot have edits, so it stands for the preset that the clusters store, with what other commands have added.
-    """
-    from bevel_tui.api.inventory import read_deployed
-    from bevel_tui.cli.output.text_stream import TextStream
-    from bevel_tui.clusters.local.containers import start_clusters
-    from bevel_tui.records.events import Notice
-
-    def warn(text: str) -> None:
-        if emit is None:
-            TextStream(sys.stderr).line(text)
-        else:
-            emit(Notice(time=time.time(), level="warning", text=text.removeprefix("warning: ")))
-
-    await start_clusters(network, warn, emit)
-    return (await read_deployed(network) if shared.is_name(preset, network) else None) or network
-
-
 def _must_exist(charts: str) -> None:
     """Report a chart source that does not exist before any cluster is asked. Raises BevelError."""
     from bevel_tui.clusters.helm.chart_sources import parse
@@ -258,27 +179,3 @@ def _must_exist(charts: str) -> None:
     folder = parse(charts).path
     if folder is not None and not Path(folder).expanduser().exists():
         raise BevelError(Code.CHART_MISSING, f"The chart folder or archive {folder} does not exist.")
-
-
-async def show_run(events: AsyncIterator[AnyEvent], output: str, color: str) -> tuple[int, RunView]:
-    from bevel_tui.cli.output.choose_renderer import choose, render
-    from bevel_tui.views.report.saved_runs import save
-    from bevel_tui.views.state import RunView
-
-    view = RunView()
-
-    async def seen() -> AsyncIterator[AnyEvent]:
-        async for event in events:
-            view.apply(event)
-            yield event
-
-    finished = await render(choose(output, colour=color), seen())
-    await asyncio.to_thread(save, view)
-    return finished.exit_code, view
-
-
-def write_summary(view: RunView, color: str, next_steps: tuple[str, ...], *, is_short: bool = False) -> None:
-    from bevel_tui.cli.output.choose_renderer import results
-    from bevel_tui.cli.output.summary import write
-
-    write(results(colour=color), view, next_steps=next_steps, is_short=is_short)

@@ -10,8 +10,9 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.confirmation import confirm, describe_contexts
+from bevel_tui.cli.common.run_output import show_run, write_summary
 from bevel_tui.cli.common.signals import cancel_on_signals
-from bevel_tui.cli.deploy import RUN_BUDGET, show_run, write_summary
+from bevel_tui.cli.deploy import RUN_BUDGET
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text.shell import quoted
 

@@ -2,80 +2,47 @@
 
 The first round asks all clusters at once for what nearly every decision needs. What else a command needs depends on these
 answers, and only the rules know it. So each further round reads, again in parallel, the questions that the rules name.
-A failed read is an answer too: it only ends the command if a rule needs it.
+A fixed list would have to read everything, and need the rights for that. A failed read only ends the command if a rule needs it.
 """
 
 from __future__ import annotations
 
-import asyncio
-import contextlib
-import time
-from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import replace
-from typing import Any, TypeVar
+from functools import partial
+from typing import TypeVar
 
-from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.read_revisions import release_records
-from bevel_tui.clusters.state import received_bundles
-from bevel_tui.clusters.survey.permissions import find_missing_rights
+from bevel_tui.clusters.read_answers import Readers, begin_observation, list_first_questions, read_answers
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.proposal import Command, Proposal
-from bevel_tui.plan.running import cluster_identities, stored_records
-from bevel_tui.plan.running.questions import BundleReports, ImportedBundles, ReleaseValues
-from bevel_tui.plan.running.release_records import unpacked
-from bevel_tui.plan.running.rights import MissingRights
 from bevel_tui.plan.running.running import (
-    Forbidden,
-    NoAnswer,
     NotObserved,
-    ObjectList,
-    ObservedCluster,
-    OneObject,
-    Question,
-    Releases,
     Running,
-    UnknownKind,
 )
-from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.labels import HOME, STOPPED
-from bevel_tui.records.objects import WITHOUT_HELM_RECORDS
-from bevel_tui.records.steps import ObjectRef
 
 T = TypeVar("T")
-#: by the type of a question, the function that answers it. It may raise BevelError and ApiError
-Readers = Mapping[type, Callable[[Any], Awaitable[Any]]]
-#: maximum number of parallel requests per cluster
-_AT_ONCE = 8
-_ERRORS: Mapping[int, type[BevelError]] = {403: Forbidden, 404: UnknownKind}
 
 
 async def observe(
     network: Network, clusters: Mapping[str, ConnectedCluster], command: Command, readers: Readers | None = None
 ) -> Running:
     """Return all that `decide` needs for this command. `readers` answer the questions that are not about Kubernetes."""
-    running = await _read(
-        _list_first_questions(network, clusters, command), begin_observation(network, clusters), clusters, {}
-    )
-
-    def decide_with(known: Running) -> Running:
-        with contextlib.suppress(BevelError):  # the caller's `decide` raises it
-            decide(network, known, command)
-        return known
-
-    return await evaluate(decide_with, running, clusters, readers)
-
-
-def begin_observation(network: Network, clusters: Mapping[str, ConnectedCluster]) -> Running:
-    """Return a value without answers."""
-    listed = {cluster.name for cluster in network.clusters}
-    observed = {name: _describe_cluster(access, is_former=name not in listed) for name, access in clusters.items()}
-    return Running(network.name, observed, time=time.time())
+    running = begin_observation(network, clusters)
+    running = await read_answers(list_first_questions(network, clusters, command), running, clusters, {})
+    rules: Callable[[Running], object] = partial(decide, network, command=command)
+    while True:
+        try:
+            rules(running)
+        except NotObserved as missing:
+            questions, rules = missing.questions, missing.resume or rules
+        except BevelError:  # the caller's `decide` raises it
+            return running
+        else:
+            return running
+        running = await read_answers(questions, running, clusters, readers or {})
 
 
 async def evaluate(
@@ -90,7 +57,7 @@ async def evaluate(
             return rule(running)
         except NotObserved as missing:
             questions = missing.questions
-        running = await _read(questions, running, clusters, readers or {})
+        running = await read_answers(questions, running, clusters, readers or {})
 
 
 async def apply_rule(
@@ -101,99 +68,3 @@ async def apply_rule(
 ) -> T:
     """Like `evaluate`, for a rule about a proposal. The rule gets the proposal with the further answers."""
     return await evaluate(lambda running: rule(replace(proposal, running=running)), proposal.running, clusters, readers)
-
-
-async def observe_again(running: Running, clusters: Mapping[str, ConnectedCluster]) -> Running:
-    """Return `running` with new answers about Kubernetes objects.
-
-    The network's records stay as they were, because a run compares them under its Leases to notice another run.
-    """
-    questions = [
-        question
-        for question in running.answers
-        if isinstance(question, OneObject | ObjectList | Releases)
-        if (question.ref if isinstance(question, OneObject) else question).namespace != HOME
-    ]
-    return await _read(questions, running, clusters, {})
-
-
-async def evaluate_in(client: ClusterClient, rule: Callable[[Running], T]) -> T:
-    """Like `evaluate`, for a rule about one cluster. The name of the cluster is its context."""
-    name = client.context
-    return await evaluate(
-        rule, Running("", {name: ObservedCluster(name)}), {name: ConnectedCluster(name, name, None, client)}
-    )
-
-
-def _list_first_questions(network: Network, clusters: Iterable[str], command: Command) -> Iterator[Question[Any]]:
-    for name in clusters:
-        yield OneObject(name, cluster_identities.SYSTEM)
-        yield OneObject(name, stored_records.inventory_ref(network.name))
-        yield OneObject(name, stored_records.founding_ref(network.name))
-        if command.plan is None:
-            yield ObjectList(name, "v1", "ConfigMap", HOME)
-            yield ObjectList(name, "storage.k8s.io/v1", "StorageClass")
-    for organization in network.organizations if command.name in {"deploy", "destroy", "check"} else ():
-        cluster, namespace = organization.cluster, namespace_of(network, organization)
-        if organization.managed and cluster in clusters:
-            yield OneObject(cluster, ObjectRef("v1", "Namespace", namespace))
-            yield Releases(cluster, namespace)
-            yield ObjectList(cluster, "v1", "Secret", namespace, fields=WITHOUT_HELM_RECORDS)
-            yield ObjectList(cluster, "v1", "PersistentVolumeClaim", namespace)
-            if command.name != "destroy":
-                yield ObjectList(cluster, "apps/v1", "StatefulSet", namespace, labels=STOPPED)
-
-
-def _describe_cluster(access: ConnectedCluster, *, is_former: bool) -> ObservedCluster:
-    kubeconfig = str(access.kubeconfig) if access.kubeconfig else None
-    return ObservedCluster(access.context, kubeconfig, access.simulation is not None, is_former)
-
-
-async def _read(
-    questions: Iterable[Question[Any]], running: Running, clusters: Mapping[str, ConnectedCluster], readers: Readers
-) -> Running:
-    """Return `running` with the answers to these questions, and with the clusters that a reader has connected."""
-    limits = {name: asyncio.Semaphore(_AT_ONCE) for name in clusters}
-    known_clusters = set(clusters)
-
-    async def ask(question: Question[Any]) -> Any:
-        cluster = getattr(question, "cluster", "")
-        try:
-            async with limits.get(cluster) or contextlib.nullcontext():
-                reader = readers.get(type(question))
-                return await (reader(question) if reader is not None else _ask_kubernetes(question, clusters))
-        except ApiError as error:
-            described = cluster_error(clusters[cluster].client if cluster in clusters else None, error)
-            return _ERRORS.get(error.status, NoAnswer)(described.code, described.message, remedy=described.remedy)
-        except BevelError as error:
-            return error
-
-    asked = list(dict.fromkeys(questions))
-    answers = dict(zip(asked, await gather_all(map(ask, asked)), strict=True))
-    connected = {
-        name: _describe_cluster(clusters[name], is_former=True) for name in sorted(clusters.keys() - known_clusters)
-    }
-    return replace(running, clusters={**running.clusters, **connected}, answers={**running.answers, **answers})
-
-
-async def _ask_kubernetes(question: Question[Any], clusters: Mapping[str, ConnectedCluster]) -> Any:
-    match question:
-        case OneObject(cluster, ref):
-            return await clusters[cluster].client.get(ref)
-        case ObjectList(cluster, api_version, kind, namespace, labels, fields):
-            return tuple(
-                await clusters[cluster].client.list(api_version, kind, namespace, labels=labels, fields=fields)
-            )
-        case Releases(cluster, namespace):
-            return await release_records(clusters[cluster].client, namespace)
-        case ReleaseValues(cluster, namespace, secret):
-            record = await clusters[cluster].client.get(ObjectRef("v1", "Secret", secret, namespace))
-            with contextlib.suppress(ValueError):
-                return dict(unpacked(record or {}).get("config") or {})
-            return {}
-        case MissingRights(cluster, needs):
-            return await find_missing_rights(clusters[cluster].client, needs)
-        case ImportedBundles(network):
-            received = await received_bundles.read((access.client for access in clusters.values()), network)
-            return BundleReports(frozenset(received.done), received.memory[1])
-    raise LookupError(f"no reader answers {question}")

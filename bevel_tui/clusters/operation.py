@@ -15,8 +15,10 @@ from typing import TypeVar
 
 from bevel_tui.clusters.connect_clusters import cluster_error, connect_client
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.observe import Readers, apply_rule, evaluate, observe
+from bevel_tui.clusters.observe import apply_rule, evaluate, observe
+from bevel_tui.clusters.read_answers import Readers
 from bevel_tui.clusters.state.lease import hold_network_leases
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.model import Network
@@ -99,3 +101,8 @@ async def connect_cluster(name: str, context: str, kubeconfig: str | None) -> As
         raise cluster_error(client, error) from None
     finally:
         await client.close()
+
+
+async def evaluate_in_context(client: ClusterClient, rule: Callable[[Running], T]) -> T:
+    """Like `evaluate_in`, for a cluster that no network has given a name. Its name is its context."""
+    return await evaluate_in(ConnectedCluster(client.context, client.context, None, client), rule)

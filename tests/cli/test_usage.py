@@ -217,7 +217,7 @@ def test_a_shipped_preset_over_contexts_of_ones_own(bevel: Run) -> None:
 
 
 def test_a_program_off_the_path_says_how_to_find_it(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    from bevel_tui.cli.deploy import onto_path
+    from bevel_tui.cli.common.run_output import onto_path
 
     program = tmp_path / "my programs" / "bevel-tui"
     program.parent.mkdir()

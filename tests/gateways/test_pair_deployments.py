@@ -10,8 +10,9 @@ import pytest
 from bevel_tui import api
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.clusters.observe import begin_observation, evaluate
+from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.read_answers import begin_observation
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.other_networks import find_other_networks
 from bevel_tui.records.events import Notice, StepFinished

@@ -65,7 +65,7 @@ def _refuse_destructive(changes: Sequence[Change]) -> None:
     if not needed and not hopeless:
         return
     if hopeless:
-        from bevel_tui.plan.decide.loss_gate import IMPOSSIBLE
+        from bevel_tui.plan.decide.gate_table import IMPOSSIBLE
 
         raise BevelError(
             Code.DESTRUCTIVE,

@@ -18,7 +18,7 @@ from bevel_tui.clusters.connect_clusters import Connect, cluster_error, connect_
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.interfaces import ClusterClient, Objects
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.observe import evaluate_in
+from bevel_tui.clusters.operation import evaluate_in_context
 from bevel_tui.clusters.survey.providers import find_gateways
 from bevel_tui.plan.decide.steps.gitops_releases import running_tags
 from bevel_tui.plan.running.argocd_applications import IN_CLUSTER, application_release, values_files
@@ -242,7 +242,7 @@ async def _with_tags(client: ClusterClient, release: RevisionValues, adoption: A
     )
     paths = adoption.DECIDED.get(release.chart, ()) if adoption else ()
     defaults: dict[str, Any] = {}
-    tags = await evaluate_in(client, lambda now: running_tags(step, paths, partial(now.get, client.context)))
+    tags = await evaluate_in_context(client, lambda now: running_tags(step, paths, partial(now.get, client.context)))
     for path, tag in tags.items():
         defaults = merge_values(defaults, nest_value(path, tag))
     return replace(release, defaults=defaults)
@@ -280,4 +280,4 @@ def _convert_release(release: RevisionValues) -> InstalledRelease:
 
 
 async def _list_applications(client: ClusterClient) -> tuple[Object, ...]:
-    return await evaluate_in(client, lambda running: RunningCluster(running, client.context).applications())
+    return await evaluate_in_context(client, lambda running: RunningCluster(running, client.context).applications())

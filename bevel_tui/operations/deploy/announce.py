@@ -5,34 +5,39 @@ from __future__ import annotations
 from typing import Literal
 
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
-from bevel_tui.operations.deploy.compare.compare_steps import list_kept_secrets
 from bevel_tui.operations.deploy.probe.cross_cluster_checks import final_check_steps
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
 from bevel_tui.plan.decide.decision import list_available_corrections
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.steps.adopted_release_values import list_kept_secrets
 from bevel_tui.records.events import Notice
-from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.steps import ReleaseStep, Step
 
 
 def announce_steps(run: Run, proposal: Proposal) -> None:
     """Send RunStarted with all steps, and say what the run leaves in place. Downloads of charts are reported from now on."""
-    steps = run.select_steps(proposal.plan.steps)
-    further_steps = (*proposal.removed, *final_check_steps(steps))
-    run.progress.steps.update({step.id: step for step in further_steps})
-    run.started((*steps, *further_steps), helm=run.tools.driver.name)
-    for text in loss_gate.describe_kept(proposal.refusals):
-        run.emit(Notice(level="warning", text=text))
+    run.started(_add_further_steps(run, proposal), helm=run.tools.driver.name)
+    run.tell(Notice(level="warning", text=text) for text in loss_gate.describe_kept(proposal.refusals))
     if isinstance(run.tools.charts, ReleaseCharts):  # a program may have given the run other charts
         run.tools.charts.report_to(lambda text: run.emit(Notice(text=text)))
 
 
+def _add_further_steps(run: Run, proposal: Proposal) -> tuple[Step, ...]:
+    """Let the run know the removals and the final checks, which the plan lacks. Return all steps that it carries out."""
+    steps = run.select_steps(proposal.plan.steps)
+    further_steps = (*proposal.removed, *final_check_steps(steps))
+    run.progress.steps.update({step.id: step for step in further_steps})
+    return (*steps, *further_steps)
+
+
 def announce_decisions(run: Run, proposal: Proposal) -> None:
-    """Send the notices that `compare_steps` has added to the run's proposal, and name the placeholder charts."""
+    """Let the run adopt the complete proposal, and name the placeholder charts."""
     run.emit.hide(list_kept_secrets(proposal.decisions))
-    for notice in proposal.notices[len(run.proposal.notices) :]:
-        run.emit(notice)
+    run.adopt(proposal)
+    if proposal.decisions or proposal.error is None:
+        _add_further_steps(run, proposal)
     if run.progress.results:  # the gateways are installed, and the charts were named before that
         return
     steps = [

@@ -6,27 +6,23 @@ do not exist yet: its gateways are installed first, and the network is then obse
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import partial
 
-from bevel_tui.clusters.observe import apply_rule, observe
+from bevel_tui.clusters.observe import observe
 from bevel_tui.operations.deploy import gateways_first
-from bevel_tui.operations.deploy.admission.review import find_obstacles, refuse_obstacles
 from bevel_tui.operations.deploy.announce import announce_decisions, announce_effects, announce_steps
 from bevel_tui.operations.deploy.build_images import build_images
-from bevel_tui.operations.deploy.compare.compare_steps import compare_steps
+from bevel_tui.operations.deploy.deployment_readers import list_deployment_readers
 from bevel_tui.operations.deploy.execute import execute
-from bevel_tui.operations.deploy.install.render_check import render_each_chart
 from bevel_tui.operations.deploy.install.terminating_objects import wait_for_namespaces
-from bevel_tui.operations.deploy.probe.cross_cluster_checks import final_check_steps
-from bevel_tui.operations.deploy.propose import list_readers, list_used_clusters
+from bevel_tui.operations.deploy.propose import list_used_clusters
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
-from bevel_tui.operations.deploy.run.step_tools import resolve_secrets
+from bevel_tui.operations.deploy.run.step_tools import StepTools, resolve_secrets
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.auto_domains import find_undecided
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.steps import external_dns_credentials
-from bevel_tui.plan.decide.steps.permissions import judge_permissions
 
 
 async def deploy_network(run: Run) -> bool:
@@ -48,37 +44,27 @@ async def _observe_and_decide(run: Run) -> Proposal:
     """Return a proposal that no rule and no cluster refuses. Raises BevelError."""
     resolve_secrets(run.plan)  # a missing password is reported before any cluster is asked
     await run.open(list_used_clusters(run.plan, run.command))
-
-    # the plan, and what it does to the ledger
-    running = await observe(
-        run.preset, run.clusters, run.command, list_readers(run.clusters, run.options, run.backends)
-    )
+    readers = list_deployment_readers(run.clusters, run.options, run.backends, partial(_begin_steps, run))
+    running = await observe(run.preset, run.clusters, run.command, readers)
     proposal = decide(run.preset, running, run.command)
-    run.adopt(proposal)
-    proposal.enforce()
-
-    # what each step does, which depends on charts and passwords
-    await run.open_tools()
-    announce_steps(run, proposal)
-    proposal = await wait_for_namespaces(run, proposal)
-    proposal = await compare_steps(proposal, run.tools)
+    if proposal.terminating:
+        await _begin_steps(run, proposal)
+        await wait_for_namespaces(run, proposal.terminating)
+        await run.close()
+        run.command = replace(run.command, has_waited=True)
+        return await _observe_and_decide(run)
     announce_decisions(run, proposal)
     proposal.enforce()
-
-    await _review_in_clusters(run, proposal)
     announce_effects(run, proposal)
     return proposal
 
 
-async def _review_in_clusters(run: Run, proposal: Proposal) -> None:
-    """Raise BevelError if the clusters would refuse the changes, by permissions, policies or quotas."""
-    final_checks = final_check_steps(run.select_steps(proposal.plan.steps))
-    probed = [step.cluster for step in final_checks if run.options.vantage != "here"]
-    for notice in await apply_rule(partial(judge_permissions, probed_clusters=probed), proposal, run.clusters):
-        run.emit(notice)
-    await apply_rule(external_dns_credentials.refuse, proposal, run.clusters)
-    rendered = await render_each_chart(proposal, run.tools)
-    refuse_obstacles(await find_obstacles(proposal, run.tools, rendered), run.emit)
+async def _begin_steps(run: Run, proposal: Proposal) -> StepTools:
+    """Open the tools and show the steps as soon as the plan is decided, because charts can take a while. Raises BevelError."""
+    run.adopt(proposal)
+    await run.open_tools()
+    announce_steps(run, proposal)
+    return run.tools
 
 
 async def _decide_with_gateways(run: Run, proposal: Proposal) -> Proposal | None:

@@ -3,25 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import replace
-from functools import partial
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.observe import apply_rule, observe
+from bevel_tui.clusters.observe import observe
 from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
 from bevel_tui.clusters.state import recorded_state
 from bevel_tui.operations.deploy.confirm import confirm_proposal
-from bevel_tui.operations.deploy.propose import list_readers, list_used_clusters
+from bevel_tui.operations.deploy.plan_readers import list_readers
+from bevel_tui.operations.deploy.propose import list_used_clusters
 from bevel_tui.operations.deploy.remove import left_after_destroy
-from bevel_tui.operations.deploy.remove.destroy import (
-    Removal,
-    delete_records,
-    describe_staying_releases,
-    list_installed_releases,
-)
+from bevel_tui.operations.deploy.remove.destroy import Removal, delete_records
 from bevel_tui.operations.deploy.remove.local_clusters import purge_local_clusters
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
@@ -30,13 +24,14 @@ from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removals import records_id
+from bevel_tui.plan.decide.steps.staying_releases import list_installed_releases
 from bevel_tui.plan.removal_order import (
     cluster_of,
     removal_needs,
     removal_order,
 )
 from bevel_tui.records.events import Notice
-from bevel_tui.records.steps import DnsStep, Step
+from bevel_tui.records.steps import DnsStep
 
 
 async def destroy_network(run: Run) -> bool:
@@ -63,12 +58,7 @@ async def _observe_and_decide(run: Run) -> Proposal:
     for step in order:
         run.progress.steps.setdefault(step.id, step)
     run.started(order)
-    return await apply_rule(partial(_add_staying, order), proposal, run.clusters)
-
-
-def _add_staying(order: tuple[Step, ...], proposal: Proposal) -> Proposal:
-    staying = (*describe_staying_releases(proposal, order), *loss_gate.describe_kept(proposal.refusals))
-    return replace(proposal, staying=staying)
+    return proposal
 
 
 async def execute(run: Run, proposal: Proposal) -> None:

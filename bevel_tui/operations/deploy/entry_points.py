@@ -37,7 +37,7 @@ def run_of(
     if plan is None and name == "deploy":
         network = read_versions(network)
     stop = control.cancel if control is not None else cancel or Cancellation()
-    return Run(make_command(name, options, plan), network, options, stop, parts or Backends(), control)
+    return Run(make_command(name, options, plan, "execution"), network, options, stop, parts or Backends(), control)
 
 
 async def deploy(

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from bevel_tui.clusters.observe import apply_rule
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.admission.review import find_obstacles
 from bevel_tui.operations.deploy.plan_diff import compare_deployment
 from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.decide.proposal import Proposal
@@ -41,14 +42,13 @@ async def examine_clusters(network: Network, options: RunOptions) -> list[Answer
 
 async def _examine_proposal(proposal: Proposal, tools: StepTools) -> list[Answer]:
     answers = []
-    try:
-        await apply_rule(judge_permissions, proposal, tools.clusters)
-    except BevelError as error:
+    error = (await apply_rule(judge_permissions, replace(proposal, rejection=None), tools.clusters)).rejection
+    if error is not None:
         summary = "; ".join(error.details) or error.message
         answers.append(
             Answer(topic=_TOPIC, subject="permissions", status="failed", summary=summary, remedy=error.remedy)
         )
-    obstacles = await find_obstacles(proposal, tools)
+    obstacles = proposal.obstacles
     for obstacle in obstacles:
         answers.append(
             Answer(

@@ -6,20 +6,18 @@ If there is nothing to change and the records are current, no Lease is taken and
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterable
 from typing import Any
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.observe import apply_rule, evaluate
+from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.state import interrupted_checks
 from bevel_tui.clusters.state.lease import delete_dead_lease
 from bevel_tui.operations.deploy import gateways_first
 from bevel_tui.operations.deploy.announce import announce_network_changes
-from bevel_tui.operations.deploy.compare.compare_steps import compare_again
-from bevel_tui.operations.deploy.confirm import confirm_proposal
+from bevel_tui.operations.deploy.confirm import confirm_proposal, decide_steps_again
 from bevel_tui.operations.deploy.execute_plan import begin_execution, execute_plan
 from bevel_tui.operations.deploy.install.node_turns import wait_for_removals
 from bevel_tui.operations.deploy.remove.destroy import Removal, found_releases
@@ -39,7 +37,6 @@ from bevel_tui.operations.deploy.running import founding_record, volumes
 from bevel_tui.operations.renewal.expiry_alert import update_expiry_alerts
 from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.steps.lost_objects import list_repairs
 from bevel_tui.plan.decide.steps.step_effects import list_changed_releases
 from bevel_tui.plan.removal_order import cluster_of
 from bevel_tui.records.errors import BevelError, Code
@@ -52,8 +49,7 @@ async def execute(run: Run, proposal: Proposal) -> None:
     run.proposal = proposal
     ctx = begin_execution(run, proposal)
     announce_network_changes(run, proposal)
-    repairs = await apply_rule(list_repairs, proposal, run.clusters)
-    changing_clusters = _find_changing_clusters(ctx, repairs) | set(proposal.revoking.values())
+    changing_clusters = _find_changing_clusters(ctx) | set(proposal.revoking.values())
     is_changing = bool(changing_clusters or proposal.removals.steps)
     record = await evaluate(
         lambda running: founding_record.begin_record(proposal, running, is_changing=is_changing),
@@ -95,7 +91,7 @@ async def _change_clusters(
     async with hold_leases(run, names) as taken_over:
         await confirm_proposal(run, names)
         if taken_over:
-            await compare_again(ctx)
+            await decide_steps_again(ctx)
         await gather_all(write_records(ctx.clusters[name], records) for name, records in outdated_records.items())
         await volumes.mark_before_changes(
             run, list_changed_releases(run.proposal, ctx.decisions) if run.command.plan is None else ()
@@ -131,10 +127,10 @@ async def _finish_revocations(run: Run) -> None:
         raise BevelError(code, "Stopped before the revocations were complete.", remedy="Run the same command again.")
 
 
-def _find_changing_clusters(ctx: RunContext, repairs: Iterable[str]) -> set[str]:
-    """Return the clusters in which steps will change, remove or repair something. `repairs` are ids of steps."""
+def _find_changing_clusters(ctx: RunContext) -> set[str]:
+    """Return the clusters in which steps will change, remove or repair something."""
     changing_clusters = {cluster_of(step) for step in ctx.proposal.removed}
-    changing_clusters |= {ctx.progress.steps[name].cluster for name in repairs}
+    changing_clusters |= {ctx.progress.steps[name].cluster for name in ctx.proposal.repairs}
     for name, decision in ctx.decisions.items():
         if may_change(decision):
             step = ctx.progress.steps[name]
@@ -189,7 +185,7 @@ async def _apply_changes(run: Run, ctx: RunContext) -> None:
         await removal.carry_out(early_steps, needs)
         if not _has_succeeded(run):
             return
-        await compare_again(ctx)
+        await decide_steps_again(ctx)
     await execute_plan(run, ctx, ctx.plan.steps)
     late_steps = tuple(step for step in run.proposal.removals.late if step.id in removal_ids)
     if not _has_succeeded(run, checks=False):

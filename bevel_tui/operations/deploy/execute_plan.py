@@ -7,7 +7,8 @@ from collections.abc import Hashable, Mapping
 
 from bevel_tui.operations.deploy.install.node_turns import order_node_changes
 from bevel_tui.operations.deploy.probe.cross_cluster_checks import cancel_early_checks, plan_final_checks
-from bevel_tui.operations.deploy.run.run_context import Handoffs, RunContext
+from bevel_tui.operations.deploy.run.handoffs import Handoffs
+from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import Hold, Result, Task, execute
 from bevel_tui.operations.deploy.run_step import carry_out

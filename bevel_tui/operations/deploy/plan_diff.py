@@ -8,30 +8,31 @@ from __future__ import annotations
 
 import contextlib
 import json
-from collections.abc import AsyncIterator, Iterator, Mapping
+from collections.abc import AsyncIterator, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any, Literal
 
-from bevel_tui.clusters.observe import apply_rule, evaluate
+from bevel_tui.clusters.connect_clusters import close_connections, connect_all
+from bevel_tui.clusters.observe import evaluate, observe
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.admission.review import find_obstacles
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.build_images import read_versions
-from bevel_tui.operations.deploy.compare.compare_steps import compare_steps
-from bevel_tui.operations.deploy.propose import propose
+from bevel_tui.operations.deploy.deployment_readers import list_deployment_readers
+from bevel_tui.operations.deploy.propose import list_used_clusters, make_command
 from bevel_tui.operations.deploy.run.step_tools import StepTools, open_tools
 from bevel_tui.plan.corrections import AvailableCorrection
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
+from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.decision import Action, Decision, list_available_corrections, may_change
 from bevel_tui.plan.decide.destructive_changes import begins_new_ledger, is_harmless
+from bevel_tui.plan.decide.gate_table import Refusal
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.obstacle import Obstacle
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps import external_dns_credentials
-from bevel_tui.plan.decide.steps.lost_objects import list_repairs
 from bevel_tui.plan.decide.steps.secret_variables import STAMP_VARIABLE
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.masked_json import MASK, is_secret_key, masked
@@ -190,11 +191,22 @@ async def compare_deployment(
     The gate's refusals are in the proposal. Only a conflict with another network is raised.
     """
     network, backends = network if plan else read_versions(network), parts or Backends()
-    async with propose(network, options, "deploy", backends, plan) as (proposal, clusters):
+    command = make_command("deploy", options, plan, "preview")
+    names = list_used_clusters(plan or command.planner(network, None), command)
+    clusters = await connect_all(network, names, options.kubeconfig, backends.connect)
+    async with contextlib.AsyncExitStack() as stack:
+        stack.push_async_callback(close_connections, clusters.values())
+        opened: list[StepTools] = []
+
+        async def open_step_tools(planned: Proposal) -> StepTools:
+            opened.append(await stack.enter_async_context(open_tools(planned, clusters, options, backends)))
+            return opened[0]
+
+        readers = list_deployment_readers(clusters, options, backends, open_step_tools)
+        proposal = decide(network, await observe(network, clusters, command, readers), command)
         if proposal.conflict is not None:
             raise proposal.conflict
-        async with open_tools(proposal, clusters, options, backends) as tools:
-            yield await compare_steps(proposal, tools), tools
+        yield proposal, opened[0]
 
 
 async def find_changes(
@@ -238,19 +250,18 @@ async def _list_changes(proposal: Proposal, tools: StepTools) -> tuple[list[Chan
     all_changes = [*map(_describe_refusal, state_refusals), *_destructive_changes(proposal)]
     all_changes += [
         Change(missing.step, "refuse", f"{missing.cause}. {external_dns_credentials.advise([missing])}", "refuse")
-        for missing in await apply_rule(external_dns_credentials.find, proposal, tools.clusters)
+        for missing in external_dns_credentials.find(proposal)
     ]
     refused_names = {refusal.effect.organization for refusal in state_refusals}
     remedies = {
         step: v.remedy for v in proposal.refusals if v.effect.action == "replace-release" for step in v.effect.steps
     }
-    repairs = await apply_rule(list_repairs, proposal, tools.clusters)
     for step in proposal.plan.steps:
         decision = proposal.decisions.get(step.id)
         if step.organization in refused_names:
             continue
-        if step.id in repairs:
-            all_changes.append(Change(step.id, "repair", repairs[step.id]))
+        if step.id in proposal.repairs:
+            all_changes.append(Change(step.id, "repair", proposal.repairs[step.id]))
         if decision is not None and (may_change(decision) or decision.action == "refuse"):
             change = await _describe_change(proposal, tools, step, decision)
             all_changes.append(replace(change, remedy=remedies.get(step.id, "")))
@@ -267,17 +278,16 @@ async def _list_changes(proposal: Proposal, tools: StepTools) -> tuple[list[Chan
         Change(f"revocations/{name}", "update", "its channels get the revocation lists that they lack")
         for name in proposal.revoking
     ]
-    obstacles = await find_obstacles(proposal, tools)
     warnings = [
         make_effect(each.code, each.cluster, str(each).rstrip("."), "warning")
-        for each in obstacles
+        for each in proposal.obstacles
         if not each.is_certain
     ]
-    all_changes = _add_obstacles(all_changes, obstacles)
+    all_changes = _add_obstacles(all_changes, proposal.obstacles)
     return all_changes + [_removal_change(proposal, step) for step in proposal.removed], warnings
 
 
-def _add_obstacles(changes: list[Change], obstacles: list[Obstacle]) -> list[Change]:
+def _add_obstacles(changes: list[Change], obstacles: Iterable[Obstacle]) -> list[Change]:
     """Add a refusal for each certain obstacle, and the others to the causes of their steps."""
     for obstacle in obstacles:
         if obstacle.is_certain:
@@ -305,7 +315,7 @@ async def _describe_change(proposal: Proposal, tools: StepTools, step: Step, dec
     return Change(step.id, action, cause, group, differing_values)
 
 
-def _describe_refusal(refusal: loss_gate.Refusal) -> Change:
+def _describe_refusal(refusal: Refusal) -> Change:
     """Return a refusal that follows from the state of the network."""
     effect = refusal.effect
     place = f"{effect.cluster}/{effect.namespace}".rstrip("/")

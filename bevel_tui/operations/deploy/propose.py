@@ -5,30 +5,26 @@ from __future__ import annotations
 import contextlib
 from collections.abc import AsyncIterator, Mapping
 from dataclasses import replace
-from functools import partial
 
-from bevel_tui.clusters.connect_clusters import close_connections, connect_all, connect_each, connect_some
+from bevel_tui.clusters.connect_clusters import close_connections, connect_all, connect_some
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.nodes.chain_height import read_chain_height
-from bevel_tui.clusters.observe import Readers, begin_observation, observe
+from bevel_tui.clusters.observe import observe
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.read_answers import begin_observation
 from bevel_tui.clusters.state import lease
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.backends import Backends
-from bevel_tui.operations.deploy.dns.dns_cleanup import has_dns_records
-from bevel_tui.operations.deploy.probe.newest_blocks import read_newest_blocks
+from bevel_tui.operations.deploy.plan_readers import list_readers
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.plan.decide.auto_domains import require_domains
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.network_state import describe_as_checks
-from bevel_tui.plan.decide.proposal import Command, CommandName, Proposal
+from bevel_tui.plan.decide.proposal import Command, CommandName, Proposal, Scope
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import acting_in
 from bevel_tui.plan.removal_order import cluster_of, removal_order
-from bevel_tui.plan.running.ledger_members import LedgerMembers
-from bevel_tui.plan.running.questions import ChainHeight, FormerCluster, HasDnsRecords, NewestBlocks
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import (
@@ -37,10 +33,12 @@ from bevel_tui.records.steps import (
 )
 
 
-def make_command(name: CommandName, options: RunOptions, plan: Plan | None = None) -> Command:
+def make_command(name: CommandName, options: RunOptions, plan: Plan | None = None, scope: Scope = "plan") -> Command:
     """Return the command with those options that its decision depends on."""
     return Command(
         name,
+        scope=scope,
+        checks_inside=options.check and options.vantage != "here",
         allowed=tuple(options.allow_destructive),
         forgotten=tuple(options.forget_clusters),
         left_alone=tuple(options.left_alone),
@@ -73,36 +71,6 @@ async def make_proposal(
     """Observe and decide. Clusters that only the last deployment used are added to `clusters`. Raises BevelError."""
     running = await observe(network, clusters, command, list_readers(clusters, options, backends))
     return decide(network, running, command)
-
-
-def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, backends: BackendFactories) -> Readers:
-    """Return the readers for the questions that no API server answers."""
-
-    async def connect(question: FormerCluster) -> None:
-        opened, failures = await connect_each(
-            question.network, [question.cluster], options.kubeconfig, backends.connect
-        )
-        clusters.update(opened)
-        if failures:
-            raise failures[question.cluster]
-
-    async def read_blocks(question: NewestBlocks) -> Mapping[str, int]:
-        return await read_newest_blocks(backends.reach(question.network, options), clusters, question)
-
-    async def read_height(question: ChainHeight) -> int | None:
-        return await read_chain_height(question.network, question.steps, clusters)
-
-    async def read_dns(question: HasDnsRecords) -> bool:
-        reach = backends.reach(question.network, options)
-        return await has_dns_records(reach, question.step, question.gateway, clusters[question.step.cluster])
-
-    return {
-        FormerCluster: connect,
-        LedgerMembers: partial(backends.members, clusters),
-        NewestBlocks: read_blocks,
-        ChainHeight: read_height,
-        HasDnsRecords: read_dns,
-    }
 
 
 async def make_partial_proposal(

@@ -7,8 +7,9 @@ from contextlib import suppress
 
 from bevel_tui.clusters.connect_clusters import close_connections, connect_all, connect_client, connect_each
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.observe import begin_observation, evaluate
+from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.read_answers import begin_observation
 from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.clusters.state import recorded_state
 from bevel_tui.network.context_option import use_access_of

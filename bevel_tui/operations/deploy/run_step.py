@@ -4,22 +4,23 @@ from __future__ import annotations
 
 import asyncio
 import errno
+from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import replace
+from typing import Any
 
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.operations.deploy.compare.compare_steps import compare_again
+from bevel_tui.operations.deploy.confirm import decide_steps_again
 from bevel_tui.operations.deploy.dns import dns_step, gateway_step
 from bevel_tui.operations.deploy.install import (
     handoff_step,
     keys_step,
     namespace_step,
-    passwords_step,
     release_step,
     secret_step,
     wait_for_bundle,
 )
 from bevel_tui.operations.deploy.install.api_outage import describe_error, remedy_for, retry_after_outage
-from bevel_tui.operations.deploy.probe import check_step, cross_cluster_checks
+from bevel_tui.operations.deploy.probe import cross_cluster_checks
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, Hold, Result
 from bevel_tui.plan.ownership import acting_in
@@ -27,15 +28,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import (
-    AddressStep,
-    CheckStep,
-    DnsStep,
-    HandoffStep,
-    KeysStep,
-    NamespaceStep,
-    PasswordsStep,
     ReleaseStep,
-    SecretStep,
     Step,
 )
 from bevel_tui.records.text.shell import in_context
@@ -43,6 +36,16 @@ from bevel_tui.records.text.shell import in_context
 #: errors of this machine: no disk space, too many open files, no permissions for the temporary folder
 _HERE = frozenset({errno.ENOSPC, errno.EDQUOT, errno.EROFS, errno.EMFILE, errno.ENFILE, errno.EACCES, errno.ENOMEM})
 _ROOM = "Free up disk space or set TMPDIR to a folder with enough free space, then run the same command again. Completed steps are skipped."
+#: by the kind of a step, its function. Only a release holds a slot and needs to know its timeout
+_PERFORMERS: Mapping[str, Callable[[RunContext, Any], Awaitable[Result]]] = {
+    "namespace": namespace_step.perform,
+    "secret": secret_step.perform,
+    "keys": keys_step.perform,
+    "handoff": handoff_step.perform,
+    "address": gateway_step.perform,
+    "dns": dns_step.perform,
+    "check": cross_cluster_checks.perform,
+}
 
 
 async def carry_out(ctx: RunContext, step: Step, hold: Hold, budget: float | None, *, again: bool = False) -> Result:
@@ -59,9 +62,11 @@ async def carry_out(ctx: RunContext, step: Step, hold: Hold, budget: float | Non
         if not step.managed:
             return await wait_for_bundle.perform(ctx, step)
         if again or after_silence:
-            await compare_again(ctx, step.id)
+            await decide_steps_again(ctx, step.id)
         remaining_budget = None if budget is None else budget - (asyncio.get_running_loop().time() - began)
-        return await _perform_by_kind(ctx, step, hold, remaining_budget)
+        if isinstance(step, ReleaseStep):
+            return await release_step.perform(ctx, step, hold, remaining_budget)
+        return await _PERFORMERS[step.kind](ctx, step)
 
     try:
         result = await retry_after_outage(ctx, step, ctx.cancel, attempt)
@@ -90,21 +95,15 @@ async def carry_out(ctx: RunContext, step: Step, hold: Hold, budget: float | Non
             raise
         file_name = f"{error.filename}: " if error.filename else ""
         return Result("failed", problem=Problem(f"This machine: {file_name}{error.strerror}", _ROOM))
-    if result.outcome == "ok" and isinstance(step, NamespaceStep | SecretStep | KeysStep):
+    if result.outcome == "ok" and step.kind in {"namespace", "secret", "keys"}:
         ctx.progress.changed.add(step.id)
         if step.id in ctx.decisions and ctx.decisions[step.id].action == "create":
             ctx.progress.created.add(step.id)
-    if result.outcome == "unchanged" and isinstance(step, AddressStep | DnsStep) and _is_gateway_new(ctx, step):
+    if result.outcome == "unchanged" and gateway_step.is_gateway_new(ctx, step):
         result = replace(result, outcome="ok")
     if step.managed and result.outcome in DONE:
         _report_ready_handoffs(ctx, step)
     return result
-
-
-def _is_gateway_new(ctx: RunContext, step: AddressStep | DnsStep) -> bool:
-    """Whether this run has installed the gateway, so that its address and names are new although nothing had to wait."""
-    address_step = step if isinstance(step, AddressStep) else ctx.progress.steps.get(step.address_step)
-    return address_step is not None and not ctx.progress.created.isdisjoint(address_step.needs)
 
 
 def _context_of(ctx: RunContext, step: Step) -> str:
@@ -120,28 +119,3 @@ def _report_ready_handoffs(ctx: RunContext, step: Step) -> None:
     for name in ctx.handoffs.notices.finished(step.id):
         if ctx.progress.changed:
             ctx.emit(Notice(text=f"Ready for {name}: bevel-tui handoff export --for {name}"))
-
-
-async def _perform_by_kind(ctx: RunContext, step: Step, hold: Hold, budget: float | None) -> Result:
-    match step:
-        case NamespaceStep():
-            return await namespace_step.perform(ctx, step)
-        case SecretStep():
-            return await secret_step.perform(ctx, step)
-        case PasswordsStep():
-            return await passwords_step.perform(ctx, step)
-        case KeysStep():
-            return await keys_step.perform(ctx, step)
-        case ReleaseStep():
-            return await release_step.perform(ctx, step, hold, budget)
-        case HandoffStep():
-            return await handoff_step.perform(ctx, step)
-        case AddressStep():
-            return await gateway_step.perform(ctx, step)
-        case DnsStep():
-            return await dns_step.perform(ctx, step)
-        case CheckStep():
-            if step in ctx.checks.final_steps:
-                return await cross_cluster_checks.perform(ctx, step)
-            return await check_step.perform(ctx, step, cross_cluster_checks.start_early_checks)
-    return Result("failed", problem=Problem(f"steps of kind {step.kind} are not supported"))

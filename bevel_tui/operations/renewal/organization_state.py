@@ -7,8 +7,9 @@ from dataclasses import dataclass, field
 from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.observe import begin_observation, evaluate
+from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.operation import evaluate_in
+from bevel_tui.clusters.read_answers import begin_observation
 from bevel_tui.network.model import Network
 from bevel_tui.plan.running.organization_certificates import (
     OrganizationCertificates,

@@ -20,8 +20,8 @@ from bevel_tui.clusters.jobs import replace_job
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.node_control import delete_pods
 from bevel_tui.clusters.nodes.node_stops import NodeStops
-from bevel_tui.clusters.observe import Readers
 from bevel_tui.clusters.operation import NetworkOperation, evaluate_in
+from bevel_tui.clusters.read_answers import Readers
 from bevel_tui.clusters.read_revisions import installed_objects
 from bevel_tui.operations.deploy.install.changed_workloads import take_back_revision
 from bevel_tui.operations.watch.decide_repair import RepairProposal, RevisionObjects, decide_repair, find_network
@@ -118,7 +118,7 @@ async def _roll_back(access: ConnectedCluster, action: Action, proposal: RepairP
     helm = GuardedDriver(await choose())
 
     async def apply(revision: int | None) -> driver.Outcome:
-        rollback = driver.NetworkOperation(
+        rollback = driver.Operation(
             verb="rollback",
             release=action.name,
             namespace=namespace,

@@ -1,6 +1,7 @@
 """The one decision of every command: from a preset and what runs, to a plan with its effects and refusals.
 
 Rules are about states, not about commands. So each command passes the same rules, as far as it could reach such a state.
+The rules that need charts and passwords come last, so that a refused deployment does not fetch them.
 """
 
 from __future__ import annotations
@@ -18,6 +19,8 @@ from bevel_tui.plan.decide.listener_names import name_listeners
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.decide.root_owned_volumes import warn_of_root_owned_volumes
 from bevel_tui.plan.decide.single_node_clusters import lift_budgets
+from bevel_tui.plan.decide.steps.decide_steps import decide_steps
+from bevel_tui.plan.decide.steps.staying_releases import describe_staying_releases
 from bevel_tui.plan.removal_order import removal_order
 from bevel_tui.plan.running import stored_records
 from bevel_tui.plan.running.running import Forbidden, Running
@@ -43,7 +46,7 @@ def decide(network: Network, running: Running, command: Command) -> Proposal:
         return proposal
     proposal = _judge_clusters(proposal)
     if command.name == "deploy":
-        return _decide_deployment(proposal)
+        return decide_steps(_decide_deployment(proposal))
     if command.name == "destroy" and not proposal.refusals:
         return _decide_destroy(proposal)
     if command.name == "check":
@@ -114,7 +117,11 @@ def _decide_destroy(proposal: Proposal) -> Proposal:
     present = removals.select_present(proposal, removal_order(proposal.all_steps), purge=proposal.command.purge)
     proposal = _pass_gate(proposal, removals.list_for_destroy(proposal, present))
     shared_ids = loss_gate.list_kept_steps(proposal.refusals, ["share"])
-    return replace(proposal, removed=tuple(step for step in present if step.id not in shared_ids))
+    proposal = replace(proposal, removed=tuple(step for step in present if step.id not in shared_ids))
+    if proposal.command.scope == "plan" or proposal.error is not None:
+        return proposal
+    staying = describe_staying_releases(proposal, removal_order(proposal.all_steps))
+    return replace(proposal, staying=(*staying, *loss_gate.describe_kept(proposal.refusals)))
 
 
 def _pass_gate(proposal: Proposal, effects: Sequence[Effect]) -> Proposal:

@@ -1,4 +1,4 @@
-"""What a run decides for one step."""
+"""What a run decides for one step, and for nodes that return without the data of their volumes."""
 
 from __future__ import annotations
 

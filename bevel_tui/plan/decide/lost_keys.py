@@ -381,6 +381,15 @@ def _are_jobs_done(running: Running, step: ReleaseStep) -> bool:
     return all(job is None or judge_readiness("Job", job).state == "ready" for job in jobs)
 
 
+def has_failed_to_found(proposal: Proposal, step: ReleaseStep) -> bool:
+    """Whether `step` is the deployed genesis release of a new network, and has ended without creating anything."""
+    network, first = proposal.network, founder(proposal.network)
+    if proposal.former_state is not None or proposal.new_record is None or step.organization != first.name:
+        return False
+    is_genesis = any(each.role == "genesis" and each.name == step.release for each in releases(network, first))
+    return is_genesis and first.state == "new" and not has_genesis(network, proposal.running)
+
+
 def is_deployed(running: Running, steps: Iterable[Step]) -> bool:
     """Whether all of these ledger releases are deployed, as far as this operator manages them."""
     own_steps = [

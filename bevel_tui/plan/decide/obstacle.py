@@ -1,4 +1,4 @@
-"""What the rules of this package find."""
+"""A cluster's own opinion about a deployment: what its policies, quotas and volumes would refuse."""
 
 from __future__ import annotations
 

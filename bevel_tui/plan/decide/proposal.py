@@ -11,8 +11,9 @@ from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.decision import Decision, ReturningNodes
-from bevel_tui.plan.decide.loss_gate import Refusal
+from bevel_tui.plan.decide.gate_table import Refusal
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps, list_added_steps
+from bevel_tui.plan.decide.obstacle import Obstacle
 from bevel_tui.plan.decide.shared_gateways import OtherNetworks
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.running.running import Running, RunningNamespace
@@ -25,6 +26,7 @@ from bevel_tui.records.events import Notice
 from bevel_tui.records.kubernetes.permit import Permit
 from bevel_tui.records.steps import (
     AddressStep,
+    NamespaceStep,
     ReleaseStep,
     Step,
 )
@@ -34,6 +36,9 @@ Planner = Callable[[Network, PermanentFacts | None], Plan]
 #: ``read`` only wants the plan of what runs. ``operate`` is for other commands that change clusters, such as a backup: they
 #: must be the recorded ones. ``check`` also reports each state that would block a deployment
 CommandName = Literal["deploy", "destroy", "check", "operate", "read"]
+#: how far a decision goes. ``plan``: the plan, and what it does to the ledger. ``preview``: also what each step does and what
+#: the clusters would reject, even after a refusal. ``execution``: also the user's rights; it ends at the first refusal
+Scope = Literal["plan", "preview", "execution"]
 
 
 def remember_plans() -> Planner:
@@ -56,6 +61,7 @@ class Command:
     """What the user asks for. The fields are those of `RunOptions` that a decision depends on."""
 
     name: CommandName
+    scope: Scope = field(default="plan", kw_only=True)
     #: the values of ``--allow-destructive``
     allowed: tuple[str, ...] = ()
     #: the clusters that are gone for ever
@@ -66,6 +72,10 @@ class Command:
     close: bool = False
     corrections: bool = False
     has_own_charts: bool = False
+    #: the run ends with checks from a pod in each cluster
+    checks_inside: bool = False
+    #: the run has waited for namespaces that are being deleted, and does not wait again
+    has_waited: bool = False
     #: a plan of the caller, which is used unchanged
     plan: Plan | None = None
     planner: Planner = field(default_factory=remember_plans, compare=False, repr=False)
@@ -107,14 +117,21 @@ class Proposal:
     refusals: tuple[Refusal, ...] = ()
     #: why the network cannot share its clusters with another one
     conflict: BevelError | None = None
+    #: why the clusters would not carry out the steps: missing rights or credentials, or certain `obstacles`
+    rejection: BevelError | None = None
+    obstacles: tuple[Obstacle, ...] = ()
+    #: the namespaces that are being deleted. Their content is no basis for a decision, so the steps are not decided yet
+    terminating: tuple[NamespaceStep, ...] = ()
     #: the steps that may create keys, uninstall or delete. Empty if the command is refused
     permit: Permit = field(default_factory=Permit)
     #: the organizations that revoke certificates or compare their revocation lists, each with its cluster
     revoking: Mapping[str, str] = field(default_factory=dict)
     notices: tuple[Notice, ...] = ()
-    #: what each step does, by its id. Only a deployment has these, after `decide_steps`
+    #: what each step does, by its id. Only a deployment has these, and not with the scope ``plan``
     decisions: Mapping[str, Decision] = field(default_factory=dict, repr=False)
     returning: ReturningNodes = field(default_factory=ReturningNodes)
+    #: by step, why a release that stays as it is needs a repair
+    repairs: Mapping[str, str] = field(default_factory=dict)
 
     @property
     def former_state(self) -> PermanentFacts | None:
@@ -145,7 +162,7 @@ class Proposal:
     @property
     def error(self) -> BevelError | None:
         """One error with every reason why the command is refused. None if it may be executed."""
-        return self.conflict or loss_gate.make_error(self.refusals)
+        return self.conflict or loss_gate.make_error(self.refusals) or self.rejection
 
     def namespace_of(self, organization: Organization) -> RunningNamespace:
         """What an organization's namespace contains."""

@@ -61,6 +61,8 @@ class Repair:
 
 #: a release that another program installed, and that the user permits to replace
 TAKE_OVER = Repair("adopt", "another program installed it, and you allowed bevel-tui to replace it", "upgrade")
+#: the genesis release of a ledger that does not exist. Helm never runs a complete Job again
+FOUND_AGAIN = Repair("repair", "its Job has ended without creating a genesis", "install", uninstall=True)
 
 
 def hooks_of(expects: Iterable[Expected]) -> Hooks:

@@ -33,14 +33,16 @@ def find_ledger_lists(running: Running, past: PermanentFacts, former_plan: Plan)
     """Return the ledger's answer, with the keys of the network's nodes. Raises NoAnswer."""
     members = running.answer(LedgerMembers(running.network, past.applied, former_plan))
     owners = [(network, each) for network in (past.deployed, past.applied) for each in network.organizations]
-    keys = apply_to_each(lambda owner: _find_node_keys(running, *owner), owners)
+    keys = apply_to_each(lambda owner: find_node_keys(running, *owner), owners)
     return LedgerLists(members, {node: key for each in keys for node, key in each.items()})
 
 
-def _find_node_keys(running: Running, network: Network, organization: Organization) -> dict[tuple[str, str], str]:
-    """The keys come from the list of Secrets that a deployment reads anyway."""
+def find_node_keys(running: Running, network: Network, organization: Organization) -> dict[tuple[str, str], str]:
+    """Return the key of each node by (organization, release), from the list of Secrets that a deployment reads anyway."""
     module, namespace = platform(network.platform.type).members(), namespace_of(network, organization)
-    if module is None or not organization.managed or organization.cluster not in running.clusters:
+    if module is None or "member_reader" not in platform(network.platform.type).modules:
+        return {}
+    if not organization.managed or organization.cluster not in running.clusters:
         return {}
     try:
         secrets = read_secret_data(running.namespace(organization.cluster, namespace).secrets)

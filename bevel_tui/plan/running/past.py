@@ -15,8 +15,10 @@ from bevel_tui.network.history import Past, Stage, of_data
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.running import stored_records
+from bevel_tui.plan.running.ledger_members import find_node_keys
 from bevel_tui.plan.running.questions import ImportedBundles, ReleaseValues
 from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.platforms.common.membership import list_nodes
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.names_and_ports import releases
@@ -90,23 +92,50 @@ def list_other_pasts(running: Running, cluster: str) -> list[PermanentFacts]:
 
 
 def has_genesis(founding: Network, running: Running) -> bool:
-    """Whether the ledger has a genesis: its genesis release exists, or objects of a removed one.
-
-    A platform without a genesis release is founded with its first release.
-    """
+    """Whether the ledger may have a genesis: one has been created, or the Job of its release may still create one."""
+    if has_created_genesis(founding, running):
+        return True
     first = founder(founding)
+    if not _has_genesis_release(founding, running):
+        return False
+    jobs = running.list(first.cluster, "batch/v1", "Job", namespace_of(founding, first))
+    return any(judge_readiness("Job", job).state != "ready" for job in jobs)
+
+
+def has_created_genesis(founding: Network, running: Running) -> bool:
+    """Whether a genesis has existed: its objects do, or something that needs it, beside its release.
+
+    A release alone proves nothing, because Bevel's Jobs also complete after errors. A platform without a genesis release is
+    founded with its first release.
+    """
+    first, record = founder(founding), platform(founding.platform.type)
     if first.cluster not in running.clusters:
         return True
-    planned, namespace = releases(founding, first), namespace_of(founding, first)
-    installed = running.namespace(first.cluster, namespace).releases
-    for release in [each for each in planned if each.role == "genesis"] or planned[:1]:
-        if any(revision.status in {"deployed", "superseded"} for revision in installed.get(release.name, ())):
-            return True
-    record = platform(founding.platform.type)
-    names = (f"{record.name}-genesis", *record.genesis_objects(founding))
-    return any(
-        apply_to_each(lambda name: running.get(first.cluster, ObjectRef("v1", "ConfigMap", name, namespace)), names)
+    namespace = running.namespace(first.cluster, namespace_of(founding, first))
+    is_installed = _has_genesis_release(founding, running)
+    others = {each.name for each in releases(founding, first) if each.role != "genesis"}
+    if is_installed and not others.isdisjoint(namespace.releases):
+        return True
+    refs = [
+        ObjectRef("v1", "ConfigMap", name, namespace.name)
+        for name in (f"{record.name}-genesis", *record.genesis_objects(founding))
+    ]
+    if any(apply_to_each(lambda ref: running.get(first.cluster, ref), refs)):
+        return True
+    if not is_installed:
+        return False
+    keys = find_node_keys(running, founding, first)
+    return bool(namespace.claims) or any(node in keys for node in list_nodes(founding, "validator"))
+
+
+def _has_genesis_release(founding: Network, running: Running) -> bool:
+    first = founder(founding)
+    planned, installed = (
+        releases(founding, first),
+        running.namespace(first.cluster, namespace_of(founding, first)).releases,
     )
+    names = [each.name for each in planned if each.role == "genesis"] or [each.name for each in planned[:1]]
+    return any(revision.status in {"deployed", "superseded"} for name in names for revision in installed.get(name, ()))
 
 
 def list_newest_revisions(network: Network, running: Running) -> dict[str, list[Record]]:

@@ -1,4 +1,4 @@
-"""The questions of `decide` that are no plain read of Kubernetes objects. `operations.deploy.propose` has their readers."""
+"""The questions of `decide` that are no plain read of Kubernetes objects. `operations.deploy.plan_readers` has their readers."""
 
 from __future__ import annotations
 

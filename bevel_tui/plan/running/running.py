@@ -74,6 +74,9 @@ class Releases(Question[Mapping[str, tuple[Record, ...]]]):
 class NotObserved(Exception):  # noqa: N818
     """A rule needs answers that the value does not have yet."""
 
+    #: continues a chain of rules at the one that has asked, so that an observation need not repeat the earlier ones
+    resume: Callable[[Running], object] | None = None
+
     def __init__(self, questions: Iterable[Question[Any]]) -> None:
         self.questions = tuple(dict.fromkeys(questions))
         super().__init__(*self.questions)

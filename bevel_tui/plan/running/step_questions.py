@@ -1,4 +1,4 @@
-"""What the decision for a step needs beyond Kubernetes objects. `compare.compare_steps` has the readers."""
+"""What the decision for a step needs beyond Kubernetes objects. `operations.deploy.step_readers` has the readers."""
 
 from __future__ import annotations
 

@@ -17,7 +17,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.decision import Action, Decision
 from bevel_tui.plan.decide.shared_gateways import OtherNetworks
 from bevel_tui.plan.decide.steps.adopted_release_values import decide_kept_release, with_values
-from bevel_tui.plan.decide.steps.step_actions import _is_done_without
+from bevel_tui.plan.decide.steps.object_actions import _is_done_without
 from bevel_tui.plan.running.running_values import RevisionValues
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import HandoffStep, ReleaseStep

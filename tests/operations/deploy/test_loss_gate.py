@@ -7,7 +7,8 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.plan.decide.loss_gate import TABLE, Cost, GateRule, Refusal, issue_permit, judge, make_error
+from bevel_tui.plan.decide.gate_table import TABLE, Cost, GateRule, Refusal
+from bevel_tui.plan.decide.loss_gate import issue_permit, judge, make_error
 from bevel_tui.plan.running.fingerprints import contradicts, take_fingerprint
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError

@@ -16,7 +16,8 @@ from bevel_tui import locations
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.helm.driver import Outcome
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.observe import begin_observation, evaluate
+from bevel_tui.clusters.observe import evaluate
+from bevel_tui.clusters.read_answers import begin_observation
 from bevel_tui.clusters.state import inventory
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.plan.decide.lost_keys import is_deployed

@@ -2,7 +2,7 @@
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.observe import evaluate
-from bevel_tui.operations.deploy.compare.compare_steps import unpack_record
+from bevel_tui.operations.deploy.step_readers import unpack_record
 from bevel_tui.plan.running.running import Running
 from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.plan.running.step_questions import Unpacked

@@ -5,12 +5,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
 
-from bevel_tui.clusters.observe import Readers, evaluate
+from bevel_tui.clusters.observe import evaluate
+from bevel_tui.clusters.read_answers import Readers
 from bevel_tui.gateways.common import exposed_endpoints
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.admission.first_run import judge_new_releases
@@ -24,8 +25,6 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.masked_json import MASK
 from bevel_tui.plan.route_chart import list_needs
 from bevel_tui.plan.running.running import Forbidden, Running, apply_to_each
-from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import ReleaseStep, Step
 
 
@@ -41,22 +40,6 @@ class Submission:
     former_steps: Sequence[Step]
     releases: Sequence[PlannedRelease]
     unsettled: frozenset[str]
-
-
-def refuse_obstacles(obstacles: Sequence[Obstacle], warn: Callable[[Notice], None]) -> None:
-    """Raise BevelError(NOT_ADMITTED) with all certain obstacles, and warn of the others."""
-    for obstacle in obstacles:
-        if not obstacle.is_certain:
-            warn(Notice(level="warning", cluster=obstacle.cluster, text=str(obstacle)))
-    if certain := [obstacle for obstacle in obstacles if obstacle.is_certain]:
-        raise BevelError(
-            Code.NOT_ADMITTED,
-            "The clusters would reject a part of this deployment. Nothing was changed.",
-            details=tuple(
-                f"cluster {obstacle.cluster}: {obstacle.problem.cause} [{obstacle.code}]" for obstacle in certain
-            ),
-            remedy=" ".join(dict.fromkeys(obstacle.problem.remedy for obstacle in certain)),
-        )
 
 
 async def find_obstacles(

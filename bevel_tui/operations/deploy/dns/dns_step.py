@@ -14,6 +14,7 @@ from bevel_tui.operations.deploy.dns.addresses import gateway_of
 from bevel_tui.operations.deploy.dns.wait_cluster_dns import query_early
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.plan.running.running import Forbidden, NoAnswer
 from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id
 from bevel_tui.reachability.dns.checks import ONLY_INSIDE, ONLY_INSIDE_REMEDY
 from bevel_tui.reachability.dns.updates import UpdateError
@@ -166,7 +167,7 @@ async def _report_ready(ctx: RunContext, step: DnsStep, state: GateState) -> Non
     if state.is_only_inside:
         text = f"Pods in cluster {step.cluster} resolve the names in {step.domain}, but this machine does not. {ONLY_INSIDE_REMEDY}"
         ctx.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=text, code=ONLY_INSIDE))
-    with contextlib.suppress(ApiError):
+    with contextlib.suppress(ApiError, Forbidden, NoAnswer):
         await ctx.cancel.unless_stopped(query_early(ctx, step.cluster))
 
 

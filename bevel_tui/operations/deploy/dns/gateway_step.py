@@ -15,7 +15,7 @@ from bevel_tui.records.events import AddressKnown, Notice, StepWaiting
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import Object, get_annotations, get_spec
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.steps import AddressStep
+from bevel_tui.records.steps import AddressStep, DnsStep, Step
 from bevel_tui.records.text.shell import kubectl, quoted
 
 #: seconds until a port that is missing on a Service with an address counts as an error
@@ -134,3 +134,9 @@ def _record_addresses(ctx: RunContext, step: AddressStep, service: Object, outco
         )
     )
     return Result("unchanged" if outcome == "unchanged" else "ok")
+
+
+def is_gateway_new(ctx: RunContext, step: Step) -> bool:
+    """Whether a step gives the address or the names of a gateway that this run has installed. They are new without a wait."""
+    address_step = ctx.progress.steps.get(step.address_step) if isinstance(step, DnsStep) else step
+    return isinstance(address_step, AddressStep) and not ctx.progress.created.isdisjoint(address_step.needs)

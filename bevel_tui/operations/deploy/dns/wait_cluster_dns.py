@@ -45,16 +45,16 @@ async def wait_for_names(ctx: RunContext, step: ReleaseStep) -> bool:
     optional = any(
         isinstance(s := ctx.progress.steps.get(need.step), DnsStep) and is_optional(ctx, s) for need in step.waits
     )
-    if needed_names <= ctx.dns.resolved_names[step.cluster]:
+    if needed_names <= ctx.resolved_names[step.cluster]:
         return True  # without waiting for queries on behalf of other releases
     loop = asyncio.get_running_loop()
     deadline = loop.time() + (0.0 if optional else PATIENCE)
-    async with ctx.dns.locks[step.cluster]:
-        while missing := sorted(needed_names - ctx.dns.resolved_names[step.cluster]):
-            if step.cluster in ctx.dns.silent_clusters:
+    async with ctx.query_locks[step.cluster]:
+        while missing := sorted(needed_names - ctx.resolved_names[step.cluster]):
+            if step.cluster in ctx.unqueried_clusters:
                 return True
             if not await _query_names(ctx, step) or not (
-                missing := sorted(needed_names - ctx.dns.resolved_names[step.cluster])
+                missing := sorted(needed_names - ctx.resolved_names[step.cluster])
             ):
                 return True
             if loop.time() + AGAIN > deadline:
@@ -78,7 +78,7 @@ async def query_early(ctx: RunContext, cluster: str) -> None:
     step = next(changing, None)
     if step is None or not await ctx.evaluate(lambda now: now.running.namespace(cluster, step.namespace).manifest):
         return
-    async with ctx.dns.locks[cluster]:
+    async with ctx.query_locks[cluster]:
         _record_resolved(ctx, await _run_query(ctx, step))
 
 
@@ -90,9 +90,7 @@ async def _run_query(ctx: RunContext, step: ReleaseStep) -> PodReport:
 
 def _record_resolved(ctx: RunContext, report: PodReport) -> None:
     if report.probe_log is not None:
-        ctx.dns.resolved_names[report.cluster] |= {
-            name for name, addresses in report.probe_log.names.items() if addresses
-        }
+        ctx.resolved_names[report.cluster] |= {name for name, addresses in report.probe_log.names.items() if addresses}
 
 
 async def _query_names(ctx: RunContext, step: ReleaseStep) -> bool:
@@ -100,7 +98,7 @@ async def _query_names(ctx: RunContext, step: ReleaseStep) -> bool:
     report = await _run_query(ctx, step)
     _record_resolved(ctx, report)
     if report.probe_log is None:
-        ctx.dns.silent_clusters.add(step.cluster)
+        ctx.unqueried_clusters.add(step.cluster)
         text = f"bevel-tui could not check whether pods in cluster {step.cluster} can resolve the names of their peers: {report.skipped}."
         ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
     return report.probe_log is not None

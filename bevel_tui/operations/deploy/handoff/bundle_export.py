@@ -14,7 +14,7 @@ from bevel_tui.clusters.connect_clusters import close_connections, cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.observe import evaluate_in
+from bevel_tui.clusters.operation import evaluate_in_context
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state.bundle_file import Bundle, Item, creation_time, declared_private, item_of
 from bevel_tui.network.history import COMPLETED_KEY, STAGE_KEY, Past, to_data
@@ -232,7 +232,7 @@ class _ClusterReader:
         client = self.clusters[step.cluster].client
         match step:
             case ReleaseStep() | NamespaceStep() | SecretStep() | KeysStep():
-                return await evaluate_in(client, lambda now: _is_ready(now, client.context, step))
+                return await evaluate_in_context(client, lambda now: _is_ready(now, client.context, step))
             case AddressStep():
                 return bool(await self._read_addresses(step))
             case DnsStep():

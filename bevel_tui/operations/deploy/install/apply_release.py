@@ -12,7 +12,6 @@ from bevel_tui.clusters.helm.driver import Operation, Outcome
 from bevel_tui.clusters.read_revisions import installed_objects, release_records
 from bevel_tui.clusters.stop_pause_retry import GRACE
 from bevel_tui.clusters.volume_expansion import expand_claims, read_planned_claims
-from bevel_tui.operations.deploy.compare.compare_steps import digest_patched_chart
 from bevel_tui.operations.deploy.dns.addresses import in_plan
 from bevel_tui.operations.deploy.install.api_outage import check_response
 from bevel_tui.operations.deploy.install.delete_before_upgrade import remove_obstacles
@@ -20,6 +19,7 @@ from bevel_tui.operations.deploy.install.release_objects import awaited_objects
 from bevel_tui.operations.deploy.install.wait_until_ready import ReleaseWait
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.operations.deploy.step_readers import digest_patched_chart
 from bevel_tui.plan.corrections import list_revisions
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.repair_table import TABLE, TAKE_OVER, find_situation, hooks_of

@@ -10,17 +10,20 @@ import base64
 import secrets
 
 from bevel_tui.clusters.create_missing import create_missing
+from bevel_tui.operations.deploy.install import passwords_step
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.platforms.registry import node_keys
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.steps import KeysStep, ObjectRef
+from bevel_tui.records.steps import KeysStep, ObjectRef, PasswordsStep
 from bevel_tui.records.text.shell import kubectl
 
 
 async def perform(ctx: RunContext, step: KeysStep) -> Result:
     """Create the Secret if it does not exist. If an existing one lacks a key, the step fails. Raises ApiError."""
+    if isinstance(step, PasswordsStep):
+        return await passwords_step.perform(ctx, step)
     client = ctx.access(step).client
     ref = ObjectRef("v1", "Secret", step.name, step.namespace)
     existing_secret = await client.get(ref)

@@ -81,7 +81,7 @@ class ReleaseLogs:
                 # that was the log of the new attempt, which does not tell why the first one failed
                 lines = await self._read(container.namespace, container.pod, container.name, previous=True)
             if lines and container.failed:
-                ctx.logs.lines.setdefault(cluster, {})[source] = lines
+                ctx.failure_logs.setdefault(cluster, {})[source] = lines
             if container.job is not None:
                 now = asyncio.get_running_loop().time()
                 self.job_errors.ended(container.job, container.name, lines, now, failed=container.failed)
@@ -90,7 +90,7 @@ class ReleaseLogs:
 
     def _find_ended_containers(self, snapshot: ClusterSnapshot) -> list[_EndedContainer]:
         """Return the containers that have ended since the last call, and whose logs matter."""
-        fetched = self.objects.ctx.logs.fetched
+        fetched = self.objects.ctx.fetched_logs
         own_workloads = self.objects.own_workloads(hooks=True)
         watched_workloads = own_workloads | self.objects.needed_workloads(partly=True)
         ended_containers = []

@@ -109,7 +109,7 @@ class ReleaseObjects:
     def take_snapshot(self) -> ClusterSnapshot:
         """Return all watched objects, and the logs of failed containers."""
         object_caches = (self.object_cache, self.cluster_cache, *self._other_caches)
-        log_lines = self.ctx.logs.lines.get(self.step.cluster, {})
+        log_lines = self.ctx.failure_logs.get(self.step.cluster, {})
         return self.ctx.tools.watcher.snapshot(self.step.cluster, object_caches, log_lines)
 
     def own_workloads(self, *, hooks: bool) -> frozenset[Workload]:

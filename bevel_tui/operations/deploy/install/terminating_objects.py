@@ -8,71 +8,27 @@ CustomResourceDefinitions need more than waiting (`terminating_crds`).
 from __future__ import annotations
 
 import contextlib
-import re
-from collections.abc import Iterable, Mapping
-from dataclasses import replace
-from typing import Any
+from collections.abc import Iterable
 
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.observe import apply_rule, observe_again
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.operations.deploy.install import terminating_crds
 from bevel_tui.operations.deploy.install.wait_until_ready import ReleaseWait
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
-from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.running.running import apply_to_each
+from bevel_tui.plan.decide.steps.terminating_namespaces import is_deletion_blocked
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.kubernetes.readiness import has_readiness_rule, is_being_deleted
-from bevel_tui.records.objects import get_status
 from bevel_tui.records.steps import NamespaceStep, ObjectRef, ReleaseStep
 
 #: seconds that a run waits for the deletion of a namespace; its pods may take 30 s to end
 PATIENCE = 60.0
-#: finalizers of Kubernetes' own controllers, which remove them (``foo.example.com/bar in 1 resource instances``)
-_OWN = re.compile(r"^(?:kubernetes\.io/|[a-z]+\.kubernetes\.io/|foregroundDeletion|orphan)")
 
 
-def is_deletion_blocked(namespace: Mapping[str, Any]) -> bool:
-    """Whether the deletion of a namespace depends on a controller that may never act. The run does not wait for it."""
-    for condition in get_status(namespace).get("conditions") or ():
-        if condition.get("status") != "True":
-            continue
-        if condition.get("type") in {
-            "NamespaceDeletionDiscoveryFailure",
-            "NamespaceDeletionGroupVersionParsingFailure",
-        }:
-            return True
-        if condition.get("type") == "NamespaceFinalizersRemaining":
-            _, _, names = str(condition.get("message") or "").partition("finalizers remaining: ")
-            if not all(_OWN.match(name.strip()) for name in names.split(",")):
-                return True
-    return False
-
-
-async def wait_for_namespaces(run: Run, proposal: Proposal) -> Proposal:
-    """Wait until the plan's namespaces that are being deleted are gone. Those whose deletion is blocked are skipped.
-
-    The state of their objects is no basis for decisions, so the result has a new observation after a wait. Raises BevelError.
-    """
-    steps, proposal = await apply_rule(lambda known: (_list_terminating(known), known), proposal, run.clusters)
-    if not steps:
-        return proposal
+async def wait_for_namespaces(run: Run, steps: Iterable[NamespaceStep]) -> None:
+    """Wait until these namespaces are gone, or their deletion is blocked."""
     await gather_all(_wait_for_namespace(run, step) for step in steps)
-    return replace(proposal, running=await observe_again(proposal.running, run.clusters))
-
-
-def _list_terminating(proposal: Proposal) -> list[NamespaceStep]:
-    running = proposal.running
-    steps = [step for step in proposal.plan.steps if isinstance(step, NamespaceStep)]
-    steps = [step for step in steps if step.managed and step.cluster in running.clusters]
-    namespaces = apply_to_each(lambda step: running.namespace(step.cluster, step.namespace).manifest, steps)
-    return [
-        step
-        for step, namespace in zip(steps, namespaces, strict=True)
-        if namespace is not None and is_being_deleted(namespace) and not is_deletion_blocked(namespace)
-    ]
 
 
 async def _wait_for_namespace(run: Run, step: NamespaceStep) -> None:

@@ -31,7 +31,7 @@ async def report_crashing_pods(ctx: RunContext, step: CheckStep) -> None:
     namespaces = sorted({str(namespace) for namespace, _, _ in own})
     object_caches = [ctx.tools.watcher.object_cache(step.cluster, access.client, namespace) for namespace in namespaces]
     await asyncio.gather(*(object_cache.follow(("Pod", "ReplicaSet", "Event")) for object_cache in object_caches))
-    snapshot = ctx.tools.watcher.snapshot(step.cluster, object_caches, ctx.logs.lines.get(step.cluster, {}))
+    snapshot = ctx.tools.watcher.snapshot(step.cluster, object_caches, ctx.failure_logs.get(step.cluster, {}))
     for finding in apply_rules(snapshot, ctx.pending(step.cluster)):
         pod = snapshot.find("Pod", finding.namespace, finding.name) if finding.kind == "Pod" else None
         if pod is None or finding.severity != "error":

@@ -23,11 +23,12 @@ from dataclasses import replace
 
 from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.operations.deploy.dns.addresses import find_gateway_step
+from bevel_tui.operations.deploy.probe import check_step
 from bevel_tui.operations.deploy.probe.check_step import STOPPED, choose_retry_time, summarize_results
 from bevel_tui.operations.deploy.probe.ledger_verdict import judge_ledger
-from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
+from bevel_tui.operations.deploy.run.check_barriers import CheckProgress, CheckRounds
 from bevel_tui.operations.deploy.run.reachability_interface import Reach
-from bevel_tui.operations.deploy.run.run_context import CheckProgress, RunContext
+from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running import stored_records
@@ -130,6 +131,13 @@ async def _check_after_closing(ctx: RunContext, step: CheckStep) -> list[CheckRe
 
 
 async def perform(ctx: RunContext, step: CheckStep) -> Result:
+    """Run a check step of the plan, or one of the final ones. Raises ApiError."""
+    if step in ctx.checks.final_steps:
+        return await _check_network(ctx, step)
+    return await check_step.perform(ctx, step, start_early_checks)
+
+
+async def _check_network(ctx: RunContext, step: CheckStep) -> Result:
     """Run the checks that need the whole network. Raises ApiError."""
     access, rounds, reach = ctx.access(step), ctx.checks.results, ctx.tools.reach
     from_inside = _should_check_inside(ctx)

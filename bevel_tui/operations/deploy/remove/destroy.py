@@ -17,7 +17,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Iterable, Mapping, Sequence
-from functools import partial
 from typing import Literal
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
@@ -25,7 +24,8 @@ from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.helm.driver import HelmDriver, Operation, Outcome
 from bevel_tui.clusters.kube.client import ApiError, ref_of
 from bevel_tui.clusters.kube.guarded_client import may_identify_ledger
-from bevel_tui.clusters.observe import begin_observation, evaluate
+from bevel_tui.clusters.observe import evaluate
+from bevel_tui.clusters.read_answers import begin_observation
 from bevel_tui.clusters.state import inventory, received_bundles, recorded_state
 from bevel_tui.clusters.stop_pause_retry import GRACE, Cancellation
 from bevel_tui.clusters.wait_until_gone import until_gone
@@ -39,15 +39,20 @@ from bevel_tui.operations.deploy.install.api_outage import (
 )
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import Hold, Result, Task, execute
-from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removals import is_removable, records_id
-from bevel_tui.plan.decide.steps.gitops_releases import ApplyingProgram, applied_by, release_of, staying_releases
+from bevel_tui.plan.decide.steps.gitops_releases import release_of
+from bevel_tui.plan.decide.steps.staying_releases import (
+    InstalledReleases,
+    find_applying_program,
+    find_records,
+    list_installed_releases,
+)
 from bevel_tui.plan.removal_order import (
     cluster_of,
     in_order,
     step_object,
 )
-from bevel_tui.plan.running.running import Forbidden, NoAnswer, Running, apply_to_each
+from bevel_tui.plan.running.running import Forbidden, NoAnswer
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, ReleaseApplied, StepWaiting
 from bevel_tui.records.kubernetes.permit import Permit
@@ -62,51 +67,12 @@ _HOOK_TIMEOUT = 120
 DEFINITION_GONE = 120.0
 #: timeout in seconds for a deleted claim; longer than the grace period of its pod
 CLAIM_GONE = 120.0
-#: by cluster: (namespace, release) -> release records
-Found = dict[str, dict[tuple[str, str], tuple[Record, ...]]]
 
 
-def list_installed_releases(running: Running, steps: Iterable[Step]) -> Found:
-    """Return the records of all releases in the namespaces of `steps`. Pure."""
-    places = sorted(
-        {(s.cluster, str(s.namespace)) for s in steps if isinstance(s, ReleaseStep) and s.cluster in running.clusters}
-    )
-    found = apply_to_each(lambda place: running.namespace(*place).releases, places)
-    records_by_cluster: Found = {}
-    for (cluster, namespace), releases in zip(places, found, strict=True):
-        records_by_cluster.setdefault(cluster, {}).update({(namespace, name): each for name, each in releases.items()})
-    return records_by_cluster
-
-
-async def found_releases(run: Run, steps: Sequence[Step]) -> Found:
+async def found_releases(run: Run, steps: Sequence[Step]) -> InstalledReleases:
     """Return `list_installed_releases` from a new observation. Raises BevelError."""
     fresh = begin_observation(run.network, run.clusters)
     return await evaluate(lambda running: list_installed_releases(running, steps), fresh, run.clusters)
-
-
-def describe_staying_releases(proposal: Proposal, steps: Sequence[Step]) -> tuple[str, ...]:
-    """Return sentences about the releases among `steps` that other programs apply or installed. They stay. Pure."""
-    running, installed = proposal.running, list_installed_releases(proposal.running, steps)
-    planned = [step for step in steps if isinstance(step, ReleaseStep) and step.cluster in running.clusters]
-    programs = apply_to_each(lambda step: _find_applying_program(running, step, installed), planned)
-    applied = [(step, program) for step, program in zip(planned, programs, strict=True) if program is not None]
-    foreign_notices = [
-        f"Release {step.namespace}/{step.release} in {step.cluster} is kept because another program installed it."
-        for step in planned
-        if (records := _records_of(step, installed)) and not is_removable(proposal, step, records)
-    ]
-    return (*staying_releases(applied, purge=proposal.command.purge), *foreign_notices)
-
-
-def _records_of(step: ReleaseStep, installed_releases: Found) -> tuple[Record, ...]:
-    return installed_releases.get(step.cluster, {}).get((str(step.namespace), step.release), ())
-
-
-def _find_applying_program(running: Running, step: ReleaseStep, installed_releases: Found) -> ApplyingProgram | None:
-    """Return the program that would create a removed release again."""
-    if step.origin != "ledger":  # definitions of a gateway can stay after its removal, without a mark of Helm
-        return None
-    return applied_by(step, partial(running.get, step.cluster), recorded=bool(_records_of(step, installed_releases)))
 
 
 async def delete_records(
@@ -142,7 +108,7 @@ class Removal:
         self,
         run: Run,
         driver: HelmDriver,
-        found: Found,
+        found: InstalledReleases,
         permit: Permit,
         *,
         kept: frozenset[tuple[str, ObjectRef]] = frozenset(),
@@ -222,9 +188,9 @@ class Removal:
         return await self._delete_object(step, access)
 
     async def _remove_release(self, step: ReleaseStep, access: ConnectedCluster) -> Result:
-        records = _records_of(step, self.found)
+        records = find_records(step, self.found)
         fresh = begin_observation(self.run.network, self.run.clusters)
-        applied = await evaluate(lambda now: _find_applying_program(now, step, self.found), fresh, self.run.clusters)
+        applied = await evaluate(lambda now: find_applying_program(now, step, self.found), fresh, self.run.clusters)
         if applied is not None or (records and not is_removable(self.run.proposal, step, records)):
             self._staying.add((step.cluster, str(step.namespace)))
             if applied is not None:

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from itertools import compress
 
-from bevel_tui.clusters.observe import begin_observation, evaluate
+from bevel_tui.clusters.observe import evaluate
+from bevel_tui.clusters.read_answers import begin_observation
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.running.running import apply_to_each
 from bevel_tui.records.effects import OTHERS_STAY

@@ -14,7 +14,8 @@ from dataclasses import replace
 
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.observe import begin_observation, evaluate
+from bevel_tui.clusters.observe import evaluate
+from bevel_tui.clusters.read_answers import begin_observation
 from bevel_tui.clusters.state import inventory, recorded_state
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.operations.deploy.remove.destroy import Removal, delete_records, found_releases

@@ -10,11 +10,13 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterable
+from dataclasses import dataclass, field
 
+from bevel_tui.clusters.state import inventory
 from bevel_tui.reachability.ledger_check_verdict import Words, summarize_proof
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.steps import Endpoint
+from bevel_tui.records.steps import CheckStep, Endpoint
 
 
 class Barrier:
@@ -102,3 +104,27 @@ class CheckRounds:
         self.inside.leave(step)
         self.end.leave(step)
         self.repeated.leave(step)
+
+
+@dataclass(slots=True)
+class CheckProgress:
+    """State of the checks of a deployment. Written by `cross_cluster_checks`, except for the first three fields."""
+
+    #: check steps at the end of a deployment, which are not part of the plan
+    final_steps: tuple[CheckStep, ...] = ()
+    #: clusters for which an earlier run has not made its checks from inside (`interrupted_checks`)
+    pending_clusters: frozenset[str] = frozenset()
+    #: whether no run of this network has sent the transaction that proves its ledger
+    needs_transaction: bool = False
+    results: CheckRounds = field(default_factory=lambda: CheckRounds(()))
+    #: clusters whose components have answered this machine without a failure
+    answered_clusters: set[str] = field(default_factory=set)
+    #: checks from inside that began before the last releases ended, by cluster
+    early: dict[str, asyncio.Future[list[CheckResult]]] = field(default_factory=dict)
+
+    @property
+    def pending_mark(self) -> str | None:
+        """The mark in the inventory while the final checks are pending. None if there are none."""
+        if not self.final_steps:
+            return None
+        return inventory.TRANSACTION if self.needs_transaction else inventory.MATRIX

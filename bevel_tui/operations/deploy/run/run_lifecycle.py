@@ -135,6 +135,7 @@ class Run:
         self.control = control
         self.attended: RunAttendance | None = None
         self._started = False
+        self._told: list[Notice] = []
         self._open_tools = contextlib.AsyncExitStack()
 
     @property
@@ -148,11 +149,18 @@ class Run:
         return self.proposal.plan
 
     def adopt(self, proposal: Proposal) -> None:
-        """Take the proposal that the run executes, before any step has run, and send its notices."""
+        """Take the proposal that the run executes, before any step has run, and send its notices after RunStarted."""
         self.proposal = proposal
         self.progress.replace_steps(proposal.plan.steps)
-        for notice in proposal.notices:
-            self.emit(notice)
+        if self._started:
+            self.tell(proposal.notices)
+
+    def tell(self, notices: Iterable[Notice]) -> None:
+        """Send those of the notices that are new. A run can decide more than once."""
+        for notice in notices:
+            if notice not in self._told:
+                self._told.append(notice)
+                self.emit(notice)
 
     def select_steps(self, steps: Iterable[Step]) -> tuple[Step, ...]:
         """Return those of the steps that a deployment with the run's options carries out."""
@@ -194,6 +202,7 @@ class Run:
         for access in self.clusters.values():
             if access.unverified:
                 self.emit(Notice(level="warning", cluster=access.name, text=_UNVERIFIED))
+        self.tell(self.proposal.notices)
 
     async def open(self, names: Iterable[str]) -> None:
         """Connect to these clusters, except those that the user has given up. Raises BevelError."""

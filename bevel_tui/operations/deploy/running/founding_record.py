@@ -13,7 +13,8 @@ from dataclasses import replace
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.observe import begin_observation, evaluate
+from bevel_tui.clusters.observe import evaluate
+from bevel_tui.clusters.read_answers import begin_observation
 from bevel_tui.clusters.state import recorded_state
 from bevel_tui.network.history import Past, to_data
 from bevel_tui.network.model import Organization
@@ -24,7 +25,7 @@ from bevel_tui.plan.decide.lost_keys import has_keys
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removals import list_home_clusters
 from bevel_tui.plan.running import fingerprints, stored_records
-from bevel_tui.plan.running.past import has_genesis, settle_past
+from bevel_tui.plan.running.past import has_created_genesis, settle_past
 from bevel_tui.plan.running.running import Running, apply_to_each
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.registry import platform
@@ -117,7 +118,7 @@ def _add_created(proposal: Proposal, state: Past, running: Running) -> Past:
     """Add the organizations that have their keys now. Without a genesis, keys can still be created anew, so none is added."""
     created = state.created
     unknown = [organization for organization in proposal.own_organizations if organization.name not in created]
-    if unknown and has_genesis(state.founding, running):
+    if unknown and has_created_genesis(state.founding, running):
         now = replace(proposal, running=running)
         presence = apply_to_each(lambda each: has_keys(now.namespace_of(each), each.name, proposal.plan.steps), unknown)
         created |= {each.name for each, is_present in zip(unknown, presence, strict=True) if is_present}

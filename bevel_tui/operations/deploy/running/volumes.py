@@ -7,7 +7,8 @@ from collections.abc import Iterable
 
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError, ref_of
-from bevel_tui.clusters.observe import begin_observation, evaluate
+from bevel_tui.clusters.observe import evaluate
+from bevel_tui.clusters.read_answers import begin_observation
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.running import volume_marks
 from bevel_tui.plan.running.node_volumes import NodeVolume, list_pod_images, list_volumes, plan_images, presume_mark

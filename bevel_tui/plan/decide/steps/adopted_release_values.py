@@ -12,6 +12,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.repair_table import TABLE, Repair, find_situation, hooks_of
 from bevel_tui.plan.decide.steps.gitops_releases import applied_by, running_tags
@@ -220,3 +221,10 @@ def list_secret_texts(values: Any, key: str = "") -> Iterator[str]:
             yield from list_secret_texts(child, key)
     elif isinstance(values, str) and is_secret_key(key):
         yield values
+
+
+def list_kept_secrets(decisions: Mapping[str, Decision]) -> Iterator[str]:
+    """Yield the passwords that adopted releases keep. Events must not contain them."""
+    for decision in decisions.values():
+        if decision.form is not None and decision.records:
+            yield from list_secret_texts(decision.form.values)

@@ -5,7 +5,7 @@ The user creates it: no release does, and no backup contains it. Without it, the
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from bevel_tui.gateways import external_dns
 from bevel_tui.plan.decide.proposal import Proposal
@@ -62,12 +62,15 @@ def advise(missing: list[MissingCredentials]) -> str:
     return f"Write the credentials to a file named {missing[0].key}. Deploy again after this command: {commands}"
 
 
-def refuse(proposal: Proposal) -> None:
-    """Raise BevelError(SECRET_UNSET) if an external-dns could not start."""
-    if missing := find(proposal):
-        raise BevelError(
-            Code.SECRET_UNSET,
-            "external-dns has no credentials (dns.external_dns.credentials). Nothing was changed.",
-            details=tuple(credentials.cause for credentials in missing),
-            remedy=advise(missing),
-        )
+def judge_credentials(proposal: Proposal) -> Proposal:
+    """Reject the proposal if an external-dns could not start."""
+    missing = find(proposal)
+    if not missing:
+        return proposal
+    error = BevelError(
+        Code.SECRET_UNSET,
+        "external-dns has no credentials (dns.external_dns.credentials). Nothing was changed.",
+        details=tuple(credentials.cause for credentials in missing),
+        remedy=advise(missing),
+    )
+    return replace(proposal, rejection=error)

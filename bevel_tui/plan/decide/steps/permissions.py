@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
 from itertools import product
 
 from bevel_tui.network.model import Network
@@ -17,6 +18,7 @@ from bevel_tui.records.kubernetes.kinds import known_resource
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.steps import (
     AddressStep,
+    CheckStep,
     DnsStep,
     HandoffStep,
     KeysStep,
@@ -103,10 +105,10 @@ def _permissions_on(ref: ObjectRef, verbs: Iterable[str]) -> Iterator[Need]:
     yield from (Need(namespace, group, plural, verb) for verb in verbs)
 
 
-def judge_permissions(proposal: Proposal, probed_clusters: Iterable[str] = ()) -> list[Notice]:
-    """Raise BevelError(ACCESS_DENIED) with all permissions that the user lacks for the changes.
+def judge_permissions(proposal: Proposal) -> Proposal:
+    """Reject the proposal with all permissions that the user lacks for the changes.
 
-    Return a notice for each of `probed_clusters` in which the final checks cannot start a pod. The network works without them.
+    Otherwise, add a notice for each cluster in which the final checks cannot start a pod. The network works without them.
     """
     missing_rights: list[str] = []
     commands: list[str] = []
@@ -119,13 +121,17 @@ def judge_permissions(proposal: Proposal, probed_clusters: Iterable[str] = ()) -
             alternatives |= dict.fromkeys(_list_alternatives(proposal.network, cluster, denied))
     if missing_rights:
         remedy = f"Save the roles, and ask the cluster administrator to apply the file: {' && '.join(commands)}"
-        raise BevelError(
+        error = BevelError(
             Code.ACCESS_DENIED,
             "You do not have the permissions required for this deployment. Nothing was changed.",
             details=tuple(missing_rights),
             remedy=" ".join((*alternatives, remedy)),
         )
-    return _describe_skipped_checks(proposal, probed_clusters) if changing else []
+        return replace(proposal, rejection=error)
+    if not changing or not proposal.command.checks_inside:
+        return proposal
+    checked = [step.cluster for step in proposal.plan.steps if isinstance(step, CheckStep) and step.managed]
+    return replace(proposal, notices=(*proposal.notices, *_describe_skipped_checks(proposal, checked)))
 
 
 def _find_denied(running: Running, needs: Mapping[str, Iterable[Need]]) -> dict[str, tuple[Need, ...]]:

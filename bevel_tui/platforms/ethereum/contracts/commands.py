@@ -5,7 +5,6 @@ This machine signs, so no key reaches a node. Requests are checked against the A
 
 from __future__ import annotations
 
-import hashlib
 import json
 import re
 from collections.abc import Mapping, Sequence
@@ -18,6 +17,12 @@ from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.ethereum.contracts import accounts
 from bevel_tui.platforms.ethereum.contracts.artifacts import normalize_name, read_artifact
+from bevel_tui.platforms.ethereum.contracts.decide_contract import (
+    ContractProposal,
+    RunningContracts,
+    WantedContract,
+    decide_contract,
+)
 from bevel_tui.platforms.ethereum.contracts.node_session import NodeSession, list_nodes, open_session
 from bevel_tui.platforms.ethereum.ledger import abi
 from bevel_tui.platforms.ethereum.ledger.contract_records import (
@@ -61,39 +66,38 @@ async def deploy(network: Network, access: ContractAccess, source: ContractSourc
         remedy = "Specify 0x and 40 hexadecimal digits, and omit the constructor's arguments and --value."
         raise BevelError(Code.USAGE, "--address only names a contract that is already deployed.", remedy=remedy)
     data = artifact.code + ("" if source.address else _encode_arguments(artifact.constructor, source).hex())
-    digest = hashlib.sha256(data.encode()).hexdigest()
+    wanted = WantedContract(artifact.name, artifact.abi, data, source.address.lower())
     organization = _choose_organization(network, access, source.organization)
     async with open_session(network, access, organization) as session:
-        records = await _read_present_records(network, session)
-        previous = records.get(artifact.name)
-        record = ContractRecord(
-            name=artifact.name, address="", abi=artifact.abi, genesis=session.genesis, block=0, digest=digest
-        )
-        result = _start_result(session, artifact.name)
-        is_same = (
-            previous is not None and previous.digest == digest and source.address.lower() in ("", previous.address)
-        )
-        if source.address and previous is not None and list(previous.abi) != list(artifact.abi):
-            is_same = False
-        if previous is not None and is_same and await _has_code(session, previous.address):
-            record, result = previous, replace(result, changed=False)
-        elif source.address:
-            if not await _has_code(session, source.address):
-                raise BevelError(Code.USAGE, f"There is no contract at {source.address}.", remedy="Check the address.")
-            (newest,) = await session.request(("eth_blockNumber", []))
-            record = replace(record, address=source.address.lower(), block=int(newest, 16))
-        else:
-            account = await _choose_account(network, access, organization, source)
-            message = {"from": account.address, "data": f"0x{data}", "value": hex(source.value)}
-            receipt = await session.transact(
-                account, message, KnownContracts([*records.values(), record]).find_abi(record.address)
-            )
-            record = replace(record, address=receipt["contractAddress"].lower(), block=int(receipt["blockNumber"], 16))
-            result = _add_receipt(result, receipt, KnownContracts([*records.values(), record]))
-    if previous is not None and previous.address != record.address and not result.note:
-        result = replace(result, note=f"The earlier contract of this name keeps its data at {previous.address}.")
+        running = await _observe(session, wanted)
+        proposal = decide_contract(wanted, running)
+        return await _execute(session, proposal, organization, source)
+
+
+async def _observe(session: NodeSession, wanted: WantedContract) -> RunningContracts:
+    """Read the records, and which of the addresses in question have code."""
+    records = await _read_present_records(session.network, session)
+    addresses = {wanted.address, records[wanted.name].address if wanted.name in records else ""} - {""}
+    with_code = frozenset([address for address in sorted(addresses) if await _has_code(session, address)])
+    (newest,) = await session.request(("eth_blockNumber", []))
+    return RunningContracts(session.genesis, int(newest, 16), records, with_code)
+
+
+async def _execute(
+    session: NodeSession, proposal: ContractProposal, organization: Organization, source: ContractSource
+) -> ContractResult:
+    """Send the transaction if the proposal has one, and store the record."""
+    network, access, record = session.network, session.access, proposal.record
+    result = replace(_start_result(session, record.name), changed=proposal.action != "keep")
+    if proposal.action == "create":
+        account = await _choose_account(network, access, organization, source)
+        message = {"from": account.address, "data": f"0x{proposal.data}", "value": hex(source.value)}
+        errors = KnownContracts([*proposal.known, record]).find_abi(record.address)
+        receipt = await session.transact(account, message, errors)
+        record = replace(record, address=receipt["contractAddress"].lower(), block=int(receipt["blockNumber"], 16))
+        result = _add_receipt(result, receipt, KnownContracts([*proposal.known, record]))
     await _write_record(network, access, record, source)
-    return replace(result, details={"address": record.address, **result.details})
+    return replace(result, note=result.note or proposal.note, details={"address": record.address, **result.details})
 
 
 async def invoke(network: Network, access: ContractAccess, call: ContractCall) -> ContractResult:

@@ -16,7 +16,7 @@ from bevel_tui.clusters.state.received_bundles import read, ref
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.operations.deploy.handoff.bundle_export import make_bundle
 from bevel_tui.operations.deploy.handoff.bundle_import import store_bundle
-from bevel_tui.operations.deploy.run.handoff_notices import Rounds
+from bevel_tui.operations.deploy.run.handoffs import Rounds
 from bevel_tui.plan.graph import sort_steps
 from bevel_tui.plan.ownership import assign_operators
 from bevel_tui.records.errors import BevelError, Code

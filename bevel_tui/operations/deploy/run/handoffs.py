@@ -1,4 +1,4 @@
-"""Notices that material is ready for another organization: one per organization and round, not one per certificate.
+"""The handoffs of a run. Another organization is told once for each round that its material is ready, not for each certificate.
 
 An organization receives its material in rounds. With Fabric, it first gets the orderers' CA, and later the channel,
 when its own certificates have arrived. A round contains all material that depends on the same incoming bundles.
@@ -7,8 +7,10 @@ when its own certificates have arrived. A round contains all material that depen
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
 
 from bevel_tui.network.model import Network
+from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import awaited_steps, owed_steps, run_needs, senders
 from bevel_tui.records.steps import HandoffStep, Step
 
@@ -50,3 +52,42 @@ class Rounds:
                 if not open_steps:
                     complete.append(key[0])
         return tuple(sorted(complete))
+
+
+@dataclass(slots=True)
+class Handoffs:
+    """Material that releases and operators give to each other. Written by `install.handoff_step`."""
+
+    #: chart files that this run has handed over: (release step, chart path) -> content
+    files: dict[tuple[str, str], bytes] = field(default_factory=dict)
+    #: handoffs that other operators wait for
+    notices: Rounds = field(default_factory=lambda: Rounds({}))
+    #: steps of other operators that own steps need directly, each with those own steps
+    awaited_steps: Mapping[str, tuple[Step, ...]] = field(default_factory=dict)
+    _by_release: Mapping[str, tuple[HandoffStep, ...]] = field(default_factory=dict)
+
+    @classmethod
+    def of(cls, network: Network, plan: Plan) -> Handoffs:
+        """Return the handoffs of a plan, of which none has happened."""
+        by_release: dict[str, tuple[HandoffStep, ...]] = {}
+        for step in plan.steps:
+            if isinstance(step, HandoffStep) and step.target_step is not None:
+                by_release[step.target_step] = (*by_release.get(step.target_step, ()), step)
+        return cls(
+            notices=Rounds.of(network, plan.steps),
+            awaited_steps=awaited_steps(plan.steps),
+            _by_release=by_release,
+        )
+
+    def into(self, release: str) -> tuple[HandoffStep, ...]:
+        """Return the handoffs that provide chart files of a release."""
+        return self._by_release.get(release, ())
+
+    def files_of(self, release: str) -> dict[str, bytes]:
+        """Return the chart files of a release that this run has handed over, by path in the chart."""
+        return {path: content for (target, path), content in self.files.items() if target == release}
+
+    def followed_files(self, release: str) -> dict[str, bytes]:
+        """Return those of `files_of` whose changes cause an upgrade of the release."""
+        followed_paths = {handoff.target_file for handoff in self.into(release) if handoff.policy == "follow"}
+        return {path: content for path, content in self.files_of(release).items() if path in followed_paths}

@@ -1,0 +1,52 @@
+"""Show the events and the summary of a run. The commands that start one share this."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import shutil
+import sys
+from collections.abc import AsyncIterator
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from bevel_tui.records.text.shell import quoted
+
+if TYPE_CHECKING:
+    from bevel_tui.records.events import AnyEvent
+    from bevel_tui.views.next_steps import NextStep
+    from bevel_tui.views.state import RunView
+
+
+def onto_path() -> tuple[NextStep, ...]:
+    """The command that puts bevel-tui on the PATH, if the shell would not find it. The other commands need it."""
+    from bevel_tui.views.next_steps import NextStep
+
+    program = Path(sys.argv[0])
+    if os.name == "nt" or program.name != "bevel-tui" or shutil.which(program.name):
+        return ()
+    return (NextStep("Add bevel-tui to this shell's PATH", f'export PATH={quoted(program.absolute().parent)}:"$PATH"'),)
+
+
+async def show_run(events: AsyncIterator[AnyEvent], output: str, color: str) -> tuple[int, RunView]:
+    from bevel_tui.cli.output.choose_renderer import choose, render
+    from bevel_tui.views.report.saved_runs import save
+    from bevel_tui.views.state import RunView
+
+    view = RunView()
+
+    async def seen() -> AsyncIterator[AnyEvent]:
+        async for event in events:
+            view.apply(event)
+            yield event
+
+    finished = await render(choose(output, colour=color), seen())
+    await asyncio.to_thread(save, view)
+    return finished.exit_code, view
+
+
+def write_summary(view: RunView, color: str, next_steps: tuple[str, ...], *, is_short: bool = False) -> None:
+    from bevel_tui.cli.output.choose_renderer import results
+    from bevel_tui.cli.output.summary import write
+
+    write(results(colour=color), view, next_steps=next_steps, is_short=is_short)

@@ -1,0 +1,128 @@
+"""Answer the questions of an observation, in all clusters at once. A failed read is an answer too."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import time
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
+from dataclasses import replace
+from typing import Any
+
+from bevel_tui.clusters.connect_clusters import cluster_error
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.read_revisions import release_records
+from bevel_tui.clusters.state import received_bundles
+from bevel_tui.clusters.survey.permissions import find_missing_rights
+from bevel_tui.network.model import Network
+from bevel_tui.plan.decide.proposal import Command
+from bevel_tui.plan.running import cluster_identities, stored_records
+from bevel_tui.plan.running.questions import BundleReports, ImportedBundles, ReleaseValues
+from bevel_tui.plan.running.release_records import unpacked
+from bevel_tui.plan.running.rights import MissingRights
+from bevel_tui.plan.running.running import (
+    Forbidden,
+    NoAnswer,
+    ObjectList,
+    ObservedCluster,
+    OneObject,
+    Question,
+    Releases,
+    Running,
+    UnknownKind,
+)
+from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.labels import HOME, STOPPED
+from bevel_tui.records.objects import WITHOUT_HELM_RECORDS
+from bevel_tui.records.steps import ObjectRef
+
+#: by the type of a question, the function that answers it. It may raise BevelError and ApiError
+Readers = Mapping[type, Callable[[Any], Awaitable[Any]]]
+#: maximum number of parallel requests per cluster
+_AT_ONCE = 8
+_ERRORS: Mapping[int, type[BevelError]] = {403: Forbidden, 404: UnknownKind}
+
+
+def begin_observation(network: Network, clusters: Mapping[str, ConnectedCluster]) -> Running:
+    """Return a value without answers."""
+    listed = {cluster.name for cluster in network.clusters}
+    observed = {name: _describe_cluster(access, is_former=name not in listed) for name, access in clusters.items()}
+    return Running(network.name, observed, time=time.time())
+
+
+def list_first_questions(network: Network, clusters: Iterable[str], command: Command) -> Iterator[Question[Any]]:
+    """Yield what nearly every decision of this command needs."""
+    for name in clusters:
+        yield OneObject(name, cluster_identities.SYSTEM)
+        yield OneObject(name, stored_records.inventory_ref(network.name))
+        yield OneObject(name, stored_records.founding_ref(network.name))
+        if command.plan is None:
+            yield ObjectList(name, "v1", "ConfigMap", HOME)
+            yield ObjectList(name, "storage.k8s.io/v1", "StorageClass")
+    for organization in network.organizations if command.name in {"deploy", "destroy", "check"} else ():
+        cluster, namespace = organization.cluster, namespace_of(network, organization)
+        if organization.managed and cluster in clusters:
+            yield OneObject(cluster, ObjectRef("v1", "Namespace", namespace))
+            yield Releases(cluster, namespace)
+            yield ObjectList(cluster, "v1", "Secret", namespace, fields=WITHOUT_HELM_RECORDS)
+            yield ObjectList(cluster, "v1", "PersistentVolumeClaim", namespace)
+            if command.name != "destroy":
+                yield ObjectList(cluster, "apps/v1", "StatefulSet", namespace, labels=STOPPED)
+
+
+def _describe_cluster(access: ConnectedCluster, *, is_former: bool) -> ObservedCluster:
+    kubeconfig = str(access.kubeconfig) if access.kubeconfig else None
+    return ObservedCluster(access.context, kubeconfig, access.simulation is not None, is_former)
+
+
+async def read_answers(
+    questions: Iterable[Question[Any]], running: Running, clusters: Mapping[str, ConnectedCluster], readers: Readers
+) -> Running:
+    """Return `running` with the answers to these questions, and with the clusters that a reader has connected."""
+    limits = {name: asyncio.Semaphore(_AT_ONCE) for name in clusters}
+    known_clusters = set(clusters)
+
+    async def ask(question: Question[Any]) -> Any:
+        cluster = getattr(question, "cluster", "")
+        try:
+            async with limits.get(cluster) or contextlib.nullcontext():
+                reader = readers.get(type(question))
+                return await (reader(question) if reader is not None else _ask_kubernetes(question, clusters))
+        except ApiError as error:
+            described = cluster_error(clusters[cluster].client if cluster in clusters else None, error)
+            return _ERRORS.get(error.status, NoAnswer)(described.code, described.message, remedy=described.remedy)
+        except BevelError as error:
+            return error
+
+    asked = list(dict.fromkeys(questions))
+    answers = dict(zip(asked, await gather_all(map(ask, asked)), strict=True))
+    connected = {
+        name: _describe_cluster(clusters[name], is_former=True) for name in sorted(clusters.keys() - known_clusters)
+    }
+    return replace(running, clusters={**running.clusters, **connected}, answers={**running.answers, **answers})
+
+
+async def _ask_kubernetes(question: Question[Any], clusters: Mapping[str, ConnectedCluster]) -> Any:
+    match question:
+        case OneObject(cluster, ref):
+            return await clusters[cluster].client.get(ref)
+        case ObjectList(cluster, api_version, kind, namespace, labels, fields):
+            return tuple(
+                await clusters[cluster].client.list(api_version, kind, namespace, labels=labels, fields=fields)
+            )
+        case Releases(cluster, namespace):
+            return await release_records(clusters[cluster].client, namespace)
+        case ReleaseValues(cluster, namespace, secret):
+            record = await clusters[cluster].client.get(ObjectRef("v1", "Secret", secret, namespace))
+            with contextlib.suppress(ValueError):
+                return dict(unpacked(record or {}).get("config") or {})
+            return {}
+        case MissingRights(cluster, needs):
+            return await find_missing_rights(clusters[cluster].client, needs)
+        case ImportedBundles(network):
+            received = await received_bundles.read((access.client for access in clusters.values()), network)
+            return BundleReports(frozenset(received.done), received.memory[1])
+    raise LookupError(f"no reader answers {question}")

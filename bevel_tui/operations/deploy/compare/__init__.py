@@ -1,1 +1,0 @@
-"""Observation of the steps of a plan, and the repair of manual changes before Helm applies a release."""

@@ -1,0 +1,46 @@
+"""All readers of a deployment. Helm, charts and passwords are opened only when `decide` first asks for a chart."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from functools import partial
+from typing import Any
+
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.read_answers import Readers
+from bevel_tui.operations.deploy.admission.review import find_obstacles
+from bevel_tui.operations.deploy.install.render_check import render_each_chart
+from bevel_tui.operations.deploy.plan_readers import list_readers
+from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
+from bevel_tui.operations.deploy.run.step_tools import StepTools
+from bevel_tui.operations.deploy.step_readers import list_step_readers
+from bevel_tui.plan.decide.obstacle import Obstacle
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.steps.admission import AdmissionTrial
+from bevel_tui.plan.decide.steps.step_actions import PlannedCharts
+
+
+def list_deployment_readers(
+    clusters: dict[str, ConnectedCluster],
+    options: RunOptions,
+    backends: BackendFactories,
+    open_tools: Callable[[Proposal], Awaitable[StepTools]],
+) -> Readers:
+    """Return the readers for one observation. `open_tools` gets the proposal with its plan, at most once."""
+    readers = dict(list_readers(clusters, options, backends))
+
+    async def open_and_locate(question: PlannedCharts) -> Any:
+        tools = await open_tools(question.proposal)
+        readers.update({**list_step_readers(tools), AdmissionTrial: partial(_try_admission, tools)})
+        return await readers[PlannedCharts](question)
+
+    readers[PlannedCharts] = open_and_locate
+    return readers
+
+
+async def _try_admission(tools: StepTools, question: AdmissionTrial) -> list[Obstacle]:
+    """Before an execution, every chart is rendered once, so that an error in one is found before the first change."""
+    proposal = question.proposal
+    rendered = await render_each_chart(proposal, tools) if proposal.command.scope == "execution" else {}
+    return await find_obstacles(proposal, tools, rendered)

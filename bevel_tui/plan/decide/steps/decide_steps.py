@@ -1,0 +1,75 @@
+"""The rules of a deployment that follow its plan, in their order. Each takes a proposal and returns a completed one."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.steps.admission import AdmissionTrial, judge_obstacles
+from bevel_tui.plan.decide.steps.external_dns_credentials import judge_credentials
+from bevel_tui.plan.decide.steps.foreign_releases import judge_replacements
+from bevel_tui.plan.decide.steps.lost_objects import list_repairs
+from bevel_tui.plan.decide.steps.permissions import judge_permissions
+from bevel_tui.plan.decide.steps.returning_nodes import plan_returns
+from bevel_tui.plan.decide.steps.revocations import plan_revocations
+from bevel_tui.plan.decide.steps.step_actions import PlannedCharts, add_decisions
+from bevel_tui.plan.decide.steps.step_effects import judge_step_effects
+from bevel_tui.plan.decide.steps.terminating_namespaces import list_terminating
+from bevel_tui.plan.running.running import NotObserved
+from bevel_tui.plan.running.step_questions import ChartFiles, Unpacked
+from bevel_tui.records.kubernetes.permit import Permit
+
+Rule = Callable[[Proposal], Proposal]
+
+
+def decide_steps(proposal: Proposal) -> Proposal:
+    """Add what each step does, with the effects and refusals of that, as far as the command's scope goes. Raises BevelError."""
+    command = proposal.command
+    if command.scope == "plan" or _has_ended(proposal):
+        return proposal
+    if command.scope == "execution" and not command.has_waited and (terminating := list_terminating(proposal)):
+        return replace(proposal, terminating=tuple(terminating))
+    rules: list[Rule] = [add_decisions]
+    if not any(refusal.is_about_state for refusal in proposal.refusals):
+        rules += [plan_returns, judge_replacements]
+        if command.plan is None:  # a plan of the caller has no past to compare with
+            rules += [judge_step_effects, plan_revocations]
+    reviews: list[Rule] = [judge_permissions] if command.scope == "execution" else []
+    reviews += [judge_credentials, judge_obstacles, _add_repairs]
+    return _apply_rules(proposal, [*rules, *map(_unless_ended, reviews), _finish])
+
+
+def _apply_rules(proposal: Proposal, rules: Sequence[Rule]) -> Proposal:
+    if not rules:
+        return proposal
+    try:
+        completed = rules[0](proposal)
+    except NotObserved as missing:
+        missing.resume = lambda running: _apply_rules(replace(proposal, running=running), rules)
+        raise
+    return _apply_rules(completed, rules[1:])
+
+
+def _has_ended(proposal: Proposal) -> bool:
+    return proposal.command.scope == "execution" and proposal.error is not None
+
+
+def _unless_ended(rule: Rule) -> Rule:
+    return lambda proposal: proposal if _has_ended(proposal) else rule(proposal)
+
+
+def _add_repairs(proposal: Proposal) -> Proposal:
+    return replace(proposal, repairs=list_repairs(proposal))
+
+
+def _finish(proposal: Proposal) -> Proposal:
+    """Drop the unpacked releases and charts. They are large, and a run keeps its proposal until its end."""
+    running = proposal.running
+    answers = {
+        question: answer
+        for question, answer in running.answers.items()
+        if not isinstance(question, Unpacked | ChartFiles | AdmissionTrial | PlannedCharts)
+    }
+    permit = proposal.permit if proposal.error is None else Permit()
+    return replace(proposal, running=replace(running, answers=answers), permit=permit)

@@ -1,0 +1,220 @@
+"""What the steps do that are no release: namespaces, Secrets, handoffs and DNS records."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+
+from bevel_tui.plan.decide.decision import NOTHING, Decision
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.private_material_filter import extract, recode_data
+from bevel_tui.plan.producers import find_producer, list_private_keys
+from bevel_tui.plan.running.gateway_service import find_gateway_service
+from bevel_tui.plan.running.running_cluster import RunningCluster
+from bevel_tui.plan.running.step_questions import (
+    GivenSecrets,
+    ImportedSource,
+    ZoneChange,
+)
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS, announced, list_names
+from bevel_tui.records.kubernetes.readiness import (
+    balancer_addresses,
+    is_being_deleted,
+)
+from bevel_tui.records.labels import is_ours
+from bevel_tui.records.objects import Object
+from bevel_tui.records.problem import Problem
+from bevel_tui.records.steps import (
+    AddressStep,
+    DnsStep,
+    HandoffStep,
+    KeysStep,
+    NamespaceStep,
+    ObjectRef,
+    PasswordsStep,
+    ReleaseStep,
+    SecretStep,
+    Step,
+)
+
+
+def decide_object(proposal: Proposal, observed: Mapping[str, RunningCluster], step: Step) -> Decision | None:
+    """Return the decision for a namespace or a Secret. None for other steps."""
+    return _decide_object(proposal, observed, step) if isinstance(step, NamespaceStep | SecretStep | KeysStep) else None
+
+
+def decide_after_releases(
+    proposal: Proposal, observed: Mapping[str, RunningCluster], decisions: Mapping[str, Decision], step: Step
+) -> Decision | None:
+    """Return the decision for a handoff or a domain, which depends on the `decisions` for releases. None for other steps."""
+    if isinstance(step, HandoffStep) and step.target_object is not None and step.crossing != "export":
+        return _decide_handoff_object(proposal, observed, step, step.target_object, decisions)
+    if isinstance(step, DnsStep) and (step.update or step.mode == "external-dns"):
+        return _decide_dns(proposal, step, decisions)
+    return None
+
+
+def _decide_dns(proposal: Proposal, step: DnsStep, decisions: Mapping[str, Decision]) -> Decision:
+    gateway = next(s for s in proposal.plan.steps if isinstance(s, AddressStep) and s.id == step.address_step)
+    service = find_gateway_service(proposal.running, gateway)
+    if step.update is None:
+        return _decide_annotation(proposal, step, gateway, service, decisions)
+    return _decide_records(proposal, step, gateway, service)
+
+
+def _decide_annotation(
+    proposal: Proposal,
+    step: DnsStep,
+    gateway: AddressStep,
+    service: Object | None,
+    decisions: Mapping[str, Decision],
+) -> Decision:
+    """Decide whether the annotation for external-dns must change on the gateway's Service."""
+    for release in proposal.plan.steps:
+        is_gateway = isinstance(release, ReleaseStep) and release.namespace == gateway.service.namespace
+        if is_gateway and release.id in decisions and decisions[release.id].changes:
+            return NOTHING  # Helm sets the annotation
+    if service is None and not step.annotate:
+        return NOTHING  # likewise
+    announced_names = [{name.strip(".") for name in announced(service, annotation)} for annotation in ANNOTATIONS]
+    missing_names = [
+        name for name in list_names(step.domain, step.hosts) if not all(name in each for each in announced_names)
+    ]
+    if not missing_names:
+        return NOTHING
+    cause = f"{gateway.title} is missing the names {', '.join(missing_names)} for external-dns"
+    return Decision("update", cause, ready=False)
+
+
+def _decide_records(proposal: Proposal, step: DnsStep, gateway: AddressStep, service: Object | None) -> Decision:
+    """Decide whether bevel-tui must change the records in the domain's zone."""
+    gateway_addresses = balancer_addresses(service) if service is not None else ()
+    if not gateway_addresses:
+        return Decision("create", f"{gateway.title} does not have an address for the DNS records yet", ready=False)
+    other_networks = frozenset(neighbour.network for neighbour in proposal.shared.neighbours.get(step.cluster, ()))
+    change = proposal.running.answer(ZoneChange(step.id, gateway_addresses, other_networks, step))
+    if isinstance(change, Problem):
+        if change.is_final:
+            return Decision("refuse", f"{change.cause} [{change.code}]", ready=False)
+        return Decision("update", f"the records in the zone are unknown: {change.cause}", ready=False)
+    outcome, description = change
+    if outcome in {"unchanged", "found"}:
+        return NOTHING
+    return Decision("create" if outcome == "created" else "update", description, ready=False)
+
+
+def _list_handoffs_into(proposal: Proposal, release: ReleaseStep) -> list[HandoffStep]:
+    return [step for step in proposal.plan.steps if isinstance(step, HandoffStep) and step.target_step == release.id]
+
+
+def _decide_object(
+    proposal: Proposal, observed: Mapping[str, RunningCluster], step: NamespaceStep | SecretStep | KeysStep
+) -> Decision:
+    if isinstance(step, NamespaceStep):
+        existing_object = observed[step.cluster].get(ObjectRef("v1", "Namespace", str(step.namespace)))
+        if is_being_deleted(existing_object):
+            return Decision("create", "it is still being deleted", ready=False)
+        return NOTHING if existing_object is not None else Decision("create", "it does not exist", ready=False)
+    existing_object = observed[step.cluster].get(ObjectRef("v1", "Secret", step.name, step.namespace))
+    if existing_object is None:
+        return Decision("create", "it does not exist", ready=False)
+    if isinstance(step, PasswordsStep):
+        missing = [
+            password.key for password in step.passwords if password.key not in (existing_object.get("data") or {})
+        ]
+        return Decision("update", f"it lacks {', '.join(missing)}", ready=False) if missing else NOTHING
+    if isinstance(step, KeysStep):
+        return NOTHING
+    if (existing_object.get("data") or {}) == proposal.running.answer(GivenSecrets()).data(step):
+        return NOTHING
+    if not is_ours(existing_object):
+        return Decision("none", "it exists with different content, and bevel-tui did not create it")
+    if step.fixed_reason:
+        return Decision("refuse", f"its content differs from the preset, but {step.fixed_reason}", ready=False)
+    return Decision("update", "its content differs from the preset", ready=False)
+
+
+def followed_files(
+    proposal: Proposal, observed: Mapping[str, RunningCluster], step: ReleaseStep
+) -> dict[str, bytes] | None:
+    """Return the current contents of a release's followed files; None if a source is missing."""
+    files = {}
+    for handoff in _list_handoffs_into(proposal, step):
+        if handoff.policy != "follow" or handoff.target_file is None:
+            continue
+        source = _read_source(proposal, observed, handoff)
+        if source is None:
+            return None
+        try:
+            private = list_private_keys(proposal.plan.steps, handoff.source, handoff.cluster)
+            files[handoff.target_file] = extract(handoff, source, private).content
+        except BevelError:
+            return None
+    return files
+
+
+def defer_for_sources(
+    proposal: Proposal, step: ReleaseStep, decision: Decision, decisions: Mapping[str, Decision]
+) -> Decision:
+    """Return the decision for a release, which must still wait if the source of a followed file will change."""
+    if decision.action != "none" or step.once or decision.form is not None:
+        return decision
+    for handoff in _list_handoffs_into(proposal, step):
+        source = find_producer(proposal.plan.steps, handoff.source, handoff.cluster)
+        if (
+            handoff.policy == "follow"
+            and source is not None
+            and source.id in decisions
+            and decisions[source.id].changes
+        ):
+            return replace(decision, ready=False, digest=None)
+    return decision
+
+
+def _read_source(proposal: Proposal, observed: Mapping[str, RunningCluster], step: HandoffStep) -> Object | None:
+    """Return the current source object of a handoff: from its cluster, or from another operator's imported bundle."""
+    if step.crossing == "import":
+        return proposal.running.answer(ImportedSource(step.id, step))
+    return observed[step.cluster].get(step.source) if step.cluster in observed else None
+
+
+def _is_done_without(proposal: Proposal, step: HandoffStep, decisions: Mapping[str, Decision]) -> bool:
+    """Whether only existing releases need the object, which were installed without it and do not change."""
+    dependants = [dependant for dependant in proposal.plan.steps if step.id in dependant.needs]
+    return bool(dependants) and all(
+        isinstance(dependant, ReleaseStep)
+        and dependant.decided is not None
+        and dependant.id in decisions
+        and decisions[dependant.id].action == "none"
+        for dependant in dependants
+    )
+
+
+def _decide_handoff_object(
+    proposal: Proposal,
+    observed: Mapping[str, RunningCluster],
+    step: HandoffStep,
+    target: ObjectRef,
+    decisions: Mapping[str, Decision],
+) -> Decision:
+    if step.target_cluster not in observed:
+        return NOTHING
+    existing_target = observed[step.target_cluster].get(target)
+    if existing_target is None and _is_done_without(proposal, step, decisions):
+        return NOTHING
+    if existing_target is None:
+        return Decision("create", "it does not exist there yet", ready=False)
+    source_step = find_producer(proposal.plan.steps, step.source, step.cluster)
+    if step.policy == "frozen" or step.log is not None:
+        return NOTHING
+    if source_step is not None and source_step.id in decisions and decisions[source_step.id].changes:
+        return Decision("update", "its source will change", ready=False)
+    source = _read_source(proposal, observed, step)
+    if source is None and step.crossing == "import":
+        return NOTHING  # the received object exists, and no newer bundle has changed it
+    if source is None:
+        return Decision("update", "its source does not exist yet", ready=False)
+    material = extract(step, source, list_private_keys(proposal.plan.steps, step.source, step.cluster))
+    is_current = (existing_target.get("data") or {}) == recode_data(material.data, step.source.kind, target.kind)
+    return NOTHING if is_current else Decision("update", "it differs from its source", ready=False)
