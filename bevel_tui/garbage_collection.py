@@ -11,11 +11,20 @@ import contextlib
 import gc
 from collections.abc import Iterator
 
+#: new objects before the first search, which are about those of a command's imports, and before each later search
+_FIRST_THRESHOLD, _THRESHOLD = 500_000, 50_000
+
 
 def reduce_garbage_collection() -> None:
     """Collect less often in this process. Only an entry point calls this, before its imports."""
-    gc.set_threshold(50_000, 20, 20)
+    gc.set_threshold(_FIRST_THRESHOLD, 20, 20)
+    gc.callbacks.append(_lower_threshold)
     atexit.register(gc.freeze)
+
+
+def _lower_threshold(*_: object) -> None:
+    gc.set_threshold(_THRESHOLD)
+    gc.callbacks.remove(_lower_threshold)
 
 
 @contextlib.contextmanager

@@ -9,7 +9,7 @@ from __future__ import annotations
 from importlib import import_module
 from typing import TYPE_CHECKING, Annotated, Any, Union
 
-from pydantic import Field, create_model
+from pydantic import ConfigDict, Field, create_model
 
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records import network
@@ -83,6 +83,8 @@ else:
 
     class Network(network.Network):
         __doc__ = network.Network.__doc__
+        # Screens read presets in several threads, and older versions of pydantic have no lock for a later build.
+        model_config = ConfigDict(defer_build=False)
 
         platform: Platform = Field(description=network.Network.model_fields["platform"].description)
         organizations: Annotated[tuple[Organization, ...], Field(min_length=1, max_length=100)] = Field(

@@ -19,10 +19,14 @@ StepOutcome = Literal["ok", "unchanged", "failed", "timed-out", "skipped", "canc
 RunOutcome = Literal["ok", "failed", "unusable", "timed-out", "unreachable", "interrupted"]
 
 
+#: A command uses few of these classes, so each builds its validator on first use.
+_CONFIG = ConfigDict(frozen=True, extra="forbid", defer_build=True)
+
+
 class Event(BaseModel):
     """`time` is in seconds since the epoch (UTC). `seq` is the event's sequence number within the run, starting at 0."""
 
-    model_config = ConfigDict(frozen=True, extra="forbid")
+    model_config = _CONFIG
 
     run: str = ""
     seq: int = 0
@@ -32,7 +36,7 @@ class Event(BaseModel):
 class PlannedStep(BaseModel):
     """A step in the plan, with the fields needed to display it."""
 
-    model_config = ConfigDict(frozen=True, extra="forbid")
+    model_config = _CONFIG
 
     id: str
     kind: str
@@ -162,7 +166,7 @@ class AddressKnown(Event):
 class DnsRecord(BaseModel):
     """A DNS record to create."""
 
-    model_config = ConfigDict(frozen=True, extra="forbid")
+    model_config = _CONFIG
 
     name: str
     type: Literal["A", "AAAA", "CNAME", "TXT"]
@@ -176,7 +180,7 @@ class DnsChange(BaseModel):
     `is_private` means that only resolvers know the zone, as with the private zones of a cloud.
     """
 
-    model_config = ConfigDict(frozen=True, extra="forbid")
+    model_config = _CONFIG
 
     zone: str
     name: str
@@ -318,7 +322,7 @@ class RollbackStarted(Event):
 class EndpointSummary(BaseModel):
     """An endpoint of the network."""
 
-    model_config = ConfigDict(frozen=True, extra="forbid")
+    model_config = _CONFIG
 
     id: str
     cluster: str
@@ -376,4 +380,4 @@ AnyEvent = Annotated[
 ]
 
 #: validates and dumps any event; pydantic builds it at the first use
-EVENTS: TypeAdapter[AnyEvent] = TypeAdapter(AnyEvent)
+EVENTS: TypeAdapter[AnyEvent] = TypeAdapter(AnyEvent, config=ConfigDict(defer_build=True))

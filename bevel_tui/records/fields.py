@@ -38,7 +38,8 @@ DnsMode = Literal["manual", "external-dns", "rfc2136", "skip"]
 class Model(BaseModel):
     """The base class: unknown keys are errors, and instances are immutable."""
 
-    model_config = ConfigDict(extra="forbid", frozen=True)
+    # The validator of a Network contains those of its parts, so few classes need their own.
+    model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True)
 
 
 class SecretRef(Model):
