@@ -18,7 +18,7 @@ from bevel_tui.platforms.common.pod_policy import POD_POLICY, change_manifest
 from bevel_tui.platforms.common.shared_charts import EXISTING_STORAGE_CLASS
 from bevel_tui.platforms.common.vault_binding import EXISTING_BINDING
 from bevel_tui.platforms.common.volumes import CLUSTER_CLASS, with_cluster_class
-from bevel_tui.platforms.registry import PLATFORMS
+from bevel_tui.platforms.registry import list_used_first
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour
 from bevel_tui.records.steps import ChartOrigin, ReleaseStep
@@ -57,19 +57,21 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 
 
 def _ledger_charts() -> Iterator[ReleasePlanner]:
-    """Yield the platforms' charts, those of new networks first. A chart that extends a network may have the same name.
+    """Yield the modules of the platforms' charts. Each platform is imported only when its turn comes."""
+    for record in list_used_first():
+        yield from record.charts()
 
-    Each platform is imported only when its turn comes.
-    """
-    yield from (record.planner() for record in PLATFORMS.values())
-    yield from dict.fromkeys(module for record in PLATFORMS.values() for module in record.charts()[1:])
+
+def _gateway_charts() -> Iterator[GatewayModule]:
+    yield from map(registry.gateway, registry.MODULES)
+    yield from registry.extras()
 
 
 @cache
 def _find_module(chart: str, origin: ChartOrigin) -> ReleasePlanner | GatewayModule:
     # any platform or gateway may have planned a chart of origin "own"
     if origin != "ledger":
-        for gateway_module in (*(registry.gateway(name) for name in registry.MODULES), *registry.extras()):
+        for gateway_module in _gateway_charts():
             if chart in gateway_module.behaviours:
                 return gateway_module
     if origin != "gateways":
@@ -80,13 +82,22 @@ def _find_module(chart: str, origin: ChartOrigin) -> ReleasePlanner | GatewayMod
 
 
 @cache
+def find_behaviour(chart: str) -> ChartBehaviour | None:
+    """Return the pod behaviour of one chart, or None if no platform or gateway describes it."""
+    if behaviour := policy_chart.behaviours.get(chart) or route_chart.behaviours.get(chart):
+        return behaviour
+    try:
+        return _find_module(chart, "own").behaviours[chart]
+    except KeyError:
+        return None
+
+
+@cache
 def behaviours() -> Mapping[str, ChartBehaviour]:
     """Return the pod behaviour of every chart that this version can install, by bare chart name."""
     table = {**policy_chart.behaviours, **route_chart.behaviours}
     for module in _ledger_charts():
         table.update(module.behaviours)
-    for name in registry.MODULES:
-        table.update(registry.gateway(name).behaviours)
-    for extra in registry.extras():
-        table.update(extra.behaviours)
+    for gateway_module in _gateway_charts():
+        table.update(gateway_module.behaviours)
     return MappingProxyType(table)

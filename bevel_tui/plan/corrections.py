@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from bevel_tui.platforms.common.pod_policy import LONG_RUNNING
-from bevel_tui.platforms.patch_catalogue import load_patches
+from bevel_tui.platforms.patch_catalogue import find_patch
 from bevel_tui.records.steps import Correction, ReleaseStep
 
 #: by the name of a patch or a correction
@@ -60,7 +60,7 @@ def list_missing_corrections(step: ReleaseStep, stored: Revisions) -> tuple[Corr
 def _list_revised_patches(step: ReleaseStep) -> list[Correction]:
     if step.origin == "own":  # generated from manifests that have the changes already
         return []
-    patches = (load_patches()[name] for name in step.patches)
+    patches = (find_patch(name) for name in step.patches)
     return [Correction(one.name, one.reason, one.revision, one.is_security) for one in patches if one.revision > 1]
 
 

@@ -2,21 +2,47 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from functools import cache
 from importlib import import_module
 from pathlib import Path
 
+from bevel_tui.platforms.folders import FOLDERS
+from bevel_tui.platforms.registry import list_used_first
 from bevel_tui.records.patches import Patch
+
+_ROOT = Path(__file__).parent
+#: the patches of the folders that have been read, by the names that release steps use
+_PATCHES: dict[str, Patch] = {}
+
+
+def find_patch(name: str) -> Patch:
+    """Return one patch, and import as few platforms as possible. Raises KeyError for an unknown name."""
+    if name not in _PATCHES:
+        for folder in _list_folders():
+            _read_folder(folder)
+            if name in _PATCHES:
+                break
+    return _PATCHES[name]
+
+
+def load_patches() -> dict[str, Patch]:
+    """Return all patches by their names."""
+    for folder in _list_folders():
+        _read_folder(folder)
+    return _PATCHES
+
+
+def _list_folders() -> list[str]:
+    """Return the folders in the order in which they are likely to be needed."""
+    first, *others = (record.name.replace("-", "_") for record in list_used_first())
+    shared = sorted(path.parent.name for path in _ROOT.glob("*/patches") if path.parent.name not in FOLDERS)
+    return [first, *shared, *others]
 
 
 @cache
-def load_patches() -> Mapping[str, Patch]:
-    """Return all patches by the names that release steps use."""
-    patches: dict[str, Patch] = {}
-    for path in sorted(Path(__file__).parent.glob("*/patches/[a-z]*.py")):
-        module = import_module(f"{__package__}.{path.parts[-3]}.patches.{path.stem}")
+def _read_folder(folder: str) -> None:
+    for path in sorted((_ROOT / folder).glob("patches/[a-z]*.py")):
+        module = import_module(f"{__package__}.{folder}.patches.{path.stem}")
         for patch in vars(module).values():
-            if isinstance(patch, Patch) and patches.setdefault(patch.name, patch) is not patch:
+            if isinstance(patch, Patch) and _PATCHES.setdefault(patch.name, patch) is not patch:
                 raise ValueError(f"two patches have the name {patch.name}")
-    return patches

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from importlib import import_module
 from typing import TYPE_CHECKING, cast
 
@@ -18,6 +19,11 @@ PLATFORMS = cast("dict[str, Platform]", folders.RECORDS)
 def platform(name: str) -> Platform:
     """The record of a platform. Raises KeyError if this version does not know it."""
     return PLATFORMS[name]
+
+
+def list_used_first() -> list[Platform]:
+    """All platforms, first those whose planner is imported. A search for a chart or a patch then imports no other."""
+    return sorted(PLATFORMS.values(), key=lambda record: record.modules["planner"] not in sys.modules)
 
 
 def node_keys(kind: str) -> NodeKeys:

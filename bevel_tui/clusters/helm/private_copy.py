@@ -17,7 +17,7 @@ from bevel_tui.clusters.helm.large_numbers import default_digits
 from bevel_tui.clusters.helm.source_chart import SourceChart
 from bevel_tui.clusters.helm.subcharts import normalise
 from bevel_tui.platforms.common.pod_policy import POD_POLICY
-from bevel_tui.platforms.patch_catalogue import load_patches
+from bevel_tui.platforms.patch_catalogue import find_patch
 from bevel_tui.records.chart_files import Tree, UnexpectedError, pack, read_metadata
 from bevel_tui.records.errors import BevelError, Code
 
@@ -30,7 +30,7 @@ def apply_patches(tree: Mapping[str, bytes], names: Iterable[str]) -> Tree:
     patched = dict(tree)
     for name in _order_patches(names):
         try:
-            patched = load_patches()[name].apply(patched)
+            patched = find_patch(name).apply(patched)
         except UnexpectedError as error:
             chart_metadata = read_metadata(tree)
             raise BevelError(
@@ -49,7 +49,7 @@ def _order_patches(names: Iterable[str]) -> list[str]:
 
     def add_patch(name: str) -> None:
         if name in listed and name not in ordered:
-            for predecessor in load_patches()[name].after:
+            for predecessor in find_patch(name).after:
                 add_patch(predecessor)
             ordered.append(name)
 

@@ -15,9 +15,10 @@ from bevel_tui.records.steps import (
 @cache
 def _list_containers(chart: str) -> tuple[Behaviour, ...]:
     """The containers of a chart. Empty for a chart that no platform describes."""
-    from bevel_tui.plan.chart_manifests import behaviours
+    from bevel_tui.plan.chart_manifests import find_behaviour
 
-    return behaviours()[chart].pods if chart in behaviours() else ()
+    behaviour = find_behaviour(chart)
+    return behaviour.pods if behaviour else ()
 
 
 def find_consensus_container(chart: str) -> Behaviour | None:
