@@ -6,6 +6,7 @@ name wins. Relative paths are relative to the file that contains them. --kubecon
 
 from __future__ import annotations
 
+import copy
 import difflib
 import functools
 import os
@@ -248,7 +249,7 @@ def _read_one(path: Path, *, required: bool) -> dict[str, Any] | None:
         ) from None
     except ValueError as error:
         raise BevelError(Code.KUBECONFIG, f"The kubeconfig {path} is {error}, which is the limit.") from None
-    document = _parse_yaml(text, path)
+    document = copy.deepcopy(_parse_yaml(text, path))
     if document is None:
         return {}
     if not isinstance(document, dict):
@@ -262,6 +263,7 @@ def _read_one(path: Path, *, required: bool) -> dict[str, Any] | None:
     return document
 
 
+@functools.lru_cache(maxsize=16)  # a command reads the files again for each connection and each Helm process
 def _parse_yaml(text: str, path: Path) -> Any:
     """Return the first document of a YAML text, as kubectl does. Raises BevelError(KUBECONFIG)."""
     import yaml  # 17 ms
