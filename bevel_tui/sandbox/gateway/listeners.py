@@ -72,7 +72,7 @@ def default_pair(name: str) -> tuple[bytes, bytes]:
 
 log = logging.getLogger(__name__)
 
-_KINDS = ("Service", "EndpointSlice", "Pod", "Listener", "Ingress", "Gateway")
+_KINDS = ("Service", "EndpointSlice", "Pod", "Node", "Listener", "TCPMapping", "Ingress", "Gateway")
 _DEFAULT_NAMES = {
     "haproxy": "Kubernetes Ingress Controller Fake Certificate",
     "ambassador": "ambassador-self-signed",
@@ -88,6 +88,8 @@ class Gateways:
         self.world = world
         self._changed = changed
         self._open: dict[tuple[str, Door], tuple[socket.socket, asyncio.Task[None]]] = {}
+        #: the ports that should be open, of the clusters that have not changed since they were found
+        self._doors: dict[str, list[Door]] = {}
         self._wake = asyncio.Event()
         self._contexts = Contexts()
         self._connections: set[asyncio.Task[None]] = set()
@@ -96,7 +98,12 @@ class Gateways:
 
     def watch(self, site: Site) -> None:
         """Watch a cluster's gateways."""
-        site.view.listen(_KINDS, lambda _change, _kind, _obj: self._wake.set())
+
+        def forget_doors(*_: object) -> None:
+            self._doors.pop(site.name, None)
+            self._wake.set()
+
+        site.view.listen(_KINDS, forget_doors)
 
     async def run(self) -> None:
         """Open and close ports to match the clusters, until cancelled."""
@@ -113,7 +120,10 @@ class Gateways:
                 connection.cancel()
 
     def _sync_ports(self) -> None:
-        expected_doors = {(site.name, door) for site in self.world.sites.values() for door in routes.find_doors(site)}
+        for site in self.world.sites.values():
+            if site.name not in self._doors:
+                self._doors[site.name] = routes.find_doors(site)
+        expected_doors = {(name, door) for name in self.world.sites for door in self._doors[name]}
         if expected_doors == set(self._open):
             return
         for key in set(self._open) - expected_doors:

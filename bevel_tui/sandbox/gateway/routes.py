@@ -92,14 +92,13 @@ def find_doors(site: Site) -> list[Door]:
         if not pods:
             continue
         pod, kind = pods[0]
+        haproxy_ports = {80, 443, *(route.port for route in read_routes("Ingress", site.view.all("Ingress")))}
         for address in balancer_addresses(service):
             for entry in service["spec"].get("ports") or ():
                 target = target_port(entry, pod)
-                if (
-                    entry.get("protocol", "TCP") == "TCP"
-                    and target is not None
-                    and _is_listening(site.view, kind, target)
-                ):
+                if entry.get("protocol", "TCP") != "TCP" or target is None:
+                    continue
+                if find_listener(site.view, target) if kind == "ambassador" else target in haproxy_ports:
                     open_doors.append(Door(address, entry["port"], kind, target, _ingress_class(pod)))
     return open_doors
 
@@ -140,12 +139,6 @@ def gateway_services(site: Site, kind: str) -> list[MutableObject]:
         if service["spec"].get("type") == "LoadBalancer"
         and any(controller_kind(pod) == kind for pod in selected_pods(site.view, service))
     ]
-
-
-def _is_listening(view: WatchCache, kind: Kind, port: int) -> bool:
-    if kind == "ambassador":
-        return find_listener(view, port) is not None
-    return port in {80, 443} or any(route.port == port for route in read_routes("Ingress", view.all("Ingress")))
 
 
 def _ingress_class(pod: Object) -> str:
