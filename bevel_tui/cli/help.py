@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import difflib
 from collections.abc import Callable
 
 import click
@@ -42,15 +43,70 @@ def _find_command(context: click.Context, name: str) -> tuple[str | None, click.
 
 def _explain_code(code: str, *, write: Callable[[str], None]) -> None:
     """Raises BevelError(USAGE) for an unknown code."""
-    from bevel_tui.cli.common import code_help
     from bevel_tui.records.errors import BevelError, Code
 
-    text = code_help.explain(code)
+    text = _find_explanation(code)
     if text is None:
-        similar_codes = " or ".join(code_help.list_similar(code))
+        similar_codes = " or ".join(_list_similar_codes(code))
         raise BevelError(
             Code.USAGE,
             f"There is no command or code named {code!r}.",
             remedy=f"Did you mean {similar_codes}?" if similar_codes else "bevel-tui help all lists the commands.",
         )
     write(text)
+
+
+def _find_explanation(code: str) -> str | None:
+    """What a code means and what to do, as Markdown. None for an unknown code. Upper and lower case are equal."""
+    return _explain_diagnosis(code.upper()) or _explain_check(code.lower()) or _explain_error(code.lower())
+
+
+def _list_similar_codes(code: str) -> list[str]:
+    """Known codes that resemble this one."""
+    from bevel_tui.diagnosis.catalogue import BY_CODE
+    from bevel_tui.reachability.catalogue import KINDS
+    from bevel_tui.records.errors import Code
+
+    codes = [*BY_CODE, *(kind.id for kind in KINDS), *(f.code for kind in KINDS for f in kind.failures), *Code]
+    by_lower = {str(known_code).lower(): str(known_code) for known_code in codes}
+    return [by_lower[name] for name in difflib.get_close_matches(code.lower(), by_lower, n=3)]
+
+
+def _explain_diagnosis(code: str) -> str | None:
+    from bevel_tui.diagnosis.catalogue import BY_CODE
+
+    entry = BY_CODE.get(code)
+    if entry is None:
+        return None
+    return (
+        f"# {entry.code}: {entry.title}\n\n{entry.text}\n\n"
+        f"`bevel-tui diagnose` and the dashboard report this as {'an' if entry.severity[0] in 'aei' else 'a'} {entry.severity}."
+    )
+
+
+def _explain_check(code: str) -> str | None:
+    from bevel_tui.reachability.catalogue import KINDS
+
+    for kind in KINDS:
+        if kind.id == code:
+            failures = "\n".join(f"- `{failure.code}`: {failure.meaning}" for failure in kind.failures)
+            codes = f"\n\n## Codes\n\n{failures}" if failures else ""
+            return (
+                f"# Check {kind.id}\n\n{kind.question}\n\n- Tests: {kind.target}\n- Evidence: {kind.evidence}\n"
+                f"- If it fails: {kind.failing}{codes}"
+            )
+        for failure in kind.failures:
+            if failure.code == code:
+                return f"# {failure.code}\n\n{failure.meaning}\n\nThis code is reported by the check `{kind.id}`: {kind.question}\n\n{kind.failing}"
+    return None
+
+
+def _explain_error(code: str) -> str | None:
+    from bevel_tui.records.errors import EXIT, REMEDY, Code
+
+    if code not in set(Code):
+        return None
+    exit_code = EXIT[Code(code)]
+    return (
+        f"# Error {code}\n\n{REMEDY[Code(code)]}\n\nThe command returns exit code {int(exit_code)} ({exit_code.name})."
+    )

@@ -9,15 +9,22 @@ document, which include these fields; code of platforms needs only the types in 
 
 from __future__ import annotations
 
+import ipaddress
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Annotated, Any, Final, Literal, Self, TypeVar
 
-from pydantic import ConfigDict, Field, PrivateAttr, SerializerFunctionWrapHandler, model_serializer, model_validator
+from pydantic import (
+    AfterValidator,
+    ConfigDict,
+    Field,
+    PrivateAttr,
+    SerializerFunctionWrapHandler,
+    model_serializer,
+    model_validator,
+)
 
-from bevel_tui.records.exposure import Exposure
 from bevel_tui.records.fields import DnsMode, DnsName, IPv4, Model, Name, SecretRef, Subject, Text
-from bevel_tui.records.monitoring import Monitoring
 from bevel_tui.records.pods import Pods, PodSettings, Role, RoleSettings, Toleration, combine_settings
 from bevel_tui.records.text import address_names
 
@@ -327,6 +334,47 @@ class Probe(Model):
     image: Text = Field(
         "ghcr.io/hyperledger/bevel-alpine:latest",
         description="Image for the probe pod. It must contain sh, curl and openssl. Default: an image that the ledger's Jobs also use.",
+    )
+
+
+def _check_range(text: str) -> str:
+    try:
+        addresses = ipaddress.ip_network(text, strict=False)
+    except ValueError:
+        raise ValueError("must be a range of IP addresses, such as 203.0.113.0/24") from None
+    if text != str(addresses):  # Kubernetes and the clouds read other spellings differently
+        raise ValueError(f"must be written as {addresses}")
+    return text
+
+
+class Exposure(Model):
+    """Restrictions on who can reach the network through its gateways."""
+
+    source_ranges: tuple[Annotated[str, AfterValidator(_check_range)], ...] = Field(
+        (),
+        description=(
+            "IP ranges (CIDR) from which the load balancers accept connections. Include the outgoing addresses of every "
+            "cluster, of your applications and of this machine. Default: all addresses."
+        ),
+        max_length=100,
+    )
+    rpc: Literal["public", "token", "none"] = Field(
+        "public",
+        description=(
+            "Besu and GoQuorum: who can read and send over JSON-RPC through the gateways. `public`: everybody, without TLS. "
+            "`token`: clients with a token, over TLS. `none`: nobody; only pods in the clusters can."
+        ),
+    )
+    rpc_token: SecretRef | None = Field(
+        None, description="The token for `rpc: token`. Default: each organization gets a random token."
+    )
+
+
+class Monitoring(Model):
+    """The objects that bevel-tui creates so that Prometheus can discover the ledger nodes."""
+
+    labels: dict[Text, Text] = Field(
+        {}, description="Labels for the ServiceMonitors and rules. Prometheus uses these labels to select the objects."
     )
 
 

@@ -52,14 +52,14 @@ def plan_membership(network: Network, most_validators: Mapping[str, int], accoun
     """
     steps: list[Step] = []
     if read_settings(network).node_allowlist:
-        steps += _Round(network, "nodes", most_validators, account).plan()
+        steps += _AdmissionRound(network, "nodes", most_validators, account).plan()
     if most_validators:
-        steps += _Round(network, "validators", most_validators, account).plan()
+        steps += _AdmissionRound(network, "validators", most_validators, account).plan()
     return steps
 
 
 @dataclass(frozen=True)
-class _Round:
+class _AdmissionRound:
     """The announcements of all nodes or of the validators, and their admission."""
 
     network: Network

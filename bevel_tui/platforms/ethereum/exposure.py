@@ -79,7 +79,7 @@ def find_exposures(network: Network, organization: Organization, objects: Namesp
 
 
 def _describe_route(route: Route, objects: NamespaceObjects) -> Iterator[str]:
-    """One line for each thing beyond reading and sending that a route leads to."""
+    """One line for each operation beyond reading and sending that a route leads to."""
     backend = route.backend
     if backend is None or (workload := objects.find("StatefulSet", backend.service)) is None:
         return

@@ -1,4 +1,4 @@
-"""The behaviour of the pods in Bevel's Fabric charts (v1.3.0, chart versions 1.1.0).
+"""The behaviour of the pods in Bevel's Fabric charts (v1.3.0).
 
 `seconds` are nominal: long enough to show the order of events, short enough for a rehearsal.
 """
@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
 from bevel_tui.platforms.common.shared_charts import VAULT_MGMT
-from bevel_tui.platforms.fabric.expected.chaincode_pods import CHAINCODE
 from bevel_tui.platforms.fabric.exposure.password_names import SETTING_CONTAINER
 from bevel_tui.records.pod_behaviour import (
     ChartBehaviour,
@@ -21,6 +20,8 @@ from bevel_tui.records.pod_behaviour import (
 )
 
 VERSION = "1.1.0"
+#: of the charts for chaincodes and the console
+CHAINCODE_VERSION = "1.0.0"
 
 #: the error of an orderer whose blocks the Raft leader remembers (go.etcd.io/etcd/raft: log.go, commitTo)
 BEHIND = r"tocommit\(\d+\) is out of range"
@@ -152,5 +153,32 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
         job_container(r"joinchannel-{release}", r"joinchannel", 0.8, "fabric-join"),
         job_container(r"(?:joinchannel|anchorpeer)-{release}", r"anchorpeer", 0.6, "fabric-anchor"),
     ),
-    **CHAINCODE,
+    "fabric-chaincode-install": describe_pods(
+        CHAINCODE_VERSION,
+        init_container(r"installchaincode-.+", COPY_CONTAINER, 0.05, kind="Job"),
+        job_container(r"installchaincode-.+", r"installchaincode", 2.0, "fabric-chaincode-install"),
+    ),
+    "fabric-external-chaincode-install": describe_pods(
+        CHAINCODE_VERSION, job_container(r"instextcc-.+", r"instextcc", 0.8, "fabric-external-install")
+    ),
+    "fabric-chaincode-approve": describe_pods(
+        CHAINCODE_VERSION, job_container(r"approvecc-.+", r"approvechaincode", 0.8, "fabric-chaincode-approve")
+    ),
+    "fabric-chaincode-commit": describe_pods(
+        CHAINCODE_VERSION, job_container(r"commitcc-.+", r"commitchaincode", 1.0, "fabric-chaincode-commit")
+    ),
+    "fabric-chaincode-invoke": describe_pods(
+        CHAINCODE_VERSION, job_container(r"invokecc-.+", r"invokechaincode", 0.8, "fabric-chaincode-invoke")
+    ),
+    "fabric-external-chaincode": describe_pods(
+        CHAINCODE_VERSION,
+        # the container's name consists of the chaincode's name and version
+        server_container(r"cc-(?P<chaincode>.+)", r".+", 0.5, ServedPort(9999, "grpc"), kind="Deployment"),
+    ),
+    "fabric-operations-console": describe_pods(
+        CHAINCODE_VERSION,
+        server_container(r"(?P<release>.+console)", r"couchdb", 0.3, ServedPort(5984, "http")),
+        server_container(r"(?P<release>.+console)", r"fabric-console", 0.6, ServedPort(3000, "http")),
+        server_container(r"(?P<release>.+console)", r"configtxlator", 0.2, ServedPort(7059, "http")),
+    ),
 }

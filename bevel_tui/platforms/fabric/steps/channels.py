@@ -34,7 +34,7 @@ class ChannelPlanner(FabricView):
         """
         handoffs: list[HandoffStep] = []
 
-        def hand(
+        def add_handoff(
             source: Organization, what: str, ref: tuple[str, str], file: str, by: str, keep: tuple[str, ...]
         ) -> None:
             needs = self.step_id(source, by)
@@ -49,15 +49,15 @@ class ChannelPlanner(FabricView):
             name = source.name
             if name == self.founder.name or not (orderers or peers):
                 continue
-            hand(source, "msp", ("Secret", "admin-msp"), name, [*orderers, *peers][0].name, PUBLIC_MSP)
+            add_handoff(source, "msp", ("Secret", "admin-msp"), name, [*orderers, *peers][0].name, PUBLIC_MSP)
             if peers:
                 first = peers[0].name
                 config = ("ConfigMap", f"{first}-msp-config")
-                hand(source, "msp-config", config, f"{name}-config-file", first, ("mspConfig",))
+                add_handoff(source, "msp-config", config, f"{name}-config-file", first, ("mspConfig",))
             for orderer in orderers:
                 tls = ("Secret", f"{orderer.name}-tls")
                 what = f"orderer-tls-{orderer.name}"
-                hand(source, what, tls, f"{orderer.name}-orderer-tls", orderer.name, PUBLIC_TLS)
+                add_handoff(source, what, tls, f"{orderer.name}-orderer-tls", orderer.name, PUBLIC_TLS)
         return tuple(handoffs)
 
     def steps(self) -> list[Step]:
