@@ -384,3 +384,17 @@ def test_a_lost_validator_begins_no_second_ledger():
         ref = ObjectRef("v1", "ConfigMap", "besu-genesis", f"{name}-bes")
         world.reach(site)[ref] = {"metadata": {"name": ref.name}, "data": {"genesis.json": '{"config": {}}'}}
     assert [each.effect.action for each in world.propose(make_network("besu")).refusals] == ["begin-ledger"]
+
+
+@pytest.mark.parametrize("gateway", list_gateways("besu"))
+def test_annotations_that_a_shared_gateway_ignores_are_reported(gateway):
+    world, network = (
+        deploy_in_turn(describe_neighbour(Edge(gateway, domain="other"))),
+        make_network("besu", Edge(gateway)),
+    )
+    assert not world.propose(network).notices
+    internal = network.clusters[0].model_copy(update={"gateway_annotations": {"example.test/internal": "true"}})
+    notices = world.propose(network.model_copy(update={"clusters": (internal, *network.clusters[1:])})).notices
+    assert [(notice.code, "example.test/internal" in notice.text) for notice in notices] == [
+        ("gateway-annotations-differ", True)
+    ]

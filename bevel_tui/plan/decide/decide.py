@@ -26,6 +26,7 @@ from bevel_tui.plan.running import stored_records
 from bevel_tui.plan.running.running import Forbidden, Running
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import (
     ReleaseStep,
     Step,
@@ -68,6 +69,10 @@ def _share_clusters(proposal: Proposal) -> Proposal:
     except BevelError as conflict:
         # other commands change nothing that the networks share, and a backup must stay possible
         return replace(proposal, conflict=conflict) if command.name in {"deploy", "destroy"} else proposal
+    if command.name == "deploy":
+        texts = shared_gateways.describe_ignored_annotations(steps, shared, name)
+        notices = [Notice(level="warning", text=text, code="gateway-annotations-differ") for text in texts]
+        proposal = replace(proposal, notices=(*proposal.notices, *notices))
     if command.name == "destroy":
         joined = cluster_rules.exclude_clusters(joined, command.forgotten)
     return proposal if joined == steps else replace(proposal, plan=replace(proposal.plan, steps=joined))

@@ -268,6 +268,35 @@ def refuse_unenforced_ranges(steps: Iterable[Step], shared: OtherNetworks, netwo
         )
 
 
+def describe_ignored_annotations(steps: Iterable[Step], shared: OtherNetworks, network: str) -> list[str]:
+    """Return a warning for each shared gateway whose annotations are not those that this network wants.
+
+    `steps` are those of the network alone. Annotations can decide whether a load balancer is public.
+    """
+    warnings = []
+    for step in steps:
+        if not isinstance(step, ReleaseStep) or step.origin != "gateways" or not step.managed:
+            continue
+        owner = shared.owner(step, network)
+        installed = _find_other_releases(step, shared).get(owner, step)
+        differences = _find_annotations(step.values) ^ _find_annotations(installed.values)
+        if names := sorted({name for name, _ in differences}.difference(ANNOTATIONS, [_RANGES_ANNOTATION])):
+            warnings.append(
+                f"The gateway in cluster {step.cluster} has the annotations of network {owner}, which installed it. They differ "
+                f"from this network's in: {', '.join(names)}. Set the same `clusters[].gateway_annotations` in both presets."
+            )
+    return warnings
+
+
+def _find_annotations(values: Any) -> set[tuple[str, str]]:
+    """Return the annotations of the Service in the values of a gateway."""
+    if not isinstance(values, Mapping):
+        return set()
+    annotations = (values.get("service") or {}).get("annotations") or {}
+    own = {(name, str(text)) for name, text in annotations.items()}
+    return own.union(*map(_find_annotations, values.values()))
+
+
 def _find_source_ranges(values: Any) -> tuple[str, ...]:
     """Return the allowed sources in the values of a gateway. The Service's field overrides its annotation."""
     if not isinstance(values, Mapping):
