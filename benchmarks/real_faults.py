@@ -135,9 +135,10 @@ def hang_nodes(target: Target, role: str, count: int = 1, container: str = "") -
 @contextmanager
 def delete(target: Target, cluster: str, objects: list[Any]) -> Iterator[tuple[str, ...]]:
     kept = {"name", "namespace", "labels", "annotations"}
-    copies = [
-        {**obj, "metadata": {k: v for k, v in obj["metadata"].items() if k in kept}, "status": {}} for obj in objects
-    ]
+    copies = []
+    for obj in objects:
+        copy = {key: value for key, value in obj.items() if key != "status"}
+        copies.append(copy | {"metadata": {key: value for key, value in obj["metadata"].items() if key in kept}})
     text = json.dumps({"apiVersion": "v1", "kind": "List", "items": copies})
     namespace = objects[0]["metadata"]["namespace"]
     target.kubectl(cluster, namespace, "delete", "-f", "-", text=text)

@@ -222,19 +222,19 @@ def _explain_last_lines(lines: tuple[str, ...], check_remedy: str, *, is_halted:
 
 def _read_last_lines(snapshot: Snapshot, node: Dependency) -> tuple[str, ...]:
     """The last lines in the logs of a ledger node, if it has reported no error."""
-    # Kubernetes sorts containers by name, and a sidecar logs less than the node
-    for lines in sorted(_list_node_logs(snapshot, node), key=len, reverse=True):
+    for lines in _list_node_logs(snapshot, node):
         if lines and not any(map(is_complaint, lines)):
             return tuple(quote(extract_message(line)) for line in lines)
     return ()
 
 
 def _list_node_logs(snapshot: Snapshot, node: Dependency) -> Iterator[tuple[str, ...]]:
-    """Yield the collected lines of each container of a ledger node."""
+    """Yield the collected lines of a ledger node. Its container is named after it; without such a name, all containers count."""
     for cluster, service in list_node_services(snapshot, node):
         place = service["metadata"].get("namespace")
         for pod in find_service_pods(cluster, service):
-            for container, _ in containers(pod):
+            names = [name for name, _ in containers(pod)]
+            for container in [name for name in names if name.startswith(node.name)] or names:
                 yield cluster.logs.get(f"{place}/{pod['metadata']['name']}/{container}", ())
 
 
