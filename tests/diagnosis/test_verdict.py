@@ -321,12 +321,13 @@ def test_organizations_in_one_cluster_can_be_kept_apart():
 def test_a_hung_or_starting_partner_proves_no_cut(state):
     snapshot = relay(take(describe(*TWO), HEALTHY, **state), LOST)
     health = judge_health(snapshot, snapshot.networks[0])
-    assert not health.cuts and not health.unreached
+    assert (health.cuts, health.unreached, health.organizations["carrier"].answer) == (set(), set(), "unknown")
 
 
-def test_a_missing_route_stops_the_senders_that_need_it():
+@pytest.mark.parametrize("check_id", ["route-object", "dns-resolves"])
+def test_a_broken_way_stops_the_senders_that_need_it(check_id):
     network = describe(*TWO)
-    snapshot = replace(relay(take(network, HEALTHY), LOST), checks=fail_check(network, "route-object", "maker"))
+    snapshot = replace(relay(take(network, HEALTHY), LOST), checks=fail_check(network, check_id, "maker"))
     health = judge_health(snapshot, network)
     assert (health.answer, health.cuts, health.unreached) == ("no", set(), set())
 

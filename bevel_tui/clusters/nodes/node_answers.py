@@ -12,7 +12,7 @@ import asyncio
 import base64
 import time
 from collections.abc import Mapping, Sequence
-from contextlib import AsyncExitStack, suppress
+from contextlib import AsyncExitStack
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -96,30 +96,34 @@ async def ask_nodes(snapshot: Snapshot, network: NetworkFacts, clients: Mapping[
     states = [state for state in list_node_states(snapshot, network) if state.pod and state.cluster in clients]
     questions = [(state, program) for state in states for program in state.programs]
     tasks = [asyncio.ensure_future(asker.ask(state, program)) for state, program in questions]
-    relaying = asyncio.gather(*(asker.ask_partners(state) for state in states))
+    relays = [asyncio.ensure_future(asker.ask_partners(state)) for state in states]
     try:
         # a program that hangs must not delay the second reading of the others
         if tasks:
             await asyncio.wait(tasks, timeout=1.0)
         await asker.follow_lagging_peers(states)
-        replies, relayed = await asyncio.gather(*tasks), await relaying
+        replies, relayed = await asyncio.gather(*tasks), await asyncio.gather(*relays)
     finally:
-        for task in (*tasks, relaying):
+        for task in (*tasks, *relays):
             task.cancel()
-        await asyncio.gather(*tasks, relaying, return_exceptions=True)
-    # if even the answers of a cluster were slow, the silence of another program there says nothing about that program
-    slow = {state.cluster for (state, _), reply in zip(questions, replies, strict=True) if reply.seconds > seconds / 2}
-    answers = []
+        await asyncio.gather(*tasks, *relays, return_exceptions=True)
+    answers, slow_clusters = [answer for several in relayed for answer in several], set()
     for (state, program), reply in zip(questions, replies, strict=True):
-        is_doubtful = reply.state == "silent" and state.cluster in slow
-        outcome = Reply("unasked", f"cluster {state.cluster} answers slowly") if is_doubtful else reply
         names = (network.name, state.node.organization, state.node.release, program.name)
-        answers.append(ProgramAnswer(*names, state=outcome.state, detail=outcome.detail, start=state.start))
-    slow_organizations = {state.node.organization for state in states if state.cluster in slow}
-    for answer in (answer for several in relayed for answer in several):
-        if answer.state != "silent" or slow_organizations.isdisjoint((answer.organization, answer.partner)):
-            answers.append(answer)
+        answers.append(ProgramAnswer(*names, state=reply.state, detail=reply.detail, start=state.start))
+        if reply.seconds > seconds / 2:
+            slow_clusters.add(state.cluster)
+    slow = {state.node.organization: state.cluster for state in states if state.cluster in slow_clusters}
+    answers = [_doubt_silence(answer, slow) for answer in answers]
     return NodeAnswers(tuple(answers), tuple(one for several in asker.figures.values() for one in several))
+
+
+def _doubt_silence(answer: ProgramAnswer, slow: Mapping[str, str]) -> ProgramAnswer:
+    """If even the answers of a cluster were slow, silence there proves nothing. `slow` has these clusters by organization."""
+    cluster = slow.get(answer.organization) or slow.get(answer.partner)
+    if answer.state == "silent" and cluster:
+        return replace(answer, state="unasked", detail=f"cluster {cluster} answers slowly")
+    return answer
 
 
 class _Asker:
@@ -150,32 +154,36 @@ class _Asker:
         if relay is None or node.role != relay.role or not (partners := relay.list_partners(node.organization)):
             return []
         blank = ProgramAnswer(self._network, node.organization, node.release, node.role, "unasked", start=state.start)
-        ref = ObjectRef("v1", "Secret", relay.secret.format(release=node.release), node.namespace)
         try:
-            async with asyncio.timeout(self._seconds):
-                secret = await self._clients[state.cluster].get(ref)
+            failures = await self._pass_on(state, relay)
         except ApiError as error:
-            detail = f"you lack the right to get Secret {ref.name} in namespace {node.namespace}"
-            return [replace(blank, partner=name, detail=detail) for name in partners if error.status == 403]
-        except TimeoutError:
-            return []
-        failures = await self._pass_on(state, relay, (secret or {}).get("data") or {})
-        return [
-            replace(blank, partner=name, state="silent" if failure else "answers", detail=failure)
-            for name, failure in failures.items()
-        ]
+            is_denied = error.status == 403
+            detail = f"you lack the right to get Secrets in namespace {node.namespace}" if is_denied else error.message
+        except (ProbeError, OSError) as error:
+            detail = str(error) or f"no answer within {self._seconds:g} s"
+        else:
+            return [
+                replace(blank, partner=name, state="silent" if failure else "answers", detail=failure)
+                for name, failure in failures.items()
+            ]
+        return [replace(blank, partner=name, detail=detail) for name in partners]
 
-    async def _pass_on(self, state: NodeState, relay: Relay, data: Mapping[str, str]) -> Mapping[str, str]:
-        """Empty if the node itself cannot be asked. Its own programs report why."""
+    async def _pass_on(self, state: NodeState, relay: Relay) -> Mapping[str, str]:
+        """Empty if the node has no usable Secret, or if ports cannot be forwarded, which its programs report."""
         node, client = state.node, self._clients[state.cluster]
-        with suppress(ApiError, ProbeError, OSError, KeyError, ValueError):
-            secret = {key: base64.b64decode(value) for key, value in data.items()}
-            async with self._limit, AsyncExitStack() as stack:
-                async with asyncio.timeout(self._seconds):
+        async with self._limit, AsyncExitStack() as stack:
+            async with asyncio.timeout(self._seconds):
+                try:
                     port = await stack.enter_async_context(forward_port(client, node.namespace, state.pod, relay.port))
-                host = f"{node.release}.{node.namespace}"
-                return await relay.ask(node, secret, Target(host, port, "127.0.0.1", Dialer(), self._seconds))
-        return {}
+                except ApiError:
+                    return {}
+                ref = ObjectRef("v1", "Secret", relay.secret.format(release=node.release), node.namespace)
+                data = (await client.get(ref) or {}).get("data") or {}
+            target = Target(f"{node.release}.{node.namespace}", port, "127.0.0.1", Dialer(), self._seconds)
+            try:
+                return await relay.ask(node, {key: base64.b64decode(value) for key, value in data.items()}, target)
+            except (KeyError, ValueError):
+                return {}
 
     async def follow_lagging_peers(self, states: Sequence[NodeState]) -> None:
         """Read the peers that lack blocks again, until they get one or count as stuck. Only channels need this."""

@@ -28,7 +28,7 @@ from bevel_tui.diagnosis.health.services import YES, ServiceJudge, describe_unas
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, list_node_states, read_shape
 from bevel_tui.diagnosis.relations.network_presence import at_work, is_stopped
 from bevel_tui.platforms.common.quorums import Service
-from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+from bevel_tui.records.snapshot import NetworkFacts, ProgramAnswer, Snapshot
 
 #: ids of checks
 WORKS, TRANSACTION = "ledger-works", "ledger-transaction"
@@ -114,7 +114,7 @@ def _judge_paths(
         )
     if organizations and len(health.blocked) == len(organizations):
         reason = organizations[health.blocked[0]].reason
-        if links and {broken.link for broken in links} <= LOCAL_LINKS:
+        if links and {broken.link for broken in links} <= LOCAL_LINKS and not unreached:
             return replace(health, answer="unknown", reason=f"this machine reaches no node: {reason}")
         return replace(health, answer="no", reason=reason)
     if doubts := [verdict.reason for _, verdict in services if verdict.answer == "unknown"]:
@@ -157,9 +157,16 @@ def _judge_organization(
         verdicts.append(Verdict("no", describe_failures(entries) if is_down else broken[entries[0].node].reason))
     elif not any(state.is_working for state in usable):
         verdicts.append(Verdict("unknown", describe_unasked(usable)))
-    elif denied := [answer.detail for state in usable for answer in state.relayed if answer.state == "unasked"]:
-        verdicts.append(Verdict("unknown", f"the way to the other organizations could not be tested ({denied[0]})"))
+    elif untested := _list_untested(usable):
+        verdicts.append(Verdict("unknown", f"its way to {untested[0].partner} is not proved ({untested[0].detail})"))
     return min(verdicts, key=rank_verdict, default=YES)
+
+
+def _list_untested(states: Sequence[NodeState]) -> list[ProgramAnswer]:
+    """The requests that these nodes should pass on to a partner whom none of them has reached."""
+    answers = [answer for state in states for answer in state.relayed]
+    reached = {answer.partner for answer in answers if answer.state == "answers"}
+    return [answer for answer in answers if answer.partner not in reached]
 
 
 def _describe_restriction(health: Health) -> str:

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable
 from bevel_tui.platforms.fabric.channel_members import name_list
 from bevel_tui.platforms.fabric.contracts.gateway import open_gateway
-from bevel_tui.platforms.fabric.contracts.messages import Proposal
+from bevel_tui.platforms.fabric.gateway_messages import Proposal
 from bevel_tui.platforms.fabric.members import hash_public_key
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
 from bevel_tui.protobuf import read_bytes, read_fields, read_text

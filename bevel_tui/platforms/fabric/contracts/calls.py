@@ -11,9 +11,9 @@ from typing import Any
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.fabric.contracts.client_files import RUN_CLIENT, read_client_files
 from bevel_tui.platforms.fabric.contracts.gateway import Committed, PeerGateway, open_gateway
-from bevel_tui.platforms.fabric.contracts.messages import Proposal
 from bevel_tui.platforms.fabric.contracts.preset_entry import add_to_preset, choose_name
 from bevel_tui.platforms.fabric.definitions.sources import read_versions
+from bevel_tui.platforms.fabric.gateway_messages import Proposal
 from bevel_tui.platforms.fabric.names import (
     chaincodes,
     channels,

@@ -15,9 +15,9 @@ from dataclasses import dataclass
 
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
+from bevel_tui.platforms.fabric import gateway_messages as messages
 from bevel_tui.platforms.fabric.chart_facts import fullname
-from bevel_tui.platforms.fabric.contracts import messages
-from bevel_tui.platforms.fabric.contracts.messages import Endorsed, Proposal, Signer
+from bevel_tui.platforms.fabric.gateway_messages import Endorsed, Proposal, Signer
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import VALIDATION_CODES
 from bevel_tui.platforms.fabric.names import fabric_roles
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id

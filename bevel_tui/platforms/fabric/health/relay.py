@@ -41,7 +41,7 @@ def _list_partners(network: Network, organization: str) -> dict[str, str]:
 async def _ask_partners(
     network: Network, node: LedgerNode, secret: Mapping[str, bytes], peer: Target
 ) -> dict[str, str]:
-    from bevel_tui.platforms.fabric.contracts import messages
+    from bevel_tui.platforms.fabric import gateway_messages as messages
 
     ids, partners = list_stated_ids(network), _list_partners(network, node.organization)
     signer = messages.Signer(find_msp_id(ids, node.organization), secret["signcerts"], secret["keystore"])

@@ -16,7 +16,7 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from bevel_tui.platforms.common.renewal.revocation_lists import read_serials
-from bevel_tui.platforms.fabric.contracts import messages
+from bevel_tui.platforms.fabric import gateway_messages as messages
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import VALIDATION_CODES
 from bevel_tui.protobuf import encode, read_bytes, read_fields, read_text
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
