@@ -29,7 +29,13 @@ def chain() -> Any:
         {"config": {"qbft": {"blockperiodseconds": 1}}, "extraData": extra_data("qbft", [k.address for k in keys[:4]])}
     )
     world: Any = SimpleNamespace(
-        clock=Clock(), sites={}, mounted={}, ledgers={}, rpc=None, troubles=SimpleNamespace(listeners=[])
+        clock=Clock(),
+        sites={},
+        mounted={},
+        ledgers={},
+        rpc=None,
+        tcp_route=None,
+        troubles=SimpleNamespace(listeners=[]),
     )
     nodes = [SimulatedNode(None, {}, key, genesis, ()) for key in keys]  # type: ignore[arg-type]
     return Ledger(world), nodes

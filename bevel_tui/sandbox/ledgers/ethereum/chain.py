@@ -14,15 +14,15 @@ import json
 import re
 import secrets
 import time
-from collections.abc import Iterator
-from dataclasses import dataclass
-from functools import lru_cache, partial
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field
+from functools import cache, lru_cache, partial
 from typing import Any
 
 from bevel_tui.platforms.ethereum.consensus_limits import quorum
 from bevel_tui.platforms.ethereum.patch_names import PEERS_VARIABLE
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, read_apis
-from bevel_tui.records.objects import MutableObject
+from bevel_tui.records.objects import MutableObject, find_owner
 from bevel_tui.sandbox.ledgers.common.blocks import Blocks, Branch, NodeVolumes
 from bevel_tui.sandbox.ledgers.ethereum import accounts, managers, transactions
 from bevel_tui.sandbox.ledgers.ethereum.programs import NodeKey, extra_data, key_of, parse_integer, validators_of
@@ -35,7 +35,11 @@ from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
 
 #: nominal seconds for which known connections are not checked again
 _REMEMBERED = 1.0
+#: They are also kept for this multiple of the time that their check took, because that grows with the square of the nodes.
+_REMEMBERED_CHECKS = 10
 _ENODE = re.compile(r"enode://([0-9a-fA-F]{128})@([^:?]+):(\d+)")
+#: the component behind an address and a port of a gateway
+_Route = Callable[[str, int], Component | None]
 
 
 @lru_cache(maxsize=512)
@@ -66,6 +70,14 @@ def _identify_chain(text: str) -> str:
 @lru_cache(maxsize=256)
 def _read_apis(settings: bytes, port: int) -> frozenset[str] | None:
     return read_apis(settings.decode(errors="replace"), port)
+
+
+@lru_cache(maxsize=256)
+def _parse_static_nodes(text: bytes) -> tuple[str, ...]:
+    try:
+        return tuple(str(entry) for entry in json.loads(text or b"[]"))
+    except ValueError:
+        return ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,6 +118,28 @@ class SentTransaction:
     place: tuple[Branch, int] | None = None
 
 
+@dataclass(frozen=True, slots=True)
+class _NodeGroup:
+    """Connected nodes with the same rules. `addresses` are those of all, and `voters` of those that are not stuck."""
+
+    volumes: frozenset[str]
+    addresses: frozenset[str]
+    voters: frozenset[str]
+    rules: dict[str, int]
+
+
+@dataclass(slots=True)
+class _Connections:
+    """The running nodes and their connections. They count until the nominal time `expires`."""
+
+    expires: float = -1.0
+    nodes: list[SimulatedNode] = field(default_factory=list)
+    #: public key -> connected nodes
+    peers: dict[str, list[SimulatedNode]] = field(default_factory=dict)
+    #: by chain, computed on first use
+    groups: dict[str, list[_NodeGroup]] = field(default_factory=dict)
+
+
 class Ledger:
     """All Ethereum chains of the sandbox."""
 
@@ -117,8 +151,8 @@ class Ledger:
         self.rule_clock = RuleClock()
         #: chain -> hash of a transaction -> the transaction, in the order of their arrival
         self._sent: dict[str, dict[str, SentTransaction]] = {}
-        #: the nominal time of the last check, and public key -> connected nodes
-        self._links: tuple[float, dict[str, list[SimulatedNode]]] = (-1.0, {})
+        self._connections = _Connections()
+        self._ready_pods: set[str] = set()
         #: pod UID -> host of a static peer -> its addresses when the node started
         self._resolved: dict[str, dict[str, frozenset[str]]] = {}
         #: pod UID -> the enodes that admin_addPeer has added to its static peers
@@ -139,15 +173,20 @@ class Ledger:
             self._reconnect()
 
     def _reconnect(self) -> None:
-        self._links = (-1.0, {})
-        for genesis in {node.genesis for node in self.nodes()}:
+        self._connections = _Connections()
+        for genesis in {node.genesis for node in self._find_connections().nodes}:
             self.update(genesis)
 
-    def _changed(self, _change: str, _kind: str, pod: MutableObject) -> None:
-        self._links = (-1.0, {})
-        if any(path.endswith("/genesis.json") for path in self.world.mounted.get(pod["metadata"]["uid"], ())):
-            for genesis in {node.genesis for node in self.nodes()}:
-                self.update(genesis)
+    def _changed(self, change: str, _kind: str, pod: MutableObject) -> None:
+        uid = pod["metadata"]["uid"]
+        is_running = change != "DELETED" and is_ready(pod)
+        if is_running == (uid in self._ready_pods):
+            return
+        self._ready_pods ^= {uid}
+        if any(path.endswith("/genesis.json") for path in self.world.mounted.get(uid, ())):
+            self._reconnect()
+        elif (find_owner(pod) or ("",))[0] != "Job":  # perhaps a gateway
+            self._connections = _Connections()
 
     # ------------------------------------------------------------ nodes
 
@@ -170,10 +209,7 @@ class Ledger:
         key = _parse_key(files_by_name["nodekey"].decode(errors="replace"))
         if key is None:
             return None
-        try:
-            static = tuple(str(entry) for entry in json.loads(files_by_name.get("static-nodes.json", b"[]") or b"[]"))
-        except ValueError:
-            static = ()
+        static = _parse_static_nodes(files_by_name.get("static-nodes.json", b""))
         static += tuple(self._added.get(pod["metadata"]["uid"], ()))
         genesis = files_by_name["genesis.json"].decode(errors="replace")
         return SimulatedNode(site, pod, key, genesis, static, files_by_name.get("config.toml", b""))
@@ -183,18 +219,20 @@ class Ledger:
     def update(self, genesis: str) -> Blocks:
         """The chain's blocks, after each node has got those of its peers."""
         document, chain, tally = _parse_genesis(genesis)[0], _identify_chain(genesis), self._find_tally(genesis)
-        blocks, now = self._blocks.setdefault(chain, Blocks(self.period(document))), self.world.clock.now()
-        groups = list(self._group_connected_nodes(chain))
+        blocks = self._blocks.setdefault(chain, Blocks(self.period(document)))
+        known_groups = self._find_connections().groups
+        if chain not in known_groups:
+            known_groups[chain] = [self._describe_group(chain, nodes) for nodes in self._group_connected_nodes(chain)]
+        groups, now = known_groups[chain], self.world.clock.now()
         if blocks.front:
             newest = blocks.copy(next(iter(blocks.front)))[0].newest(now, blocks.period)
-            tally.count_blocks(int(newest), {node.key.address for group in groups for node in group})
+            tally.count_blocks(int(newest), {address for group in groups for address in group.addresses})
         enough = quorum(len(tally.validators), "clique" if "clique" in (document.get("config") or {}) else "qbft")
         volumes = []
         for group in groups:
-            voting = [node for node in group if not self.world.troubles.is_stuck("vote", node.site.name, node.pod)]
-            has_quorum = len({node.key.address for node in voting} & tally.validators) >= enough
-            volumes.append((frozenset(self._identify_volume(chain, node) for node in group), has_quorum))
-            if has_quorum and (period := self.period(document, self.read_rules(group[0]))) != blocks.period:
+            has_quorum = len(group.voters & tally.validators) >= enough
+            volumes.append((group.volumes, has_quorum))
+            if has_quorum and (period := self.period(document, group.rules)) != blocks.period:
                 blocks.update((), now)  # the blocks until now have the former period
                 blocks.period = period
         blocks.update(volumes, now)
@@ -218,16 +256,26 @@ class Ledger:
         """The identity of a node's data."""
         return self._volumes.identify(self._blocks[chain], node.site, node.pod, node.key.public)
 
+    def _describe_group(self, chain: str, nodes: list[SimulatedNode]) -> _NodeGroup:
+        voting = [node for node in nodes if not self.world.troubles.is_stuck("vote", node.site.name, node.pod)]
+        return _NodeGroup(
+            volumes=frozenset(self._identify_volume(chain, node) for node in nodes),
+            addresses=frozenset(node.key.address for node in nodes),
+            voters=frozenset(node.key.address for node in voting),
+            rules=self.read_rules(nodes[0]),
+        )
+
     def _group_connected_nodes(self, chain: str) -> Iterator[list[SimulatedNode]]:
         """The running nodes of a chain, in groups of connected nodes."""
-        remaining_nodes = {node.key.public: node for node in self.nodes() if node.chain == chain}
+        connections = self._find_connections()
+        remaining_nodes = {node.key.public: node for node in connections.nodes if node.chain == chain}
         while remaining_nodes:
             group = [remaining_nodes.popitem()[1]]
             rules = self.read_rules(group[0])
             for node in group:  # the list grows during the loop
                 group += [
                     remaining_nodes.pop(peer.key.public)
-                    for peer in self.peers(node)
+                    for peer in connections.peers[node.key.public]
                     if peer.key.public in remaining_nodes and self.read_rules(peer) == rules
                 ]
             yield group
@@ -267,11 +315,10 @@ class Ledger:
         return True
 
     def add_peer(self, node: SimulatedNode, enode: str) -> bool:
-        """Add a static peer until the node restarts. Returns whether it is new."""
+        """Add a static peer until the node restarts. The node dials it a moment later. Returns whether it is new."""
         if enode in node.static:
             return False
         self._added.setdefault(node.pod["metadata"]["uid"], {})[enode] = None
-        self._links = (-1.0, {})
         return True
 
     def chain_id(self, node: SimulatedNode) -> int:
@@ -344,7 +391,8 @@ class Ledger:
     def proposer(self, node: SimulatedNode, number: int) -> NodeKey | None:
         """The key of the validator that proposed a block. None for the first block, or if no validator runs."""
         validators = self._find_tally(node.genesis).validators
-        keys = {other.key.address: other.key for other in self.nodes() if other.key.address in validators}
+        running = self._find_connections().nodes
+        keys = {other.key.address: other.key for other in running if other.key.address in validators}
         return keys[sorted(keys)[number % len(keys)]] if number and keys else None
 
     def block_hash(self, node: SimulatedNode, number: int) -> str:
@@ -365,22 +413,28 @@ class Ledger:
 
     def peers(self, node: SimulatedNode) -> list[SimulatedNode]:
         """The nodes of the same chain that are connected to this one through the static nodes of either."""
-        since, links = self._links
-        current_time = self.world.clock.now()
-        if not 0 <= current_time - since < _REMEMBERED:
-            links = self._all_links()
-            self._links = (current_time, links)
-        return links.get(node.key.public, [])
+        return self._find_connections().peers.get(node.key.public, [])
 
-    def _all_links(self) -> dict[str, list[SimulatedNode]]:
-        nodes = {node.key.public: node for node in self.nodes()}
+    def _find_connections(self) -> _Connections:
+        began = self.world.clock.now()
+        if began >= self._connections.expires:
+            nodes = list(self.nodes())
+            peers = self._connect_nodes({node.key.public: node for node in nodes})
+            now = self.world.clock.now()
+            self._connections = _Connections(now + max(_REMEMBERED, _REMEMBERED_CHECKS * (now - began)), nodes, peers)
+        return self._connections
+
+    def _connect_nodes(self, nodes: dict[str, SimulatedNode]) -> dict[str, list[SimulatedNode]]:
+        """The connected nodes of each node. Both dictionaries are by public key."""
         links: dict[str, dict[str, SimulatedNode]] = {public: {} for public in nodes}
+        route = cache(self.world.tcp_route or (lambda _address, _port: None))  # all nodes dial the same ports
         for public, node in nodes.items():
-            for peer_key in {match[1].lower() for match in map(_ENODE.match, node.static) if match} - {public}:
+            for match in filter(None, map(_ENODE.match, node.static)):
+                peer_key = match[1].lower()
                 peer = nodes.get(peer_key)
-                if peer is None or peer.chain != node.chain or peer_key in links[public]:
+                if peer is None or peer is node or peer_key in links[public] or peer.chain != node.chain:
                     continue
-                if self._can_dial(node, peer) and _is_admitted(node, peer):
+                if self._can_dial(node, peer, match[2], int(match[3]), route) and _is_admitted(node, peer):
                     links[public][peer_key], links[peer_key][public] = peer, node
         return {public: list(peers_by_key.values()) for public, peers_by_key in links.items()}
 
@@ -404,37 +458,26 @@ class Ledger:
             return frozenset() if str(error) == "no such host" else frozenset({host})
         return frozenset(self.world.names.addresses(host)) if local is None else frozenset({host})
 
-    def _can_dial(self, node: SimulatedNode, other: SimulatedNode) -> bool:
+    def _can_dial(self, node: SimulatedNode, other: SimulatedNode, host: str, port: int, route: _Route) -> bool:
         namespace = node.pod["metadata"]["namespace"]
-        addresses_by_host = self._resolved.get(node.pod["metadata"]["uid"], {})
-        for entry in node.static:
-            match = _ENODE.match(entry)
-            if match and match[1].lower() == other.key.public:
-                host, port = match[2], int(match[3])
-                if _dials_directly(node, other) and not host.startswith("besu-node-"):
-                    host, port = f"besu-node-{host.partition('.')[0]}.{namespace}", 30303
-                # a name is resolved for each connection, unless it had no record at the start [EnodeURLImpl.java]
-                addresses = (
-                    addresses_by_host[host]
-                    if addresses_by_host.get(host) == frozenset()
-                    else self._resolve_host(node.site, namespace, host, port)
-                )
-                component = self._find_component(node.site, namespace, host, port, addresses)
-                if component is not None and component.pod["metadata"]["uid"] == other.pod["metadata"]["uid"]:
-                    return True
-        return False
+        if _dials_directly(node, other) and not host.startswith("besu-node-"):
+            host, port = f"besu-node-{host.partition('.')[0]}.{namespace}", 30303
+        # a name is resolved for each connection, unless it had no record at the start [EnodeURLImpl.java]
+        if self._resolved.get(node.pod["metadata"]["uid"], {}).get(host) == frozenset():
+            return False
+        component = self._find_component(node.site, namespace, host, port, route)
+        return component is not None and component.pod["metadata"]["uid"] == other.pod["metadata"]["uid"]
 
-    def _find_component(
-        self, site: Site, namespace: str, host: str, port: int, addresses: frozenset[str]
-    ) -> Component | None:
-        """The component at an enode's address, for a pod of `site` that has resolved `host` to `addresses`."""
+    def _find_component(self, site: Site, namespace: str, host: str, port: int, route: _Route) -> Component | None:
+        """The component at an enode's address, for a pod of `site`."""
+        addresses = self._resolve_host(site, namespace, host, port)
         if host in addresses:
             try:
                 return in_cluster(self.world, site, host, port, namespace)
             except Unreachable:
                 return None
         for address in sorted(addresses):
-            component = self.world.tcp_route(address, port) if self.world.tcp_route else None
+            component = route(address, port)
             if component is not None and (component.site is site or not InsideFaults(site).path(f"{address}:{port}")):
                 return component
         return None
