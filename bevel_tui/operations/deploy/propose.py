@@ -21,7 +21,7 @@ from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.plan.decide.auto_domains import require_domains
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.network_state import describe_as_checks
-from bevel_tui.plan.decide.proposal import Command, CommandName, Proposal, Scope
+from bevel_tui.plan.decide.proposal import Command, CommandName, Planner, Proposal, Scope
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import acting_in
 from bevel_tui.plan.removal_order import cluster_of, removal_order
@@ -126,9 +126,11 @@ async def propose(
         await close_connections(clusters.values())
 
 
-async def check_state(network: Network, clusters: Mapping[str, ConnectedCluster]) -> list[CheckResult]:
+async def check_state(
+    network: Network, clusters: Mapping[str, ConnectedCluster], planner: Planner
+) -> list[CheckResult]:
     """Return a failed check for each state that would block a deployment. Raises BevelError if that cannot be read."""
-    proposal = await make_proposal(network, dict(clusters), Command("check"), RunOptions(), Backends())
+    proposal = await make_proposal(network, dict(clusters), Command("check", planner=planner), RunOptions(), Backends())
     return await list_failed_checks(proposal, clusters)
 
 

@@ -28,7 +28,7 @@ from bevel_tui.operations.deploy.probe.reachability import LiveReach
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
 from bevel_tui.operations.watch.check_answers import CheckAnswers
 from bevel_tui.operations.watch.planned_objects import read_past
-from bevel_tui.plan.build import build
+from bevel_tui.plan.decide.proposal import Planner
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
@@ -97,6 +97,7 @@ class Watched(Protocol):
     checks: CheckAnswers
     ledgers: dict[str, tuple[LedgerFigures, ...]]
     nodes: dict[str, NodeAnswers]
+    planner: Planner
 
     @property
     def kubeconfig(self) -> str | None:
@@ -155,8 +156,8 @@ async def ask_nodes_once(watching: Watched, network: str) -> Health:
     return judge_health(replace(snapshot, checks=(), answers=answers, ledgers=figures), facts)
 
 
-async def examine_once(watching: Watched, network: Network) -> None:
-    """Ask the nodes and run the checks, without waiting for what the nodes have already told.
+async def examine_once(watching: Watched, network: Network) -> bool:
+    """Ask the nodes and run the checks, without waiting for what the nodes have already told. Return whether all is well.
 
     A program that hangs lets both wait for the same timeout.
     """
@@ -167,10 +168,18 @@ async def examine_once(watching: Watched, network: Network) -> None:
         is_quick = asking.done() and _has_current_nodes(asking.result())
         checking = asyncio.ensure_future(probe_once(watching, network, is_quick=is_quick))
         limit = asyncio.get_running_loop().time() + network.probe.timeout + 2.0
+        health = await asking
+        is_current = _has_current_nodes(health)
+        if (
+            is_current and not is_quick and checking.cancel()
+        ):  # the answers were late, but they save the wait for a block
+            await asyncio.wait([checking])
+            checking = asyncio.ensure_future(probe_once(watching, network, is_quick=True))
         # without a quorum no block will come, and the checks would wait for one
         with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout_at(limit if (await asking).culprits else None):
+            async with asyncio.timeout_at(limit if health.culprits else None):
                 await checking
+        return is_current and all(result.status != "failed" for result in watching.now().checks)
     finally:
         for task in filter(None, (asking, checking)):
             task.cancel()
@@ -192,7 +201,7 @@ async def probe_once(watching: Watched, network: Network, *, is_quick: bool = Fa
     Clusters that do not respond are left out. `is_quick` omits the waits for new blocks, which the nodes' own answers replace.
     """
     try:
-        plan = build(network, read_past(network, watching.founding(network.name)))
+        plan = watching.planner(network, read_past(network, watching.founding(network.name)))
     except BevelError:
         return
     names = watching.names(network.name)

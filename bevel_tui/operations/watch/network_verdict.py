@@ -33,7 +33,7 @@ async def read_verdict(watching: Watched, network: Network, within: float) -> li
                     clusters[name] = ConnectedCluster(
                         name, feed.context, None, feed.client, await simulation_of(feed.client)
                     )
-            results = await check_state(network, clusters) if clusters else []
+            results = await check_state(network, clusters, watching.planner) if clusters else []
     except (ApiError, BevelError, TimeoutError) as error:
         reason = f"no answer within {within:g} s" if isinstance(error, TimeoutError) else error.message
         summary = f"whether keys or volumes of {network.name} are lost: {reason}"

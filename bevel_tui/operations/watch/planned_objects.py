@@ -11,6 +11,7 @@ from bevel_tui.network.permanent_facts import predict_facts, resolve_network
 from bevel_tui.network.save import dump
 from bevel_tui.plan.build import build
 from bevel_tui.plan.corrections import list_missing_corrections
+from bevel_tui.plan.decide.proposal import Planner
 from bevel_tui.plan.running.stored_records import read_facts
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.errors import BevelError
@@ -29,7 +30,9 @@ from bevel_tui.records.steps import (
 )
 
 
-def build_network_facts(network: Network, document: str, founding: Mapping[str, str] | None = None) -> NetworkFacts:
+def build_network_facts(
+    network: Network, document: str, founding: Mapping[str, str] | None = None, planner: Planner = build
+) -> NetworkFacts:
     """Return the facts of a Network for snapshots. `document` is its YAML, and `founding` its recorded state, because a
     network that has changed since its genesis has other releases and objects than a new one.
 
@@ -42,7 +45,7 @@ def build_network_facts(network: Network, document: str, founding: Mapping[str, 
         past = read_past(network, founding)
         if network.defaults is None:  # a preset, whose document others read as a record
             document = dump(resolve_network(network, past))
-        plan = build(network, past)
+        plan = planner(network, past)
     except BevelError:
         return NetworkFacts(network.name, network.platform.type, document, contexts, organization_clusters, {}, domains)
     gateways = {step.cluster: step.service for step in plan.steps if isinstance(step, AddressStep)}

@@ -6,14 +6,17 @@ Each is read when the snapshot shows that it is relevant, and once for the same 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping
+import contextlib
+from collections import Counter
+from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.secret_certificates import take_certificates
+from bevel_tui.operations.watch.container_logs import AT_ONCE
 from bevel_tui.operations.watch.watched_kinds import HELM_RELEASE
 from bevel_tui.records.labels import read_stored_revisions
-from bevel_tui.records.objects import Object, get_annotations, get_name, get_namespace, get_spec
+from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, Object, get_annotations, get_name, get_namespace, get_spec
 from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, ReleaseState, VaultHealth
 from bevel_tui.records.steps import ObjectRef
 
@@ -98,13 +101,39 @@ def find_certificate_secrets(snapshot: ClusterSnapshot) -> dict[str, tuple[str, 
     return certificate_secrets
 
 
-async def read_certificates(client: KubeClient, where: str, secret: str) -> tuple[CertificateFacts, ...] | None:
-    """Return public facts of the certificates in a Secret, and ignore its keys. None if the cluster did not respond."""
-    try:
-        secret_object = await client.get(ObjectRef("v1", "Secret", secret, where))
-    except ApiError as error:
-        return () if error.status == 403 else None
-    return await asyncio.to_thread(take_certificates, secret_object) if secret_object is not None else ()
+async def read_certificates(
+    client: KubeClient, places: Collection[tuple[str, str]], own_namespaces: Collection[str]
+) -> dict[tuple[str, str], tuple[CertificateFacts, ...]]:
+    """Return public facts of the certificates in Secrets by (namespace, name), and ignore their keys.
+
+    A Secret is left out if the cluster did not respond. `own_namespaces` are those whose Secrets may be read as one list.
+    """
+    certificates: dict[tuple[str, str], tuple[CertificateFacts, ...]] = {}
+    limit = asyncio.Semaphore(AT_ONCE)
+
+    def take_all(secrets: Iterable[dict[str, Any]]) -> dict[tuple[str, str], tuple[CertificateFacts, ...]]:
+        return {(str(get_namespace(secret)), get_name(secret)): take_certificates(secret) for secret in secrets}
+
+    async def read_namespace(namespace: str) -> None:
+        with contextlib.suppress(ApiError):  # then each Secret is read alone
+            async with limit:
+                secrets = await client.list("v1", "Secret", namespace, fields=WITHOUT_HELM_RECORDS)
+            certificates.update(await asyncio.to_thread(take_all, secrets))
+
+    async def read_secret(namespace: str, name: str) -> None:
+        try:
+            async with limit:
+                secret = await client.get(ObjectRef("v1", "Secret", name, namespace))
+        except ApiError as error:
+            if error.status != 403:
+                return
+            secret = None
+        certificates[namespace, name] = await asyncio.to_thread(take_certificates, secret) if secret else ()
+
+    counts = Counter(namespace for namespace, _ in places if namespace in own_namespaces)
+    await asyncio.gather(*(read_namespace(namespace) for namespace, count in counts.items() if count > AT_ONCE))
+    await asyncio.gather(*(read_secret(*place) for place in places if place not in certificates))
+    return certificates
 
 
 def list_vault_addresses(pods: tuple[Object, ...]) -> dict[str, set[str]]:

@@ -34,6 +34,8 @@ from bevel_tui.operations.watch.last_run import read_last_failure
 from bevel_tui.operations.watch.planned_objects import build_network_facts, rename_clusters
 from bevel_tui.operations.watch.watch_one_cluster import Connect, Feed
 from bevel_tui.operations.watch.watched_kinds import API_VERSION
+from bevel_tui.plan.build import build
+from bevel_tui.plan.decide.proposal import Planner, remember_plans
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import get_mutable
 from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, Snapshot
@@ -70,10 +72,16 @@ class WatchScope:
 
 
 class Watching:
-    """A watch over clusters. Use it as an async context manager, then read `snapshots`."""
+    """A watch over clusters. Use it as an async context manager, then read `snapshots`.
 
-    def __init__(self, wanted: WatchScope) -> None:
+    For a single snapshot (`is_single`), objects are only listed, because each watch needs a connection of its own.
+    """
+
+    def __init__(self, wanted: WatchScope, *, is_single: bool = False) -> None:
         self.wanted = wanted
+        #: a long watch keeps no plans, because every deployment would add some
+        self.planner: Planner = remember_plans() if is_single else build
+        self._is_single = is_single
         #: one for each way to a cluster; several may lead to the same cluster
         self.feeds: dict[ContextChoice, Feed] = {}
         self.checks = CheckAnswers(time.monotonic)
@@ -164,6 +172,12 @@ class Watching:
                     if len(feeds) == len(self.feeds):
                         return True
         return False
+
+    async def read_again(self, within: float) -> None:
+        """List the objects of all clusters again, for at most `within` seconds."""
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(within):
+                await asyncio.gather(*(feed.read_again() for feed in self._list_shown_feeds()))
 
     async def snapshots(self, *, patience: float = PATIENCE) -> AsyncGenerator[Snapshot, None]:
         """Yield snapshots without end. The first one waits `patience` seconds for slow clusters."""
@@ -306,7 +320,13 @@ class Watching:
         way = ContextChoice.to(context, kubeconfig)
         if way in self.feeds:
             return
-        feed = Feed(way, self.wanted.connect, changed=self._changed.set, inventory=self._add_found_networks)
+        feed = Feed(
+            way,
+            self.wanted.connect,
+            changed=self._changed.set,
+            inventory=self._add_found_networks,
+            follows_changes=not self._is_single,
+        )
         feed.own_kubeconfig = "" if way == ContextChoice.to(context, self.wanted.kubeconfig) else way.kubeconfig or ""
         self.feeds[way] = feed
         self._tasks[way] = asyncio.create_task(feed.run(), name=f"feed {context}")
@@ -317,7 +337,9 @@ class Watching:
             if self._founding.get(name) != recorded:
                 self._founding[name] = recorded
                 if name in self._documents:
-                    self._facts[name] = build_network_facts(self._documents[name], self._facts[name].document, recorded)
+                    self._facts[name] = build_network_facts(
+                        self._documents[name], self._facts[name].document, recorded, self.planner
+                    )
                     self._changed.set()
         unknown = {name: data for name, data in founding.items() if name not in self._facts and name not in inventories}
         for name, document in (list_stopped_presets(unknown) | inventories).items():
@@ -350,7 +372,9 @@ class Watching:
         from bevel_tui.clusters.kube.contexts import read
 
         self._documents[network.name] = network
-        self._facts[network.name] = build_network_facts(network, document, self._founding.get(network.name))
+        self._facts[network.name] = build_network_facts(
+            network, document, self._founding.get(network.name), self.planner
+        )
         for cluster in network.clusters:
             kubeconfig = cluster.kubeconfig or self.wanted.kubeconfig
             with contextlib.suppress(BevelError):
@@ -501,7 +525,7 @@ async def take_snapshot(
 
     `show` gets incomplete snapshots in the meantime. Raises BevelError: CONTEXT_UNKNOWN, KUBECONFIG, or USAGE if no network is found.
     """
-    async with Watching(wanted) as watching, _show_meanwhile(watching, show):
+    async with Watching(wanted, is_single=True) as watching, _show_meanwhile(watching, show):
         await watching.settled(within)
         from bevel_tui.operations.watch.checks import examine_once
         from bevel_tui.operations.watch.network_verdict import read_verdict
@@ -509,10 +533,12 @@ async def take_snapshot(
         running = watching.running_networks()
         # a stopped network whose data is gone only matters to somebody who names it
         judged = watching.networks() if wanted.networks else running
-        verdicts, _ = await asyncio.gather(
+        verdicts, are_well = await asyncio.gather(
             asyncio.gather(*(read_verdict(watching, network, within) for network in judged)),
             asyncio.gather(*(examine_once(watching, network) for network in running if probe)),
         )
+        if not all(are_well):  # the cause may be a change since the objects were listed
+            await watching.read_again(5.0)
         snapshot = await complete_snapshot(watching)
         failures = [read_last_failure(network.name, watching.names(network.name)) for network in running]
         snapshot = replace(snapshot, checks=(*snapshot.checks, *chain(*verdicts), *filter(None, failures)))

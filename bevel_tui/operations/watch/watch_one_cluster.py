@@ -8,7 +8,8 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import time
-from collections.abc import Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable
+from typing import TypeVar
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.state.inventory import NETWORK_KEY
@@ -39,9 +40,12 @@ _FIRST, _LONGEST = 2.0, 30.0
 _PATIENCE = 12.0
 #: seconds between two measurements of the API's latency
 _SURVEY = 10.0
+#: parallel lists in a cluster. Each further one needs a TLS handshake, which costs more than most lists
+_LISTS_AT_ONCE = 8
 _SYSTEM = "kube-system"
 #: programs that serve all namespaces
 _FOR_ALL = frozenset({"external-dns", "emissary-ingress", "edge-stack"})
+T = TypeVar("T")
 Connect = Callable[[str, str | None], Awaitable[KubeClient]]
 
 
@@ -49,7 +53,7 @@ class Feed:
     """Current state of the cluster that one way leads to.
 
     `changed` is called when its snapshot changes, `inventory` when its inventories or the recorded states of its networks change. Objects in `namespaces` are
-    kept; None: all objects, because no network is known in the cluster.
+    kept; None: all objects, because no network is known in the cluster. Without `follows_changes`, objects are listed and not watched.
     """
 
     def __init__(
@@ -59,6 +63,7 @@ class Feed:
         *,
         changed: Callable[[], None],
         inventory: Callable[[dict[str, str], dict[str, dict[str, str]]], None],
+        follows_changes: bool = True,
     ) -> None:
         self.way = way
         self.context = way.context
@@ -82,6 +87,8 @@ class Feed:
         #: set when all existing objects are read, or cannot be read
         self.settled = asyncio.Event()
         self._connect = connect
+        self._follows_changes = follows_changes
+        self._list_limit = asyncio.Semaphore(_LISTS_AT_ONCE)
         self._changed = changed
         self._inventory = inventory
         self._objects: dict[str, dict[tuple[str, str], Object]] = {}
@@ -167,6 +174,15 @@ class Feed:
         if namespaces is None or last_namespaces is None or not namespaces <= last_namespaces:
             self._refilter.set()
         self._report_change()
+
+    async def read_again(self) -> None:
+        """List all objects again, and wait for them. A cluster that does not respond keeps its state."""
+        if self.client is not None and self.settled.is_set():
+            await self._details_done.wait()  # otherwise their reading would be cancelled
+            self.settled.clear()
+            self._details_done.clear()
+            self._refilter.set()
+            await self.settled.wait()
 
     async def details_read(self, within: float) -> None:
         """Wait until logs and other details of the current objects are read, at most `within` seconds."""
@@ -364,13 +380,15 @@ class Feed:
         objects = self._objects.setdefault(watched.kind, {})
         fresh: set[tuple[str, str]] = set()
         stream = client.watch(watched.api_version, watched.kind, place, metadata_only=watched.metadata_only)
-        async for change, obj in stream:
+        async for change, obj in _limit_first_item(stream, self._list_limit):
             if change == "SYNCED":
                 for key in [key for key in objects if key not in fresh and place in {None, key[0]}]:
                     del objects[key]  # deleted while the watch was interrupted
                 self._tuples.pop(watched.kind, None)
                 synced.set()
                 self._report_change()
+                if not self._follows_changes:
+                    await asyncio.Future()  # the stream only opens its watch when it is read further
                 continue
             obj["kind"] = watched.kind
             meta = obj["metadata"]
@@ -472,17 +490,10 @@ class Feed:
         for key in [key for key in self._certificates if key not in certificate_secrets]:
             del self._certificates[key]
             updated = True
-        limit = asyncio.Semaphore(container_logs.AT_ONCE)
-
-        async def one(key: str, place: str, secret: str) -> None:
-            async with limit:
-                certificates = await release_and_vault_details.read_certificates(client, place, secret)
-            if certificates is not None:
-                self._certificates[key] = certificates
-
-        unread = [(key, *place) for key, place in certificate_secrets.items() if key not in self._certificates]
-        await asyncio.gather(*(one(*each) for each in unread))
-        return updated or any(self._certificates.get(key) for key, *_ in unread)
+        unread = {key: place for key, place in certificate_secrets.items() if key not in self._certificates}
+        certificates = await release_and_vault_details.read_certificates(client, unread.values(), snapshot.namespaces)
+        self._certificates |= {key: certificates[place] for key, place in unread.items() if place in certificates}
+        return updated or any(certificates.values())
 
     async def _read_vault_health(self, addresses: dict[str, set[str]]) -> bool:
         if self.simulated:
@@ -492,6 +503,15 @@ class Feed:
         )
         last_vaults, self._vaults = self._vaults, {vault.address: vault for vault in health}
         return last_vaults != self._vaults
+
+
+async def _limit_first_item(stream: AsyncIterator[T], limit: asyncio.Semaphore) -> AsyncIterator[T]:
+    """Yield the items of a watch. The first one, which needs the whole list, is read within `limit`."""
+    async with limit:
+        first = await anext(stream)
+    yield first
+    async for item in stream:
+        yield item
 
 
 def _is_unready(pod: Object) -> bool:

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 from bevel_tui.operations.deploy.install.render_check import render_releases
 from bevel_tui.operations.deploy.run.step_tools import StepTools
-from bevel_tui.plan.chart_manifests import behaviours, manifests
+from bevel_tui.plan.chart_manifests import find_behaviour, manifests
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running.release_records import objects
 from bevel_tui.platforms.common.volumes import list_claims
@@ -69,7 +69,7 @@ def _list_changing_steps(proposal: Proposal) -> Iterator[ReleaseStep]:
         decision = proposal.decisions.get(step.id)
         if not isinstance(step, ReleaseStep) or decision is None or not decision.changes:
             continue
-        if step.chart in behaviours() and any(item.ref.kind in _KINDS for item in step.expects):
+        if find_behaviour(step.chart) is not None and any(item.ref.kind in _KINDS for item in step.expects):
             yield decision.form or step
 
 
