@@ -60,12 +60,12 @@ def show(name: str | None, contexts: tuple[str, ...], kubeconfig: str | None) ->
 
 
 def _read_deployed_preset(name: str | None, contexts: tuple[str, ...], kubeconfig: str | None) -> str:
-    from bevel_tui.cli.common.deployed_network import NoNetworkError, describe_unfinished, find_deployed_network
+    from bevel_tui.cli.common.deployed_network import NotDeployedError, describe_unfinished, find_deployed_network
     from bevel_tui.network.save import dump
 
     try:
         deployed = find_deployed_network(name, contexts, kubeconfig)
-    except NoNetworkError as error:
+    except NotDeployedError as error:
         if name is None or contexts:
             raise
         raise BevelError(

@@ -158,7 +158,7 @@ def drop_unused_fields(obj: dict[str, Any]) -> dict[str, Any]:
 
 
 class Watcher:
-    """All boards of a run."""
+    """All object caches of a run."""
 
     def __init__(self) -> None:
         self._object_caches: dict[tuple[str, str | None], ObjectCache] = {}

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from typing import Literal
 
 from bevel_tui.network.services import list_ledger_nodes, list_services
-from bevel_tui.platforms.common.quorums import LedgerNode, Quorum, Service
+from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.network import Network
 
@@ -84,12 +84,12 @@ def sees_everybody(peer_counts: Sequence[int | None], node: LedgerNode, nodes: C
     return bool(peer_counts) and all(count is not None and count >= other_count for count in peer_counts)
 
 
-def _is_broken_by(quorum: Quorum, node: LedgerNode, remaining: Collection[LedgerNode]) -> bool:
+def _is_broken_by(quorum: NodeQuorum, node: LedgerNode, remaining: Collection[LedgerNode]) -> bool:
     """Whether the quorum loses a part with the node, and then has too few."""
     return _loses_part(quorum, node, remaining) and not quorum.is_met(remaining)
 
 
-def _loses_part(quorum: Quorum, node: LedgerNode, remaining: Collection[LedgerNode]) -> bool:
+def _loses_part(quorum: NodeQuorum, node: LedgerNode, remaining: Collection[LedgerNode]) -> bool:
     return any(
         part == node if isinstance(part, LedgerNode) else _is_broken_by(part, node, remaining) for part in quorum.parts
     )
@@ -167,10 +167,10 @@ def plan_lanes(services: Iterable[Service], nodes: Sequence[LedgerNode]) -> list
     return list(lanes.values())
 
 
-def _list_quorums(quorum: Quorum) -> Iterable[Quorum]:
+def _list_quorums(quorum: NodeQuorum) -> Iterable[NodeQuorum]:
     yield quorum
     for part in quorum.parts:
-        if isinstance(part, Quorum):
+        if isinstance(part, NodeQuorum):
             yield from _list_quorums(part)
 
 

@@ -30,7 +30,7 @@ class DeployedNetwork:
     unread: tuple[str, ...]
 
 
-class NoNetworkError(BevelError):
+class NotDeployedError(BevelError):
     """No context that can be read has the network."""
 
 
@@ -39,7 +39,7 @@ def find_deployed_network(name: str | None, contexts: Sequence[str], kubeconfig:
     try:
         search = asyncio.run(find_networks(name, [_CLUSTER.sub("", context) for context in contexts], kubeconfig))
     except BevelError as error:
-        raise NoNetworkError(error.code, error.message, details=error.details, remedy=error.remedy) from None
+        raise NotDeployedError(error.code, error.message, details=error.details, remedy=error.remedy) from None
     networks = search.networks
     if not networks:
         raise _describe_no_network(search, name)
@@ -73,15 +73,15 @@ def refuse_mistyped_name(name: str, contexts: Sequence[str], kubeconfig: str | N
         )
 
 
-def _describe_no_network(search: Search, name: str | None) -> NoNetworkError:
+def _describe_no_network(search: Search, name: str | None) -> NotDeployedError:
     """Return the error for a search without a result."""
     details = tuple(f"{context}: {reason}" for context, reason in search.failures.items())
     stopped = next(filter(None, map(find_by_context, search.failures)), None)
     start_remedy = stopped.start_remedy if stopped else None
     if search.is_blind:
         message = "None of the clusters in the kubeconfig can be used."
-        return NoNetworkError(Code.CLUSTER_UNREACHABLE, message, details=details, remedy=start_remedy)
-    return NoNetworkError(
+        return NotDeployedError(Code.CLUSTER_UNREACHABLE, message, details=details, remedy=start_remedy)
+    return NotDeployedError(
         Code.USAGE,
         f"No network {f'named {name} ' if name else ''}was found in your contexts.",
         details=details,

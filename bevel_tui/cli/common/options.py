@@ -258,7 +258,7 @@ def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None
     kubeconfig = ctx.params.get("kubeconfig")
     try:
         deployed = deployed_network.find_deployed_network(name, named_contexts(), kubeconfig)
-    except deployed_network.NoNetworkError as error:
+    except deployed_network.NotDeployedError as error:
         if name is not None and _find_local_copy(name) is not None:
             return
         if name is None or (prefers_deployed and not is_preset and error.code == Code.CLUSTER_UNREACHABLE):

@@ -34,11 +34,11 @@ class LedgerNode:
 
 
 @dataclass(frozen=True, slots=True)
-class Quorum:
+class NodeQuorum:
     """Met if `needed` of its `parts` are. A node is met if it works."""
 
     needed: int
-    parts: tuple[Quorum | LedgerNode, ...]
+    parts: tuple[NodeQuorum | LedgerNode, ...]
 
     def list_nodes(self) -> Iterator[LedgerNode]:
         """The nodes at all levels. A node can occur more than once."""
@@ -65,7 +65,7 @@ class Service:
 
     kind: Literal["consensus", "endorsement", "access"]
     name: str
-    quorum: Quorum
+    quorum: NodeQuorum
     channel: str = ""
     contract: str = ""
 
@@ -81,7 +81,7 @@ def build_consensus(
     """The consensus of the nodes with a role. `count_needed` gets their number."""
     voters = tuple(node for node in nodes if node.role == role)
     name = f"channel {channel}" if channel else "the ledger"
-    return Service("consensus", name, Quorum(count_needed(len(voters)), voters), channel)
+    return Service("consensus", name, NodeQuorum(count_needed(len(voters)), voters), channel)
 
 
 def list_access_services(nodes: Sequence[LedgerNode], role: str) -> list[Service]:
@@ -91,6 +91,6 @@ def list_access_services(nodes: Sequence[LedgerNode], role: str) -> list[Service
         if node.role == role:
             by_organization.setdefault(node.organization, []).append(node)
     return [
-        Service("access", f"the access of {organization} to the ledger", Quorum(1, tuple(own_nodes)))
+        Service("access", f"the access of {organization} to the ledger", NodeQuorum(1, tuple(own_nodes)))
         for organization, own_nodes in by_organization.items()
     ]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from bevel_tui.platforms.common.quorums import LedgerNode, Quorum, Service
+from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.records.network import Network
 
 
@@ -12,6 +12,6 @@ def list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterator[Ser
     """Each notary and each node is a party of its own, so none stands in for another."""
     for node in nodes:
         if node.role == "notary":
-            yield Service("consensus", f"notarization by {node.release}", Quorum(1, (node,)))
+            yield Service("consensus", f"notarization by {node.release}", NodeQuorum(1, (node,)))
         elif node.role == "node":
-            yield Service("access", f"the access of {node.release} to the ledger", Quorum(1, (node,)))
+            yield Service("access", f"the access of {node.release} to the ledger", NodeQuorum(1, (node,)))

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from bevel_tui.platforms.common.quorums import (
     LedgerNode,
-    Quorum,
+    NodeQuorum,
     Service,
     build_consensus,
     count_majority,
@@ -18,7 +18,7 @@ from bevel_tui.platforms.fabric.settings import Chaincode, Channel
 from bevel_tui.platforms.fabric.steps.release_builder import msp_id
 from bevel_tui.records.network import Network
 
-_NEVER_MET = Quorum(1, ())
+_NEVER_MET = NodeQuorum(1, ())
 
 
 def list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterator[Service]:
@@ -46,20 +46,20 @@ def _build_endorsement(
     if chaincode and chaincode.endorsement:
         quorum = _convert_policy(parse_policy(chaincode.endorsement), endorsers)
     else:
-        quorum = Quorum(count_majority(len(channel.participants)), tuple(endorsers.values()))
+        quorum = NodeQuorum(count_majority(len(channel.participants)), tuple(endorsers.values()))
     name = f"{f'chaincode {chaincode.name}' if chaincode else 'endorsement'} on channel {channel.name}"
     return Service("endorsement", name, quorum, channel.name, chaincode.name if chaincode else "")
 
 
-def _build_endorser(nodes: Sequence[LedgerNode], chaincode: Chaincode | None) -> Quorum:
+def _build_endorser(nodes: Sequence[LedgerNode], chaincode: Chaincode | None) -> NodeQuorum:
     """An organization endorses with one of its peers, and with its server of the chaincode if it has one."""
-    peers = Quorum(1, tuple(node for node in nodes if node.role == "peer"))
+    peers = NodeQuorum(1, tuple(node for node in nodes if node.role == "peer"))
     if not (chaincode and chaincode.external and chaincode.external.image):
         return peers
-    return Quorum(2, (peers, *(node for node in nodes if node.release == f"cc-{chaincode.name}")))
+    return NodeQuorum(2, (peers, *(node for node in nodes if node.release == f"cc-{chaincode.name}")))
 
 
-def _convert_policy(policy: Policy | Principal, endorsers: Mapping[str, Quorum]) -> Quorum:
+def _convert_policy(policy: Policy | Principal, endorsers: Mapping[str, NodeQuorum]) -> NodeQuorum:
     if isinstance(policy, Principal):
         return endorsers.get(policy.msp, _NEVER_MET) if can_endorse(policy) else _NEVER_MET
-    return Quorum(policy.needed, tuple(_convert_policy(part, endorsers) for part in policy.parts))
+    return NodeQuorum(policy.needed, tuple(_convert_policy(part, endorsers) for part in policy.parts))

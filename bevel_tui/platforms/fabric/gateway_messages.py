@@ -48,7 +48,7 @@ class Signer:
 
 
 @dataclass(frozen=True, slots=True)
-class Proposal:
+class ChaincodeProposal:
     """A call of a chaincode. `arguments` begin with the function. `endorsers` are MSP ids; without them, the peer chooses."""
 
     channel: str
@@ -58,7 +58,7 @@ class Proposal:
     endorsers: Sequence[str] = ()
 
 
-def make_proposal_request(proposal: Proposal, signer: Signer, nonce: bytes, seconds: int) -> tuple[str, bytes]:
+def make_proposal_request(proposal: ChaincodeProposal, signer: Signer, nonce: bytes, seconds: int) -> tuple[str, bytes]:
     """The transaction's id, and the request for `EVALUATE` or `ENDORSE`. `seconds` is the time since the epoch."""
     transaction = hashlib.sha256(nonce + signer.identity).hexdigest()
     chaincode_id = encode((2, proposal.chaincode))

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable
 from bevel_tui.platforms.fabric.channel_members import name_list
 from bevel_tui.platforms.fabric.contracts.gateway import open_gateway
-from bevel_tui.platforms.fabric.gateway_messages import Proposal
+from bevel_tui.platforms.fabric.gateway_messages import ChaincodeProposal
 from bevel_tui.platforms.fabric.members import hash_public_key
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
 from bevel_tui.protobuf import read_bytes, read_fields, read_text
@@ -42,7 +42,7 @@ async def read_members(network: Network, access: ContractAccess) -> dict[str, di
                 for name in names:
                     with contextlib.suppress(BevelError, KeyError):
                         lists |= read_lists(
-                            name, await gateway.evaluate(Proposal(name, "cscc", ("GetChannelConfig", name)))
+                            name, await gateway.evaluate(ChaincodeProposal(name, "cscc", ("GetChannelConfig", name)))
                         )
                         del unread[name]
     if not lists:

@@ -2,11 +2,28 @@
 
 from __future__ import annotations
 
+import json
+from collections.abc import Mapping
+
 from bevel_tui.platforms.common.platform import Platform
 from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum, QuorumRoles
 from bevel_tui.platforms.ethereum.services import list_services
-from bevel_tui.platforms.quorum.genesis import refusal
+
+#: in KiB [quorum: params/config.go, IsValid]
+_CODE_SIZE = range(24, 129)
+
+
+def _refuse_genesis(data: Mapping[str, str]) -> str | None:
+    """The reason why no node can start with the genesis in this ConfigMap's data. None: there is none."""
+    try:
+        config = json.loads(data["genesis.json"])["config"]
+        sizes = [entry["size"] for entry in config.get("maxCodeSizeConfig") or ()]
+    except (ValueError, KeyError, TypeError, AttributeError):
+        return None
+    wrong = [size for size in sizes if size not in _CODE_SIZE]
+    return f"its maximum code size is {wrong[0]}, but GoQuorum accepts only values from 24 to 128" if wrong else None
+
 
 PLATFORM = Platform(
     name="quorum",
@@ -24,7 +41,7 @@ PLATFORM = Platform(
     proposed_nodes=lambda index, count: {"validators": 0 if index else 4, "members": 1},
     requests={"quorum-node": {"tessera": (50, 10**9), "": (100, 10**9)}},
     only_in_volumes={"quorum-node": {"tessera": "private payloads that no other participant has"}},
-    genesis_refusal=refusal,
+    genesis_refusal=_refuse_genesis,
     volumes={
         "quorum-node": (
             VolumeSize("storage.size", "ledger"),

@@ -2,11 +2,26 @@
 
 from __future__ import annotations
 
+import base64
+import json
+from collections.abc import Mapping
+
 from bevel_tui.platforms.common.platform import Platform, share
 from bevel_tui.platforms.common.quorums import build_consensus, list_access_services
 from bevel_tui.platforms.common.volumes import VolumeSize
-from bevel_tui.platforms.substrate.genesis import refusal
 from bevel_tui.platforms.substrate.settings import Substrate, SubstrateRoles, count_needed_validators
+
+
+def _refuse_genesis(data: Mapping[str, str]) -> str | None:
+    """The reason why no node can start with the genesis in this ConfigMap's data. None: there is none."""
+    if "genesis" not in data:
+        return None
+    try:
+        json.loads(base64.b64decode(data["genesis"]))
+    except ValueError:
+        return "it contains no chain specification"
+    return None
+
 
 PLATFORM = Platform(
     name="substrate",
@@ -33,7 +48,7 @@ PLATFORM = Platform(
     proposed_organizations=("oem", "tierone", "tiertwo", "tierthree", "retailer"),
     steady_blocks=True,
     shell_question=("system_health", "[]"),
-    genesis_refusal=refusal,
+    genesis_refusal=_refuse_genesis,
     volumes={
         "substrate-node": (VolumeSize("storage.size", "ledger"),),
     },

@@ -13,7 +13,7 @@ from bevel_tui.platforms.fabric.contracts.client_files import RUN_CLIENT, read_c
 from bevel_tui.platforms.fabric.contracts.gateway import Committed, PeerGateway, open_gateway
 from bevel_tui.platforms.fabric.contracts.preset_entry import add_to_preset, choose_name
 from bevel_tui.platforms.fabric.definitions.sources import read_versions
-from bevel_tui.platforms.fabric.gateway_messages import Proposal
+from bevel_tui.platforms.fabric.gateway_messages import ChaincodeProposal
 from bevel_tui.platforms.fabric.names import (
     chaincodes,
     channels,
@@ -114,17 +114,17 @@ async def invoke(network: Network, access: ContractAccess, call: ContractCall) -
     )
 
 
-async def _send_test(network: Network, gateway: PeerGateway, channel: str) -> tuple[Proposal, Committed]:
+async def _send_test(network: Network, gateway: PeerGateway, channel: str) -> tuple[ChaincodeProposal, Committed]:
     """A transaction that changes nothing: of the channel's first chaincode if it uses the contract API, or else of the peers' own."""
     chaincode = next((one for one in chaincodes(network) if channel in one.channels), None)
     if chaincode is None:
-        proposal = Proposal(channel, LIFECYCLE, ("QueryChaincodeDefinitions", b""))
+        proposal = ChaincodeProposal(channel, LIFECYCLE, ("QueryChaincodeDefinitions", b""))
         return proposal, await gateway.submit(proposal)
-    proposal = Proposal(channel, chaincode.name, (METADATA,))
+    proposal = ChaincodeProposal(channel, chaincode.name, (METADATA,))
     try:
         await gateway.evaluate(proposal)
     except BevelError:
-        proposal = Proposal(channel, LIFECYCLE, ("QueryChaincodeDefinition", encode((1, chaincode.name))))
+        proposal = ChaincodeProposal(channel, LIFECYCLE, ("QueryChaincodeDefinition", encode((1, chaincode.name))))
     return proposal, await gateway.submit(proposal)
 
 
@@ -171,7 +171,7 @@ def _list_hosts(network: Network, chaincode: Chaincode | None, channel: Channel)
     return next((definition.organizations for definition in definitions if definition.channel == channel.name), ())
 
 
-def _make_proposal(network: Network, call: ContractCall, channel: Channel) -> Proposal:
+def _make_proposal(network: Network, call: ContractCall, channel: Channel) -> ChaincodeProposal:
     if call.contract and not call.function:
         raise BevelError(Code.USAGE, f"A call of {printable(call.contract)} needs the name of a function.")
     for name in call.endorsers:
@@ -179,10 +179,10 @@ def _make_proposal(network: Network, call: ContractCall, channel: Channel) -> Pr
             message = f"{printable(name)} cannot endorse, because it does not participate in channel {channel.name}."
             raise BevelError(Code.USAGE, message, remedy=f"Use one of: {', '.join(channel.participants)}.")
     endorsers = [find_msp_id(list_stated_ids(network), name) for name in dict.fromkeys(call.endorsers)]
-    return Proposal(channel.name, call.contract, (call.function, *call.arguments), call.transient, endorsers)
+    return ChaincodeProposal(channel.name, call.contract, (call.function, *call.arguments), call.transient, endorsers)
 
 
-async def _require_chaincode(network: Network, gateway: PeerGateway, proposal: Proposal) -> None:
+async def _require_chaincode(network: Network, gateway: PeerGateway, proposal: ChaincodeProposal) -> None:
     """A chaincode that the preset lacks can be called if the channel has it, as in an adopted network. Raises BevelError(USAGE)."""
     if any(chaincode.name == proposal.chaincode for chaincode in chaincodes(network)):
         return
@@ -197,12 +197,12 @@ async def _require_chaincode(network: Network, gateway: PeerGateway, proposal: P
 
 async def _read_definitions(gateway: PeerGateway, channel: str) -> dict[str, bytes]:
     """The channel's definitions by name [fabric-protos: peer/lifecycle/lifecycle.proto, QueryChaincodeDefinitionsResult]."""
-    answer = await gateway.evaluate(Proposal(channel, LIFECYCLE, ("QueryChaincodeDefinitions", b"")))
+    answer = await gateway.evaluate(ChaincodeProposal(channel, LIFECYCLE, ("QueryChaincodeDefinitions", b"")))
     return {read_text(definition, 1): definition for definition in read_fields(answer).get(1, ())}
 
 
 def _make_result(
-    access: ContractAccess, proposal: Proposal, organization: Organization, payload: bytes
+    access: ContractAccess, proposal: ChaincodeProposal, organization: Organization, payload: bytes
 ) -> ContractResult:
     return ContractResult(
         contract=proposal.chaincode,

@@ -17,7 +17,7 @@ from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
 from bevel_tui.platforms.fabric import gateway_messages as messages
 from bevel_tui.platforms.fabric.chart_facts import fullname
-from bevel_tui.platforms.fabric.gateway_messages import Endorsed, Proposal, Signer
+from bevel_tui.platforms.fabric.gateway_messages import ChaincodeProposal, Endorsed, Signer
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import VALIDATION_CODES
 from bevel_tui.platforms.fabric.names import fabric_roles
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
@@ -75,12 +75,12 @@ class PeerGateway:
     peer: str
     access: ContractAccess
 
-    async def evaluate(self, proposal: Proposal) -> bytes:
+    async def evaluate(self, proposal: ChaincodeProposal) -> bytes:
         """What the function returns, without a transaction."""
         _, response = await self._propose(messages.EVALUATE, proposal)
         return read_bytes(response, 1, 3)
 
-    async def submit(self, proposal: Proposal) -> Committed:
+    async def submit(self, proposal: ChaincodeProposal) -> Committed:
         """Collect the endorsements, send the transaction to the orderers, and wait until the peer has committed it."""
         transaction, response = await self._propose(messages.ENDORSE, proposal)
         endorsed, channel = messages.read_endorsed(response), proposal.channel
@@ -112,7 +112,7 @@ class PeerGateway:
             )
         return Committed(transaction, block, endorsed)
 
-    async def _propose(self, path: str, proposal: Proposal) -> tuple[str, bytes]:
+    async def _propose(self, path: str, proposal: ChaincodeProposal) -> tuple[str, bytes]:
         """The transaction's id and the response. A proposal changes nothing, so it can be repeated."""
         waited_seconds = 0
         while True:
@@ -127,7 +127,7 @@ class PeerGateway:
             await self.access.pause(1)
             waited_seconds += 1
 
-    def _make_error(self, proposal: Proposal, error: GrpcError) -> BevelError:
+    def _make_error(self, proposal: ChaincodeProposal, error: GrpcError) -> BevelError:
         details = _describe_refusal(error)
         function = proposal.arguments[0]
         subject = f"{printable(function) if isinstance(function, str) else 'a function'} of {proposal.chaincode} on channel {proposal.channel}"

@@ -48,7 +48,7 @@ async def _ask_partners(
 
     def make_request(partner: str) -> bytes:
         arguments, endorsers = ("QueryChaincodeDefinitions", b""), [find_msp_id(ids, partner)]
-        proposal = messages.Proposal(partners[partner], "_lifecycle", arguments, endorsers=endorsers)
+        proposal = messages.ChaincodeProposal(partners[partner], "_lifecycle", arguments, endorsers=endorsers)
         return messages.make_proposal_request(proposal, signer, secrets.token_bytes(24), int(time.time()))[1]
 
     async with connect_grpc(peer, secret["tlscacerts"].decode()) as connection:
