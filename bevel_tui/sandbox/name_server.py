@@ -10,10 +10,13 @@ An address zone answers as sslip.io does: a name with a label such as ``203-0-11
 from __future__ import annotations
 
 import asyncio
+import contextlib
+import socket
 import struct
 import time
 from collections import deque
 from dataclasses import dataclass, field
+from functools import partial
 from typing import TYPE_CHECKING, cast
 
 import dns.exception
@@ -32,6 +35,8 @@ from bevel_tui.records.text import address_names
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
+#: bytes; the checks of a large network send hundreds of queries at once. The system may grant less
+_RECEIVE_BUFFER = 2**21
 SERVER_NAME = "ns1.bevel-tui.sandbox."
 #: seconds for which clients may cache a negative answer (RFC 2308); short, as in zones that people edit
 NEGATIVE_TTL = 60
@@ -293,9 +298,13 @@ class NameServer:
         for _ in range(20):
             self._tcp = await asyncio.start_server(self._serve_tcp, host, port)
             chosen = self._tcp.sockets[0].getsockname()[1]
+            udp_socket = socket.socket(self._tcp.sockets[0].family, socket.SOCK_DGRAM)
             try:
-                self._udp, _ = await loop.create_datagram_endpoint(lambda: _Udp(self), local_addr=(host, chosen))
+                udp_socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, _RECEIVE_BUFFER)
+                udp_socket.bind((host, chosen))
+                self._udp, _ = await loop.create_datagram_endpoint(partial(_Udp, self, udp_socket), sock=udp_socket)
             except OSError:
+                udp_socket.close()
                 # the port that the system chose for TCP is in use for UDP: try another one
                 self._tcp.close()
                 if port:
@@ -333,17 +342,22 @@ def _rrset_values(rrset: dns.rrset.RRset) -> set[str]:
 
 
 class _Udp(asyncio.DatagramProtocol):
-    def __init__(self, server: NameServer) -> None:
+    def __init__(self, server: NameServer, udp_socket: socket.socket) -> None:
         self._server = server
+        self._socket = udp_socket
         self._transport: asyncio.DatagramTransport | None = None
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast("asyncio.DatagramTransport", transport)
 
     def datagram_received(self, data: bytes, addr: tuple[str, int]) -> None:
-        response = self._server.answer(data, "udp", addr[0])
-        if response is not None and self._transport is not None:
-            self._transport.sendto(response, addr)
+        """Answer all waiting queries. asyncio reads one in each turn of the loop, and a large sandbox has long turns."""
+        with contextlib.suppress(OSError):  # no query is left
+            while True:
+                response = self._server.answer(data, "udp", addr[0])
+                if response is not None and self._transport is not None:
+                    self._transport.sendto(response, addr)
+                data, addr = self._socket.recvfrom(65535)
 
 
 def _absolute_name(name: str | dns.name.Name) -> dns.name.Name:

@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import asyncio
+import socket
 from collections.abc import Callable
 from typing import Any
+
+import dns.message
 
 from bevel_tui.network.load import load
 from bevel_tui.network.save import dump
 from bevel_tui.records.gateways.external_dns_annotations import OLD_ANNOTATION
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.name_server import NameServer
 
 Box = Any
 
@@ -27,6 +31,19 @@ def service(name: str, **annotations: str) -> dict[str, Any]:
         "metadata": {"name": name, "namespace": "test", "annotations": annotations},
         "spec": {"type": "LoadBalancer", "ports": [{"port": 80}]},
     }
+
+
+async def test_waiting_queries_are_answered_in_one_turn() -> None:
+    server = NameServer()
+    await server.start()
+    host, _, port = server.address.partition(":")
+    with socket.socket(type=socket.SOCK_DGRAM) as client:
+        for number in range(50):
+            client.sendto(dns.message.make_query(f"host{number}.example.test", "A").to_wire(), (host, int(port)))
+        while not server.queries:
+            await asyncio.sleep(0)
+    await server.stop()
+    assert len(server.queries) == 50
 
 
 async def test_external_dns_follows_its_annotation(box: Box) -> None:
