@@ -282,7 +282,7 @@ def hang_system_pod(target: Target, namespace: str, selector: str, *words: str) 
 def hang_gateway(target: Target) -> AbstractContextManager[tuple[str, ...]]:
     namespace, _, name = target.find_endpoint(target.entry).gateway.partition("/")
     labels = target.read(target.entry.cluster, namespace, "service", name)["spec"]["selector"]
-    return hang_system_pod(target, namespace, ",".join(map("=".join, labels.items())), f"Service {name}")
+    return hang_system_pod(target, namespace, ",".join(map("=".join, labels.items())), f"Service {name}", "GW-DOWN")
 
 
 @contextmanager

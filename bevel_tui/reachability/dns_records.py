@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import ipaddress
 from collections.abc import Sequence
+from functools import lru_cache
 
 from bevel_tui.reachability.gateway_addresses import choose_addresses
 from bevel_tui.reachability.gateway_addresses import is_ip as is_ip  # noqa: PLC0414 - a re-export
@@ -15,6 +16,7 @@ from bevel_tui.records.events import DnsRecord
 from bevel_tui.records.gateways.external_dns_annotations import list_names
 
 
+@lru_cache(maxsize=4096)
 def normalize_address(address: str) -> str:
     """The canonical form of an address or host name, for comparison."""
     return str(ipaddress.ip_address(address)) if is_ip(address) else address.rstrip(".").lower()

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import ipaddress
 from collections.abc import Sequence
+from functools import lru_cache
 
 #: RFC 1918, 4193 and 6598, link-local and loopback. Python's `is_private` also has the ranges for documentation.
 _PRIVATE_NETWORKS = tuple(
@@ -20,6 +21,7 @@ _PRIVATE_NETWORKS = tuple(
 _PRIVATE_SUFFIXES = (".internal", ".local", ".lan", ".corp", ".home.arpa")
 
 
+@lru_cache(maxsize=4096)  # the matrix of a large network compares each host for every pair of clusters
 def is_ip(text: str) -> bool:
     """Whether `text` is an IPv4 or IPv6 address."""
     try:

@@ -205,3 +205,18 @@ def test_halted_node_is_quoted_rather_than_its_sidecar():
     description = describe_cluster(objects, logs=logs, checks=(halted(7),))
     assert "odd round" in description
     assert "odd helper" not in description
+
+
+@pytest.mark.parametrize(("line", "is_quoted"), [("ERROR odd database", False), ("ERROR odd certificate", True)])
+def test_only_a_log_about_tls_explains_a_wrong_certificate(line, is_quoted):
+    check = failed_check("tls-handshake", "tls-wrong-name", "issued for another name", "node.east.example.test:443")
+    description = describe_cluster(build.behind_gateway(), logs={NODE_LOG: (line,)}, checks=(check,))
+    assert ("odd" in description) == is_quoted
+
+
+@pytest.mark.parametrize(("created_ago", "is_quoted"), [(30, False), (600, True)])
+def test_complaint_about_an_object_ends_with_its_creation(created_ago, is_quoted):
+    objects = build.behind_gateway()
+    objects["Service"][0]["metadata"]["creationTimestamp"] = build.at(created_ago)
+    line = f'{build.at(120)} ERROR odd status err="Service \\"gateway\\" not found"'
+    assert ("odd" in describe_cluster(objects, logs={GATEWAY_LOG: (line,)}, checks=(NO_ANSWER,))) == is_quoted

@@ -336,3 +336,14 @@ def test_a_missing_right_for_the_relay_raises_a_doubt():
     snapshot = relay(take(describe(*TWO), HEALTHY), ("peer0 of carrier", "maker", "unasked"))
     (line,) = list_ledger_lines(snapshot)
     assert line.status == "warning" and "no right" in line.summary
+
+
+def test_a_wrong_name_on_the_path_precedes_other_names():
+    network = describe(*TWO)
+    (wrong,) = (
+        check.model_copy(update={"code": "dns-wrong"}) for check in fail_check(network, "dns-address", "carrier")
+    )
+    hosts = {e.host for e in network.endpoints if e.organization == "carrier"} - {wrong.target}
+    missing = [wrong.model_copy(update={"id": "dns-resolves", "code": "dns-missing", "target": host}) for host in hosts]
+    roots = diagnose(replace(take(network, HEALTHY), checks=(*missing, wrong))).roots
+    assert [root.code for root in roots] == ["DNS-WRONG", "DNS-RECORD"]

@@ -64,7 +64,7 @@ async def ask_program(client: KubeClient, namespace: str, pod: str, program: Pro
             )
         except (TimeoutError, OSError):
             return Reply("unasked", f"the cluster did not forward a port within {seconds:g} s")
-        started = time.monotonic()
+        started = _read_waiting_time()
         try:
             page = await _send_request(Target("localhost", local_port, "127.0.0.1", Dialer(), seconds), program)
         except (ProbeError, OSError) as error:
@@ -72,7 +72,12 @@ async def ask_program(client: KubeClient, namespace: str, pod: str, program: Pro
                 return Reply("silent", f"no answer on port {program.port} within {seconds:g} s")
             # sandboxed runtimes such as gVisor refuse forwarded ports of programs that work
             return Reply("unasked", f"the forwarded port {program.port} was closed")
-        return Reply("answers", page=page, seconds=time.monotonic() - started)
+        return Reply("answers", page=page, seconds=_read_waiting_time() - started)
+
+
+def _read_waiting_time() -> float:
+    """A clock that stops while this thread computes, because that delays answers without any fault of the cluster."""
+    return time.monotonic() - time.thread_time()
 
 
 async def _send_request(target: Target, program: Program) -> str:
@@ -92,8 +97,19 @@ async def ask_nodes(snapshot: Snapshot, network: NetworkFacts, clients: Mapping[
     if shape is None or shape.metrics is None:
         return NodeAnswers()
     seconds = shape.network.probe.timeout
-    asker = _Asker(network.name, shape.metrics, clients, seconds)
     states = [state for state in list_node_states(snapshot, network) if state.pod and state.cluster in clients]
+    # one slow moment must not hide a hung program
+    for _ in range(2):
+        asker = _Asker(network.name, shape.metrics, clients, seconds)
+        answers, slow = await _ask_all(asker, states)
+        judged = [_doubt_silence(answer, slow) for answer in answers]
+        if judged == answers:
+            break
+    return NodeAnswers(tuple(judged), tuple(one for several in asker.figures.values() for one in several))
+
+
+async def _ask_all(asker: _Asker, states: Sequence[NodeState]) -> tuple[list[ProgramAnswer], dict[str, str]]:
+    """The answers, and the cluster of each organization where an answer took over half of the timeout."""
     questions = [(state, program) for state in states for program in state.programs]
     tasks = [asyncio.ensure_future(asker.ask(state, program)) for state, program in questions]
     relays = [asyncio.ensure_future(asker.ask_partners(state)) for state in states]
@@ -109,13 +125,11 @@ async def ask_nodes(snapshot: Snapshot, network: NetworkFacts, clients: Mapping[
         await asyncio.gather(*tasks, *relays, return_exceptions=True)
     answers, slow_clusters = [answer for several in relayed for answer in several], set()
     for (state, program), reply in zip(questions, replies, strict=True):
-        names = (network.name, state.node.organization, state.node.release, program.name)
+        names = (asker.network, state.node.organization, state.node.release, program.name)
         answers.append(ProgramAnswer(*names, state=reply.state, detail=reply.detail, start=state.start))
-        if reply.seconds > seconds / 2:
+        if reply.seconds > asker.seconds / 2:
             slow_clusters.add(state.cluster)
-    slow = {state.node.organization: state.cluster for state in states if state.cluster in slow_clusters}
-    answers = [_doubt_silence(answer, slow) for answer in answers]
-    return NodeAnswers(tuple(answers), tuple(one for several in asker.figures.values() for one in several))
+    return answers, {state.node.organization: state.cluster for state in states if state.cluster in slow_clusters}
 
 
 def _doubt_silence(answer: ProgramAnswer, slow: Mapping[str, str]) -> ProgramAnswer:
@@ -130,7 +144,7 @@ class _Asker:
     """Collects the newest figures of each node, by the id of the node."""
 
     def __init__(self, network: str, metrics: NodeMetrics, clients: Mapping[str, KubeClient], seconds: float) -> None:
-        self._network, self._metrics, self._clients, self._seconds = network, metrics, clients, seconds
+        self.network, self._metrics, self._clients, self.seconds = network, metrics, clients, seconds
         self._limit = asyncio.Semaphore(_AT_ONCE)
         self.figures: dict[str, tuple[LedgerFigures, ...]] = {}
 
@@ -138,9 +152,9 @@ class _Asker:
         node = state.node
         async with self._limit:
             asked = time.time()
-            reply = await ask_program(self._clients[state.cluster], node.namespace, state.pod, program, self._seconds)
+            reply = await ask_program(self._clients[state.cluster], node.namespace, state.pod, program, self.seconds)
         if reply.page and program.port == self._metrics.port:
-            blank = LedgerFigures(state.cluster, node.organization, node.release, network=self._network, asked=asked)
+            blank = LedgerFigures(state.cluster, node.organization, node.release, network=self.network, asked=asked)
             earlier = {(one.channel, one.height): one.asked - one.since for one in self.figures.get(node.id, ())}
             self.figures[node.id] = tuple(
                 replace(one, since=asked - earlier.get((one.channel, one.height), asked))
@@ -153,14 +167,14 @@ class _Asker:
         relay, node = self._metrics.relay, state.node
         if relay is None or node.role != relay.role or not (partners := relay.list_partners(node.organization)):
             return []
-        blank = ProgramAnswer(self._network, node.organization, node.release, node.role, "unasked", start=state.start)
+        blank = ProgramAnswer(self.network, node.organization, node.release, node.role, "unasked", start=state.start)
         try:
             failures = await self._pass_on(state, relay)
         except ApiError as error:
             is_denied = error.status == 403
             detail = f"you lack the right to get Secrets in namespace {node.namespace}" if is_denied else error.message
         except (ProbeError, OSError) as error:
-            detail = str(error) or f"no answer within {self._seconds:g} s"
+            detail = str(error) or f"no answer within {self.seconds:g} s"
         else:
             return [
                 replace(blank, partner=name, state="silent" if failure else "answers", detail=failure)
@@ -172,14 +186,14 @@ class _Asker:
         """Empty if the node has no usable Secret, or if ports cannot be forwarded, which its programs report."""
         node, client = state.node, self._clients[state.cluster]
         async with self._limit, AsyncExitStack() as stack:
-            async with asyncio.timeout(self._seconds):
+            async with asyncio.timeout(self.seconds):
                 try:
                     port = await stack.enter_async_context(forward_port(client, node.namespace, state.pod, relay.port))
                 except ApiError:
                     return {}
                 ref = ObjectRef("v1", "Secret", relay.secret.format(release=node.release), node.namespace)
                 data = (await client.get(ref) or {}).get("data") or {}
-            target = Target(f"{node.release}.{node.namespace}", port, "127.0.0.1", Dialer(), self._seconds)
+            target = Target(f"{node.release}.{node.namespace}", port, "127.0.0.1", Dialer(), self.seconds)
             try:
                 return await relay.ask(node, {key: base64.b64decode(value) for key, value in data.items()}, target)
             except (KeyError, ValueError):

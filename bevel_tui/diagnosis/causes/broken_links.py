@@ -16,6 +16,7 @@ from bevel_tui.diagnosis.health.model import BrokenLink, Health
 from bevel_tui.diagnosis.logs.log_lines import find_age, is_error, is_failure
 from bevel_tui.diagnosis.rules.dependencies import Dependency, Needs, locate_finding, parse_key
 from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS
+from bevel_tui.diagnosis.rules.reachability import choose_finding_code
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
@@ -158,8 +159,10 @@ def _set_cause(linked: dict[str, Finding], finding: Finding, cause: Finding | No
 def _find_cause(needs: Needs, findings: Mapping[str, Finding], broken: BrokenLink) -> Finding | None:
     """The root cause of a broken link. None if only a complaint describes it, or if it is a normal wait."""
     state = broken.state
-    if broken.host:
+    if broken.check is not None:
         candidates = [f for f in findings.values() if f.kind == "Host" and f.name.partition(":")[0] == broken.host]
+        about_domain = ("Domain", broken.check.cluster, choose_finding_code(broken.check))
+        candidates += [f for f in findings.values() if (f.kind, f.cluster, f.code) == about_domain]
     else:
         candidates = _list_blamed(needs, findings, [parse_key(state.cluster, key) for key in state.workloads])
     roots = (_find_root(findings, candidate) for candidate in candidates if candidate.severity == "error")

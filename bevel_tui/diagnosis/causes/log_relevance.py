@@ -34,6 +34,9 @@ from bevel_tui.records.snapshot import Snapshot
 _PODS = 2
 #: HAProxy reports that a backend does not answer
 _LOST_BACKEND = re.compile(r"has no server available|Server \S+ is DOWN")
+_ABOUT_TLS = re.compile(r"cert|tls|ssl|secret|x509|\bkey|\bpem\b|\bcrt\b", re.IGNORECASE)
+#: the codes of checks that got a certificate
+_WRONG_CERTIFICATE = frozenset({"tls-wrong-name", "tls-other-ca", "tls-expired"})
 
 
 def is_noise_for(needs: Needs, candidate: Finding, problem: Finding) -> bool:
@@ -67,7 +70,12 @@ def _is_single_remark(line: str) -> bool:
 
 
 def _is_contradicted(needs: Needs, log: Finding, failure: Finding) -> bool:
-    """Whether a failed check rules out a log: it has not come as far as this pod, or has reached a backend that was down."""
+    """Whether a failed check rules out a log: it has not come as far as this pod, or has reached a backend that was down.
+
+    A server that presents the wrong certificate runs, so only what it logs about TLS can explain that.
+    """
+    if failure.code == "TLS-SERVED" and failure.facts.check_code in _WRONG_CERTIFICATE:
+        return not any(map(_ABOUT_TLS.search, log.evidence))
     if failure.kind == "Ledger":
         return _LOST_BACKEND.search(find_main_error(log.evidence)) is not None
     return failure.code == "NET-CLOSED" and needs.is_ledger_pod(locate_finding(log))

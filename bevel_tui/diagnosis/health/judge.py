@@ -87,9 +87,10 @@ def _judge_paths(
 ) -> Health:
     # nodes of different ledgers refuse each other over a link that works
     has_two_ledgers = bool(list_other_ledgers(snapshot))
-    links, unreached = tuple(find_broken_links(snapshot, network, shape, states)), find_unreached(snapshot, states)
+    links = tuple(find_broken_links(snapshot, network, shape, states))
     # a link that is broken for this machine, too, is nearer to the ledger than the network between the clusters
     obstructed = {broken.state.node.organization for broken in links if broken.host}
+    unreached = find_unreached(snapshot, states, obstructed)
     unexplained = frozenset(partners for partners in unreached if partners[1] not in obstructed)
     cuts = find_cuts(snapshot, shape, states) | find_unreached_clusters(states, unexplained)
     if has_two_ledgers:
@@ -113,11 +114,14 @@ def _judge_paths(
             has_grown_rounds=has_grown_rounds,
         )
     if organizations and len(health.blocked) == len(organizations):
-        reason = organizations[health.blocked[0]].reason
+        reason = _describe_fault(health) if links and unreached else organizations[health.blocked[0]].reason
         if links and {broken.link for broken in links} <= LOCAL_LINKS and not unreached:
             return replace(health, answer="unknown", reason=f"this machine reaches no node: {reason}")
         return replace(health, answer="no", reason=reason)
-    if doubts := [verdict.reason for _, verdict in services if verdict.answer == "unknown"]:
+    doubts = [verdict.reason for _, verdict in services if verdict.answer == "unknown"]
+    if organizations and health.blocked and all(verdict.answer != "yes" for verdict in organizations.values()):
+        doubts += (verdict.reason for verdict in organizations.values() if verdict.answer == "unknown")
+    if doubts:
         reasons = (doubts[0], _describe_fault(health)) if cuts or links else doubts[:1]
         return replace(health, answer="unknown", reason="; ".join(reasons))
     return replace(health, reason=_describe_restriction(health))
@@ -158,7 +162,8 @@ def _judge_organization(
     elif not any(state.is_working for state in usable):
         verdicts.append(Verdict("unknown", describe_unasked(usable)))
     elif untested := _list_untested(usable):
-        verdicts.append(Verdict("unknown", f"its way to {untested[0].partner} is not proved ({untested[0].detail})"))
+        way = f"the way from {organization} to {untested[0].partner}"
+        verdicts.append(Verdict("unknown", f"{way} is not proved ({untested[0].detail})"))
     return min(verdicts, key=rank_verdict, default=YES)
 
 

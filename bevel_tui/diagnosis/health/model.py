@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.records.checks import CheckResult
 
 Answer = Literal["yes", "no", "unknown"]
 #: from the client to the ledger. ``blocks``: the node runs, but does not get the new blocks
@@ -27,12 +28,13 @@ _NAMED = 3
 
 @dataclass(frozen=True, slots=True)
 class BrokenLink:
-    """The broken link on the path to a node. `reason` is a clause. `host` is set for the links that checks have tested."""
+    """The broken link on the path to a node. `reason` is a clause. `host` and `check` are set if a check has found it."""
 
     link: Link
     state: NodeState = field(repr=False)
     reason: str
     host: str = ""
+    check: CheckResult | None = field(default=None, repr=False)
 
 
 @dataclass(frozen=True, slots=True)

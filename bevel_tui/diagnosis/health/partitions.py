@@ -8,7 +8,7 @@ proves nothing.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Container, Iterable, Iterator, Sequence
 from itertools import permutations, product
 from typing import NamedTuple
 
@@ -108,10 +108,17 @@ def find_cuts(snapshot: Snapshot, shape: LedgerShape, states: Sequence[NodeState
     return frozenset(cuts)
 
 
-def find_unreached(snapshot: Snapshot, states: Sequence[NodeState]) -> frozenset[Partners]:
-    """The organizations of which no node gets an answer from another, although all nodes of that role there may work."""
+def find_unreached(snapshot: Snapshot, states: Sequence[NodeState], obstructed: Container[str]) -> frozenset[Partners]:
+    """The organizations of which no node gets an answer from another.
+
+    A partner's node that is down or has just started explains that, unless checks have found the way to it `obstructed`.
+    """
     outcomes: dict[Partners, set[str]] = {}
-    starting = {(s.node.organization, s.node.role) for s in states if s.state == "down" or s.settled > snapshot.taken}
+    starting = {
+        (state.node.organization, state.node.role)
+        for state in states
+        if state.state == "down" or (state.settled > snapshot.taken and state.node.organization not in obstructed)
+    }
     for state in states:
         if state.state == "ready" and state.settled <= snapshot.taken:
             for answer in (one for one in state.relayed if (one.partner, state.node.role) not in starting):

@@ -48,7 +48,7 @@ def find_broken_links(
                     if link == "gateway"
                     else f"the {link} of {state.node} fails"
                 )
-                yield BrokenLink(link, state, f"{clause} ({check.summary.rstrip('.')})", endpoint.host)
+                yield BrokenLink(link, state, f"{clause} ({check.summary.rstrip('.')})", endpoint.host, check)
 
 
 def list_other_ledgers(snapshot: Snapshot) -> list[CheckResult]:

@@ -112,7 +112,7 @@ def report_failed_checks(snapshot: Snapshot) -> Iterator[Finding]:
     waiting -= {name for is_begun, names in networks if is_begun for name in names}
     results_by_subject: dict[tuple[str, str, str, str | None, str], list[CheckResult]] = {}
     for result in snapshot.checks:
-        code = _finding_code(result)
+        code = choose_finding_code(result)
         if code is not None and (result.cluster not in waiting or result.code in _LASTING):
             results_by_subject.setdefault(
                 (code, result.cluster, *_subject_of_check(snapshot, result, code)), []
@@ -123,7 +123,8 @@ def report_failed_checks(snapshot: Snapshot) -> Iterator[Finding]:
         first = results[0]
         names = tuple(dict.fromkeys(result.target for result in results))
         subject = f"{len(names)} names under {name}" if kind == "Domain" and len(names) > 1 else first.target
-        cause = f"{subject}: {first.summary.rstrip('.')}."
+        summary = first.summary.rstrip(".")
+        cause = f"{summary}." if summary.startswith(f"{subject} ") else f"{subject}: {summary}."
         facts = read_check_facts(first)
         more = [f"names: {', '.join(names[:6])}{' ...' if len(names) > 6 else ''}"] if len(names) > 1 else []
         remedy, command = first.remedy or NO_REMEDY + " Check the logs of the components involved.", first.command
@@ -173,7 +174,7 @@ def is_outdated(snapshot: Snapshot, result: CheckResult, seconds_ago: float) -> 
 
     False in the first seconds after the start, when the diagnosis treats the failure as part of a rollout.
     """
-    code = _finding_code(result)
+    code = choose_finding_code(result)
     if code not in ANSWERS:
         return False
     blames = _blamed_objects(*_subject_of_check(snapshot, result, code))
@@ -326,7 +327,8 @@ def _severity_of_checks(results: Iterable[CheckResult]) -> Severity | None:
     return None if any(result.status == "failed" for result in results) else "warning"
 
 
-def _finding_code(result: CheckResult) -> str | None:
+def choose_finding_code(result: CheckResult) -> str | None:
+    """The code of the finding for a check. None if the check has passed, or if another rule reports its problem."""
     if result.id in _ELSEWHERE or result.category == "exposure":
         return None
     code = result.code or ""

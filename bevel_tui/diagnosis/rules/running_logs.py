@@ -18,6 +18,7 @@ from bevel_tui.diagnosis.logs.log_lines import (
     CALM,
     QUOTED,
     extract_message,
+    find_age,
     is_complaint,
     is_ended_warning,
     is_single_warning,
@@ -35,7 +36,7 @@ from bevel_tui.diagnosis.messages.main_error import (
     find_main_error,
     quote_details,
 )
-from bevel_tui.diagnosis.object_fields import containers, find_service_pods, quote
+from bevel_tui.diagnosis.object_fields import age, containers, find_service_pods, quote
 from bevel_tui.diagnosis.relations.rollouts import SETTLED, is_newly_ready, is_starting
 from bevel_tui.diagnosis.rules.log_patterns import list_objects_behind
 from bevel_tui.diagnosis.rules.storage import advise_on_full_disk, build_resize_arguments
@@ -50,6 +51,8 @@ _AHEAD, _MADE = 20, 5
 
 #: age in seconds of the oldest lines that are read
 RECENT = 300
+#: controller-runtime's error for an object that its cache lacks, also inside a quoted text
+_NOT_FOUND = re.compile(r'\b(?P<kind>[A-Z]\w{1,60}) \\?"(?P<name>[\w.-]{1,253})\\?" not found')
 _SERVICE_LOOKUP = re.compile(
     r"dial tcp: lookup (?P<service>[\w-]+)\.(?P<namespace>[\w-]+)(?:\.svc\S*)?(?: on \S+)?: no such host"
 )
@@ -113,7 +116,18 @@ def _list_lasting_complaints(lines: tuple[str, ...], now: float) -> list[str]:
 def _is_unrelated(snapshot: ClusterSnapshot, line: str) -> bool:
     # gRPC keeps trying to connect, so a lookup that no longer fails has succeeded
     has_recovered = "while dialing" in line and is_ended_warning(line, snapshot.now)
-    return has_recovered or _is_early_lookup(snapshot, line) or is_about_other_namespace(snapshot, line)
+    is_past = has_recovered or _is_early_lookup(snapshot, line) or _misses_newer_object(snapshot, line)
+    return is_past or is_about_other_namespace(snapshot, line)
+
+
+def _misses_newer_object(snapshot: ClusterSnapshot, line: str) -> bool:
+    """Whether a line says that an object is missing, and an object of that kind and name was created afterwards."""
+    match = _NOT_FOUND.search(line)
+    line_age = find_age(line, snapshot.now) if match else None
+    if match is None or line_age is None:
+        return False
+    namesakes = (obj for obj in snapshot.of(match["kind"]) if get_name(obj) == match["name"])
+    return any(age(snapshot, obj["metadata"].get("creationTimestamp")) < line_age for obj in namesakes)
 
 
 def _is_early_lookup(snapshot: ClusterSnapshot, line: str) -> bool:

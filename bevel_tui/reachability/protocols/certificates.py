@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import hashlib
 import ssl
+import warnings
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
@@ -56,7 +57,9 @@ def read(der: bytes) -> ServerCertificate:
 
     fingerprint = hashlib.sha256(der).hexdigest()
     try:
-        parsed = x509.load_der_x509_certificate(der)
+        # HAProxy Ingress serves a default certificate with the serial number 0, about which the library warns
+        with warnings.catch_warnings(action="ignore"):
+            parsed = x509.load_der_x509_certificate(der)
         names: list[str] = []
         try:
             extension = parsed.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
