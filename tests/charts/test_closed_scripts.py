@@ -70,6 +70,17 @@ def test_corda_node_configures_and_stores_from_variables(tmp_path: Path) -> None
     assert base64.b64decode(json.loads(call.partition(" -p ")[2])["data"]["sslkeystore.jks"]) == b"sslkeystore"
 
 
+def test_notary_registers_again_until_the_network_map_accepts(tmp_path: Path) -> None:
+    _, objects = render("corda-one-cluster", tmp_path, "corda-node")
+    (tmp_path / "nodeInfo-AB").write_text("signed")
+    (tmp_path / "curl").write_text('#!/bin/sh\necho >> requests\n[ "$(wc -l < requests)" -ge 6 ] && echo OK\n')
+    (tmp_path / "curl").chmod(0o755)
+    script = find_script(objects, "corda-logs").replace("/tmp/done", "done")
+    run(script, tmp_path, "sleep", BASE_DIR=str(tmp_path))
+    assert len((tmp_path / "requests").read_text()) == 6, "three logins and three registrations"
+    assert (tmp_path / "notaryregistered").exists()
+
+
 @pytest.mark.parametrize(("file", "printed"), [("nodeInfo-AB", "c2lnbmVk"), ("notaryregistered", "registered")])
 def test_notary_of_a_member_prints_its_description(tmp_path: Path, file: str, printed: str) -> None:
     _, objects = render("corda-one-cluster", tmp_path, "corda-node", with_everything=True)

@@ -361,3 +361,17 @@ def test_a_node_that_runs_is_not_upgraded_for_its_registration() -> None:
     assert REGISTRATION_CHECKED in step.patches
     (form,) = step.earlier
     assert (form.values, REGISTRATION_CHECKED in form.patches, form.correction) == (step.values, False, "")
+
+
+def test_pod_of_a_members_notary_does_not_wait_for_it() -> None:
+    """It starts only after its registration, for which its release must be ready."""
+    roles = {"notaries": 1, "nodes": 1}
+    members = [{"name": name, "cluster": "east", "corda": roles} for name in ("supplychain", "manufacturer")]
+    wanted = network(OPEN, organizations=members)
+    waiting_releases = {
+        step.release
+        for step in releases(wanted).values()
+        if step.chart == "corda-node" and "startupProbe" in step.values["global"]["containerChanges"]["node"]
+    }
+    assert {NOTARY, NODE} <= waiting_releases
+    assert "notary-manufacturer-1" not in waiting_releases

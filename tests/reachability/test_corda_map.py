@@ -8,6 +8,7 @@ from collections.abc import AsyncIterator
 import pytest
 from aiohttp import web
 
+from bevel_tui.platforms.corda.network_map_documents import find_documents
 from bevel_tui.platforms.corda.probes import check_listed_nodes
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
@@ -56,6 +57,12 @@ async def ask(target: Target) -> str:
 
 async def test_a_complete_map_is_well(served: tuple[Map, Target]) -> None:
     assert await ask(served[1]) == "the network map lists all 3 nodes and the notary"
+
+
+def test_a_name_inside_another_finds_its_own_document() -> None:
+    names = [NOTARY, NOTARY.replace("Notary", "Notary 2")]
+    documents = {name: Map.serialized(name) for name in reversed(names)}
+    assert find_documents(names, list(documents.values())) == documents
 
 
 async def test_a_node_that_the_map_lacks_is_named(served: tuple[Map, Target]) -> None:

@@ -26,6 +26,7 @@ NS, MAKER = "supplychain-ns", "manufacturer-ns"
 ENT, MAKER_ENT = "supplychain-ent", "manufacturer-ent"
 NOTARY, NODE = "notary-supplychain-1", "node-manufacturer-1"
 NOTARY_NAME = "O=Supplychain,OU=Notary,L=51.50/-0.13/London,C=GB"
+SERVICE_NAME = NOTARY_NAME.replace("OU=Notary", "OU=Notary Service")
 MAKER_NAME = "O=Manufacturer,OU=Manufacturer,L=47.38/8.54/Zurich,C=CH"
 
 Change = Callable[[dict[str, Any]], dict[str, Any] | None]
@@ -104,7 +105,7 @@ async def test_the_whole_network(rehearse: Any) -> None:
         assert root_in(node["network-map-truststore.jks"]) == root
         assert {"nodekeystore.jks", "sslkeystore.jks", "truststore.jks", "node.crt", "node.key"} < set(node)
         found = zone(run, EAST, NS)
-        assert found.notaries == {NOTARY_NAME}
+        assert found.notaries == {SERVICE_NAME}
         assert found.nodes[MAKER_NAME] == (f"{NODE}.{MAKER}:10002", f"{NODE}.west.example.test:15010")
         assert len(found.nodes) == len(found.identities) == 3
         await run.logged(EAST, f"corda-node-{NOTARY}", "Registered notary with Networkmap successfully")
@@ -254,18 +255,24 @@ async def test_a_legal_name_that_corda_refuses(rehearse: Any) -> None:
         await run.logged(MAIN, f"corda-node-{NODE}-0", 'for path: "myLegalName": value does not comply')
 
 
-async def test_a_notary_that_the_network_map_does_not_let_in(rehearse: Any) -> None:
-    """it goes on, and is no notary."""
+async def test_a_notary_repeats_a_failed_registration(rehearse: Any) -> None:
     async with rehearse(ONE) as run:
         run.spoil = spoiling(
             "StatefulSet",
             f"corda-node-{NOTARY}",
             NS,
-            lambda o: texts(o, "NMS_USER_PASSWORD=${NMS_PASSWORD}", "NMS_USER_PASSWORD=admin"),
+            lambda o: texts(o, f"url=http://supplychain-nms.{NS}", f"url=http://late-nms.{NS}"),
         )
-        await run.run(until=f"{MAIN}/{NS}/{NOTARY}")
+        installed = asyncio.create_task(run.run(until=f"{MAIN}/{NS}/{NOTARY}"))
         await run.logged(MAIN, f"corda-node-{NOTARY}-0", "Response from NMS is not ok")
-        assert zone(run, MAIN, NS).notaries == set()
+        assert not installed.done()
+        service = await run.box.get(run.contexts[MAIN], "Service", "supplychain-nms", NS)
+        spec = {key: service["spec"][key] for key in ("selector", "ports")}
+        await run.create(
+            run.contexts[MAIN], {**service, "metadata": {"name": "late-nms", "namespace": NS}, "spec": spec}
+        )
+        await installed
+        assert zone(run, MAIN, NS).notaries == {SERVICE_NAME}
 
 
 async def test_a_node_starts_only_with_a_network_map(rehearse: Any) -> None:

@@ -17,6 +17,9 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import Endpoint
 
+#: seconds for the start of doorman, network map and the nodes whose pods are ready before they listen
+_START = 300.0
+
 
 async def _probe_network_map(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
     return await network_map(target, trust, over_tls=endpoint.over_tls)
@@ -75,6 +78,7 @@ CHECKS = Checks(
     nodes=_choose_questions,
     asked_again=lambda network: frozenset({"network-map"} if _has_several_clusters(network) else ()),
     common=_describe_ledger,
+    start=_START,
     no_transaction="only CorDapps create transactions in a Corda network, and bevel-tui does not start their flows",
     probes={"network-map": ProtocolProbe(_probe_network_map), "doorman": ProtocolProbe(_probe_doorman)},
     exposure_probes={"network-map": _probe_administration, "doorman": _probe_administration},

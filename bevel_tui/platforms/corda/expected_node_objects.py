@@ -13,7 +13,9 @@ DB_IMAGE = "ghcr.io/hyperledger/h2:2018"
 REGISTRATION_CHECKED = "corda-registration-checked"
 #: patch: an init container stores the keys, and a notary that does not register itself prints its description
 TOKENLESS_LOGS = "corda-tokenless-logs"
-STORE_KEYS_CONTAINER, NODE_INFO_CONTAINER = "store-keys", "node-info"
+#: patch: a notary repeats its registration until the network map accepts it
+NOTARY_RETRY = "corda-notary-retry"
+NODE_CONTAINER, STORE_KEYS_CONTAINER, NODE_INFO_CONTAINER = "node", "store-keys", "node-info"
 
 
 def node(chart: Chart) -> list[MutableObject]:
@@ -81,15 +83,16 @@ def _make_node(chart: Chart, name: str) -> MutableObject:
     work = {"node-volume": "/base/corda", "certificates": "/base/corda/certificates"}
     conf = {"nodeconf": "/base/corda/node.conf#node.conf"}
     scripts = {"scripts-volume": "/scripts/bevel-vault.sh#bevel-vault.sh"}
+    corda = manifest_builders.container(
+        NODE_CONTAINER,
+        image,
+        script=["java -jar ${CORDA_HOME}/corda.jar --base-directory=${BASE_DIR}"],
+        env=manifest_builders.env({"BASE_DIR": "/base/corda"}),
+        mounts={**work, **conf, **trust_mounts},
+        ports={"p2p": 10002, "rpc": 10003, "rpcadmin": 10005},
+    )
     containers = [
-        manifest_builders.container(
-            "node",
-            image,
-            script=["java -jar ${CORDA_HOME}/corda.jar --base-directory=${BASE_DIR}"],
-            env=manifest_builders.env({"BASE_DIR": "/base/corda"}),
-            mounts={**work, **conf, **trust_mounts},
-            ports={"p2p": 10002, "rpc": 10003, "rpcadmin": 10005},
-        ),
+        {**corda, "livenessProbe": {"tcpSocket": {"port": 10002}, "initialDelaySeconds": 65, "periodSeconds": 30}},
         manifest_builders.container(
             "corda-logs",
             shared_charts.ALPINE,
@@ -194,6 +197,11 @@ def _after_start(chart: Chart) -> list[str]:
         f"NMS_USER_PASSWORD={password}",
         f"url={url}",
         f"section=/admin/api/notaries/{kind}",
+        *(
+            ["[ -e ${BASE_DIR}/notaryregistered ] || { sleep 10; continue; }"]
+            if NOTARY_RETRY in chart.step.patches
+            else []
+        ),
         last_line,
     ]
 

@@ -7,7 +7,7 @@ from collections.abc import AsyncGenerator, Mapping
 from contextlib import aclosing
 
 from bevel_tui.platforms.common.access.ledger_access import LedgerAccess, NodeAccess, PodUnavailable
-from bevel_tui.platforms.corda.names import NODE_CHARTS, legal_name
+from bevel_tui.platforms.corda.names import NODE_CHARTS, legal_name, list_notary_names
 from bevel_tui.platforms.corda.network_map_documents import (
     find_documents,
     is_named_in,
@@ -75,7 +75,9 @@ async def read_network_map(network: Network, access: LedgerAccess) -> list[NodeH
             problem = "the network map lists no nodes"
         elif name not in listed and listed:  # without any name, the map has a form that is unknown here
             problem = "the network map does not list this node"
-        elif release.role == "notary" and not is_named_in(name, parameters):
+        elif release.role == "notary" and not any(
+            is_named_in(notary_name, parameters) for notary_name in list_notary_names(organization, release)
+        ):
             problem = "the network parameters do not list this node as a notary"
         height = NodeHeight(
             node=release.name,

@@ -169,6 +169,11 @@ def service_name_of_notary(organization: Organization, release: NamedRelease) ->
     )
 
 
+def list_notary_names(organization: Organization, release: NamedRelease) -> tuple[Subject, Subject]:
+    """The names by which the network's parameters can list a notary. They use that of its service if it has one."""
+    return service_name_of_notary(organization, release), legal_name(organization, release)
+
+
 def put_in_unit(subject: Subject, unit: str) -> Subject:
     """The name with this organizational unit in place of its own."""
     parts = [part for part in subject.split(",") if not part.upper().startswith("OU=")]

@@ -31,10 +31,10 @@ def read_publication_time(document: bytes, now: float) -> float | None:
 
 
 def find_documents(names: Iterable[str], documents: Sequence[bytes]) -> Mapping[str, bytes]:
-    """The document of each node by its legal name. Longer names are searched first, because the first node of an organization
-    has only the common part of the other nodes' names."""
+    """The document of each node by its legal name. Longer names are searched first, because a name can be a part of
+    another one, as ``OU=Notary`` is of ``OU=Notary 2``."""
     remaining_documents, found_documents = list(documents), {}
-    for name in sorted(names, key=lambda name: -name.count("=")):
+    for name in sorted(names, key=lambda name: (-name.count("="), -len(name))):
         document = next((document for document in remaining_documents if is_named_in(name, document)), None)
         if document is not None:
             found_documents[name] = document

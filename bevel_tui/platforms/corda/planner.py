@@ -17,6 +17,7 @@ from bevel_tui.platforms.common.organizations import founder, is_joining, namesp
 from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id
 from bevel_tui.platforms.corda import expected_objects, names, notary_registration
 from bevel_tui.platforms.corda.chart_parts import AUTHORITY_DAYS, DOORMAN_TLS, NMS_TLS, part_name
+from bevel_tui.platforms.corda.corrections import correct_node
 from bevel_tui.platforms.corda.expected_node_objects import (
     NODE_INFO_CONTAINER,
     REGISTRATION_CHECKED,
@@ -173,7 +174,9 @@ class _Planner(CordaPlanner):
 
     def node(self, organization: Organization, release: NamedRelease) -> ReleaseStep:
         # a running node of version 0.1.0 is registered already
-        return _add_earlier_form(REGISTRATION_CHECKED, super().node(organization, release))
+        step = _add_earlier_form(REGISTRATION_CHECKED, super().node(organization, release))
+        is_handed = release in self.list_handed_notaries(organization)
+        return correct_node(step, is_notary=release.role == "notary", is_registered_by_founder=is_handed)
 
     def node_values(self, organization: Organization, release: NamedRelease) -> dict[str, Any]:
         network, password, apps = self.network, self.password, self.platform.cordapps

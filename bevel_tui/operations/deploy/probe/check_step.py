@@ -71,10 +71,10 @@ async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunConte
     `answered` is called when no check has failed, perhaps before the last releases have ended. Raises ApiError.
     """
     needs = ctx.progress.needs.get(step.id, ())
-    owners = {e.id: s.id for s in ctx.plan.steps if isinstance(s, ReleaseStep) and s.id in needs for e in s.endpoints}
+    releases = [each for each in ctx.plan.steps if isinstance(each, ReleaseStep) and each.id in needs]
 
     async def ready(endpoint: Endpoint | None) -> None:
-        awaited_releases = needs if endpoint is None else [owners[endpoint.id]] if endpoint.id in owners else ()
+        awaited_releases = needs if endpoint is None else [each.id for each in releases if _serves(each, endpoint)]
         if missing := ctx.progress.find_unfinished(awaited_releases):
             ctx.emit(
                 StepWaiting(step=step.id, cluster=step.cluster, waiting_for=tuple(f"{name} to end" for name in missing))
@@ -110,6 +110,12 @@ async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunConte
         return skip_for(await ctx.progress.wait_for_failure(needs))
 
     return await ctx.cancel.unless_stopped(_await_first(answers(), hindered())) or STOPPED
+
+
+def _serves(release: ReleaseStep, endpoint: Endpoint) -> bool:
+    """Whether an endpoint needs a release. Its route and its component can be in different releases."""
+    is_component = (release.organization, release.release) == (endpoint.organization, endpoint.release)
+    return is_component or any(own.id == endpoint.id for own in release.endpoints)
 
 
 def choose_retry_time(network: Network) -> float:

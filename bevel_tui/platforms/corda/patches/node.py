@@ -12,6 +12,7 @@ from bevel_tui.platforms.corda.chart_parts import (
 )
 from bevel_tui.platforms.corda.expected_node_objects import (
     NODE_INFO_CONTAINER,
+    NOTARY_RETRY,
     REGISTRATION_CHECKED,
     STORE_KEYS_CONTAINER,
     TOKENLESS_LOGS,
@@ -156,6 +157,21 @@ def split_logs_container(tree: Tree) -> Tree:
     if not anchor:
         raise UnexpectedError(f"{_NODE} has no container init-cordapps")
     return {**tree, _NODE: f"{before}{store_keys}{anchor}{after}{containers}{text[logs.end() :]}".encode()}
+
+
+@define_patch(NOTARY_RETRY, "corda-node")
+def repeat_notary_registration(tree: Tree) -> Tree:
+    """Let a notary repeat its registration until the network map accepts it.
+
+    The original tries once, and continues after an error. The network map adds a notary only once, even if it gets
+    several requests. [corda-node/templates/statefulset-node.yaml]
+    """
+    return replace_in_templates(
+        tree,
+        r"^( +)STATUS=1\n(?= +break$)",
+        r"\1[ -e ${BASE_DIR}/notaryregistered ] || { sleep 10; continue; }\n\g<0>",
+        what="registrations of a notary",
+    )
 
 
 @define_patch(ADVERTISED_PORT, "enterprise-node")

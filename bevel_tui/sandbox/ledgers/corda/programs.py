@@ -34,6 +34,8 @@ DAYS = 30
 #: validity in days of the certificates of the services' database, and of a node's first one
 _YEAR = 365
 _TRIES, _PAUSE = 10, 5.0
+#: seconds after which a patched notary repeats its registration
+_NOTARY_PAUSE = 10.0
 #: number of repeated requests for the truststore by the patched hook, and the seconds between them
 _DOWNLOADS, _DOWNLOAD_PAUSE = 59, 5.0
 
@@ -327,6 +329,10 @@ async def node(context: PodContext) -> None:
             "Identity certificate not found. Please either copy your existing identity key and certificate from another "
             "node, or if you don't have one yet, fill out the config file and run corda.jar initial-registration."
         )
+    context.log(
+        "Database migration scripts for core and app schemas complete. There are no outstanding database changes."
+    )
+    await _start_java(context)
     addresses = [read_setting(context, "p2pAddress"), read_setting(context, "additionalP2PAddresses")]
     try:
         await publish(context, read_setting(context, "networkMapURL"), read_setting(context, "myLegalName"), addresses)
@@ -338,8 +344,21 @@ async def node(context: PodContext) -> None:
     zone.started[started] = frozenset(zone.notaries)
 
 
+async def _start_java(context: PodContext) -> None:
+    """Wait until the node listens. The kubelet kills it if the probes of its container allow less time."""
+    container = next(each for each in context.pod["spec"]["containers"] if each["name"] == context.container)
+    needed = allowed = context.world.ledger(Zones).start_seconds
+    if probe := container.get("startupProbe") or container.get("livenessProbe"):
+        repetitions = probe.get("failureThreshold", 3) - 1
+        allowed = probe.get("initialDelaySeconds", 0) + repetitions * probe.get("periodSeconds", 10)
+    await context.world.clock.sleep(min(needed, allowed))
+    if allowed < needed:
+        raise context.fail("", 137)
+
+
 async def logs(context: PodContext) -> None:
-    """corda-logs: register a notary with the network map. Without the patch, it then stores the node's keys."""
+    """corda-logs: register a notary with the network map. Without the patches, it tries only once, and then stores the
+    node's keys."""
     variables = dict(
         re.findall(r"^\s*(NMS_USER_ID|NMS_USER_PASSWORD|url|section)=(\S+)\s*$", context.args, re.MULTILINE)
     )
@@ -353,8 +372,11 @@ async def logs(context: PodContext) -> None:
             "user": variables["NMS_USER_ID"],
             "password": Template(variables["NMS_USER_PASSWORD"]).safe_substitute(context.env),
         }
-        if not await _register_notary(context, variables["url"], section, login, read_setting(context, "myLegalName")):
-            context.log("Response from NMS is not ok\nSomething went wrong")
+        while not await _register_notary(context, variables["url"], section, login, _read_notary_name(context)):
+            await context.tell("Response from NMS is not ok\nSomething went wrong")
+            if "notaryregistered ] ||" not in context.args:
+                break
+            await context.world.clock.sleep(_NOTARY_PAUSE)
     if "kubectl patch secret" in context.args:
         await store_keys(context)
     context.log("Completed ...")
@@ -369,9 +391,14 @@ async def store_keys(context: PodContext) -> None:
     await context.merge("Secret", secret, {f"{name}.jks": data for name, data in stores.items()})
 
 
+def _read_notary_name(context: PodContext) -> str:
+    """The name of a notary in the network's parameters. The network map prefers the identity of its service."""
+    return read_setting(context, "serviceLegalName") or read_setting(context, "myLegalName")
+
+
 async def print_node_info(context: PodContext) -> None:
-    """node-info: print the notary's description, which is only its legal name here."""
-    context.log(f"nodeInfo: {base64.b64encode(read_setting(context, 'myLegalName').encode()).decode()}")
+    """node-info: print the notary's description, which is only its name here."""
+    context.log(f"nodeInfo: {base64.b64encode(_read_notary_name(context).encode()).decode()}")
 
 
 async def register_handed_notary(context: PodContext) -> None:

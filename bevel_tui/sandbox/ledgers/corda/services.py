@@ -54,6 +54,8 @@ class Zones:
     """All Corda networks of the sandbox, by the cluster and namespace of their services."""
 
     all: dict[tuple[str, str], CompatibilityZone] = field(default_factory=dict)
+    #: further seconds until an open-source node listens; a real one needs minutes on a busy machine
+    start_seconds: float = 0.0
 
     def of(self, cluster: str, namespace: str) -> CompatibilityZone:
         """The zone of the services in this namespace."""
