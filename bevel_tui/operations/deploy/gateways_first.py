@@ -6,8 +6,7 @@ with its final names.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable
-from contextlib import suppress
+from collections.abc import Collection
 from dataclasses import replace
 from functools import partial
 
@@ -17,8 +16,8 @@ from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.state import inventory
-from bevel_tui.clusters.survey.providers import describe_missing_balancer
 from bevel_tui.network.save import dump_record
+from bevel_tui.operations.deploy.dns.gateway_step import advise_load_balancers
 from bevel_tui.operations.deploy.execute_plan import begin_execution, execute_plan
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.run_context import RunContext
@@ -27,31 +26,13 @@ from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, Task, s
 from bevel_tui.plan.decide import auto_domains
 from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.running.running import Forbidden, NoAnswer, Running
-from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.events import Notice
-from bevel_tui.records.steps import AddressStep, Step
-
-
-def _refuse_foreign_gateways(run: Run) -> None:
-    """Check that this operator installs every gateway whose address is missing. Raises BevelError(GATEWAY_ADDRESS)."""
-    foreign = [
-        step.cluster
-        for step in run.plan.steps
-        if isinstance(step, AddressStep) and not step.managed and step.cluster in auto_domains.find_undecided(run.plan)
-    ]
-    if foreign:
-        raise BevelError(
-            Code.GATEWAY_ADDRESS,
-            f"Another operator installs the gateway in cluster {', '.join(foreign)}, so its address is unknown here.",
-            remedy="Agree on a domain for each cluster, and set it in every operator's preset: clusters[].domain.",
-        )
+from bevel_tui.plan.decide.steps.missing_addresses import select_gateway_steps
+from bevel_tui.records.steps import Step
 
 
 async def install_gateways(run: Run, proposal: Proposal) -> bool:
     """Install the gateways whose addresses are missing. Return False if the run cannot continue. Raises BevelError."""
-    _refuse_foreign_gateways(run)
-    steps = _select_steps(proposal.plan.steps, auto_domains.find_undecided(proposal.plan))
+    steps = select_gateway_steps(proposal.plan.steps, auto_domains.find_undecided(proposal.plan))
     step_ids = {step.id for step in steps}
     decisions = {name: decision for name, decision in proposal.decisions.items() if name in step_ids}
     ctx = begin_execution(run, replace(proposal, plan=replace(proposal.plan, steps=steps), decisions=decisions))
@@ -59,7 +40,7 @@ async def install_gateways(run: Run, proposal: Proposal) -> bool:
     changing_clusters = {ctx.progress.steps[name].cluster for name, d in ctx.decisions.items() if may_change(d)}
     async with hold_leases(run, changing_clusters):
         await gather_all(_record_network(run, ctx.clusters[name]) for name in sorted(changing_clusters))
-        advise = partial(_advise_load_balancers, sorted(changing_clusters))
+        advise = partial(advise_load_balancers, sorted(changing_clusters))
         for notice in await evaluate(advise, proposal.running, run.clusters):
             run.emit(notice)
         await execute_plan(run, ctx, steps)
@@ -95,32 +76,6 @@ def _without_needs(step: Step, finished_ids: Collection[str]) -> Step:
         needs=tuple(need for need in step.needs if need not in finished_ids),
         waits=tuple(wait for wait in step.waits if wait.step not in finished_ids),
     )
-
-
-def _select_steps(steps: tuple[Step, ...], clusters: tuple[str, ...]) -> tuple[Step, ...]:
-    """Return the steps that give the gateways of these clusters an address."""
-    by_id = {step.id: step for step in steps}
-    needed = [step.id for step in steps if isinstance(step, AddressStep) and step.cluster in clusters]
-    selected: set[str] = set()
-    while needed:
-        name = needed.pop()
-        if name not in selected:
-            selected.add(name)
-            needed += by_id[name].needs
-    return tuple(step for step in steps if step.id in selected)
-
-
-def _advise_load_balancers(clusters: Iterable[str], running: Running) -> list[Notice]:
-    """Return a notice for each cluster that lacks the program that gives its gateways an address."""
-    notices = []
-    for name in clusters:
-        if running.clusters[name].is_simulated:
-            continue
-        with suppress(Forbidden, NoAnswer):  # users of one namespace may not list nodes
-            if advice := describe_missing_balancer(running.list(name, "v1", "Node")):
-                text = f"The deployment waits for the gateway's address. If the gateway has no address yet: {advice}."
-                notices.append(Notice(cluster=name, text=text))
-    return notices
 
 
 async def _record_network(run: Run, access: ConnectedCluster) -> None:

@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Any, Generic, TypeVar, cast
+from typing import Any, ClassVar, Generic, TypeVar, cast
 
 from bevel_tui.plan.running import cluster_identities, stored_records
 from bevel_tui.plan.running.stored_records import StoredHistory
@@ -41,6 +41,9 @@ class UnknownKind(NoAnswer):
 @dataclass(frozen=True, slots=True)
 class Question(Generic[T]):
     """Something that can be observed. `T` is the type of its answer. Equal questions are asked once."""
+
+    #: a complete proposal drops such a question with its answer, because a run keeps the proposal until its end
+    is_large: ClassVar[bool] = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -39,6 +39,7 @@ class GivenSecrets(Question[SecretValues]):
 class Unpacked(Question[T | ValueError]):
     """What `unpack` makes of a record of Helm. That is slow, so it happens once. `key` names the record."""
 
+    is_large = True
     key: tuple[str, ...]
     unpack: Callable[[Any], T]
     record: Object = field(compare=False, repr=False)
@@ -71,6 +72,7 @@ class ChartPin(Question[PinnedChart | None]):
 class ChartFiles(Question[Mapping[str, bytes]]):
     """The files of a release's chart with these patches."""
 
+    is_large = True
     step_id: str
     patches: tuple[str, ...]
     step: ReleaseStep = field(compare=False, repr=False)

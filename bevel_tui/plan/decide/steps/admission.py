@@ -16,6 +16,7 @@ from bevel_tui.records.events import Notice
 class AdmissionTrial(Question[Sequence[Obstacle]]):
     """What the clusters would refuse of the decided steps, found by dry runs of the rendered charts."""
 
+    is_large = True
     proposal: Proposal = field(compare=False, repr=False)
 
 

@@ -6,18 +6,18 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.steps.admission import AdmissionTrial, judge_obstacles
+from bevel_tui.plan.decide.steps.admission import judge_obstacles
 from bevel_tui.plan.decide.steps.external_dns_credentials import judge_credentials
 from bevel_tui.plan.decide.steps.foreign_releases import judge_replacements
 from bevel_tui.plan.decide.steps.lost_objects import list_repairs
+from bevel_tui.plan.decide.steps.missing_addresses import judge_missing_addresses
 from bevel_tui.plan.decide.steps.permissions import judge_permissions
 from bevel_tui.plan.decide.steps.returning_nodes import plan_returns
 from bevel_tui.plan.decide.steps.revocations import plan_revocations
-from bevel_tui.plan.decide.steps.step_actions import PlannedCharts, add_decisions
+from bevel_tui.plan.decide.steps.step_actions import add_decisions
 from bevel_tui.plan.decide.steps.step_effects import judge_step_effects
 from bevel_tui.plan.decide.steps.terminating_namespaces import list_terminating
 from bevel_tui.plan.running.running import NotObserved
-from bevel_tui.plan.running.step_questions import ChartFiles, Unpacked
 from bevel_tui.records.kubernetes.permit import Permit
 
 Rule = Callable[[Proposal], Proposal]
@@ -35,7 +35,7 @@ def decide_steps(proposal: Proposal) -> Proposal:
         rules += [plan_returns, judge_replacements]
         if command.plan is None:  # a plan of the caller has no past to compare with
             rules += [judge_step_effects, plan_revocations]
-    reviews: list[Rule] = [judge_permissions] if command.scope == "execution" else []
+    reviews: list[Rule] = [judge_permissions, judge_missing_addresses] if command.scope == "execution" else []
     reviews += [judge_credentials, judge_obstacles, _add_repairs]
     return _apply_rules(proposal, [*rules, *map(_unless_ended, reviews), _finish])
 
@@ -64,12 +64,7 @@ def _add_repairs(proposal: Proposal) -> Proposal:
 
 
 def _finish(proposal: Proposal) -> Proposal:
-    """Drop the unpacked releases and charts. They are large, and a run keeps its proposal until its end."""
     running = proposal.running
-    answers = {
-        question: answer
-        for question, answer in running.answers.items()
-        if not isinstance(question, Unpacked | ChartFiles | AdmissionTrial | PlannedCharts)
-    }
+    answers = {question: answer for question, answer in running.answers.items() if not question.is_large}
     permit = proposal.permit if proposal.error is None else Permit()
     return replace(proposal, running=replace(running, answers=answers), permit=permit)

@@ -47,6 +47,7 @@ from bevel_tui.records.steps import (
 class PlannedCharts(Question[Mapping[str, Located]]):
     """The chart of each of these releases, by step. It is the first question that needs Helm, charts and passwords."""
 
+    is_large = True
     proposal: Proposal = field(compare=False, repr=False)
     releases: tuple[ReleaseStep, ...] = field(compare=False, repr=False)
 
