@@ -157,6 +157,18 @@ def delete_own(target: Target, state: NodeState, *kinds: str) -> AbstractContext
     return delete(target, state.cluster, [target.read(state.cluster, state.node.namespace, name) for name in names])
 
 
+def delete_routes(target: Target) -> AbstractContextManager[tuple[str, ...]]:
+    """Delete the routes to the last node for clients. They can belong to another release than the node."""
+    state, host = target.entry, target.find_endpoint(target.entry).host
+    steps = (step for step in target.network.steps if step.cluster == state.cluster)
+    keys = (key.split("/") for step in steps for key in step.renders)
+    names = [
+        f"{kind}/{name}" for kind, namespace, name in keys if kind in ROUTE_KINDS and namespace == state.node.namespace
+    ]
+    routes = (target.read(state.cluster, state.node.namespace, name) for name in names)
+    return delete(target, state.cluster, [route for route in routes if f'"{host}' in json.dumps(route["spec"])])
+
+
 def delete_gateway(target: Target, *kinds: str) -> AbstractContextManager[tuple[str, ...]]:
     cluster, namespace = target.entry.cluster, target.find_endpoint(target.entry).gateway.partition("/")[0]
     return delete(target, cluster, target.read(cluster, namespace, ",".join(kinds))["items"])
@@ -200,7 +212,7 @@ KNOWN: dict[str, Fault] = {
     "hung-orderer": lambda t: hang_nodes(t, "orderer", container="fabric-orderer"),
     "hung-member": lambda t: hang_nodes(t, "member", container="{release}-besu"),
     "hung-validators": lambda t: hang_nodes(t, "validator", 2, "{release}-besu"),
-    "deleted-routes": lambda t: delete_own(t, t.entry, *ROUTE_KINDS),
+    "deleted-routes": delete_routes,
     "deleted-service": lambda t: delete_own(t, t.entry, "Service"),
     "deleted-workload": lambda t: delete_own(t, t.entry, "StatefulSet"),
     "deleted-gateway": lambda t: delete_gateway(t, "deployments", "daemonsets"),

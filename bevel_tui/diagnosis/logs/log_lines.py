@@ -183,7 +183,7 @@ def has_header(line: str) -> bool:
 #: levels of log entries, the highest first
 _LEVELS = (
     re.compile(
-        r"\b(?:panic\w*|fatal|emerg\w*|alert|crit\w*|FATA|CRIT|PANI)\b|^F\d{4} |\d C \| |^out of memory|^Kernel pid terminated",
+        r"\b(?:panic\w*|fatal|emerg\w*|alert|crit(?:ical)?|FATA|CRIT|PANI)\b|^F\d{4} |\d C \| |^out of memory|^Kernel pid terminated",
         re.IGNORECASE,
     ),
     re.compile(
