@@ -81,11 +81,11 @@ def zone_of(world: World, component: Component) -> CompatibilityZone:
 def answer(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
     """The answer of a doorman or network map to a request."""
     zone = zone_of(world, component)
-    # The open-source doorman and network map are one program, which lists the notaries without a login.
-    if path == "/admin/api/notaries" and _ROOTS[0] in world.mounted.get(component.pod["metadata"]["uid"], {}):
-        return HttpAnswer(200, json.dumps(sorted(zone.notaries)).encode(), "application/json")
     if component.serves.protocol == "doorman":
         return _answer_doorman(world, component, zone, method, path, body)
+    # The open-source network map lists the notaries without a login.
+    if path == "/admin/api/notaries" and _ROOTS[0] in world.mounted.get(component.pod["metadata"]["uid"], {}):
+        return HttpAnswer(200, json.dumps(sorted(zone.notaries)).encode(), "application/json")
     return _answer_network_map(world, component, zone, method, path, body)
 
 
