@@ -12,4 +12,5 @@ TRIED_VERSIONS: Mapping[str, tuple[str, ...]] = {
     "fabric": ("2.5.4", "2.5.16", "3.1.5"),
     "quorum": ("24.4.1",),
     "indy": ("1.13.2",),
+    "corda": ("4.9",),
 }
