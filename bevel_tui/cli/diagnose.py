@@ -165,10 +165,10 @@ def _show_diagnosis(snapshot: Snapshot, diagnosis: Diagnosis, output: str, color
         objects = sum(
             len(objects_of_kind) for cluster in snapshot.clusters for objects_of_kind in cluster.objects.values()
         )
-        looked_at = f"Read {objects} objects from {names}; networks: {networks}."
+        coverage = f"Read {objects} objects from {names}; networks: {networks}."
         if unseen:
             missing = ", ".join(f"{name} (context {context})" for name, context in unseen.items())
-            looked_at += f" Skipped because the context is missing from the kubeconfig: {missing}."
+            coverage += f" Skipped because the context is missing from the kubeconfig: {missing}."
         absent_networks = [
             network.name
             for network in snapshot.networks
@@ -177,18 +177,18 @@ def _show_diagnosis(snapshot: Snapshot, diagnosis: Diagnosis, output: str, color
         stopped_networks = {network.name for network in snapshot.networks if is_stopped(snapshot, network)}
         for network in absent_networks:
             if network in stopped_networks:
-                looked_at += (
+                coverage += (
                     f" Network {network} is stopped, with its data kept. To resume it: bevel-tui deploy {network}"
                 )
             else:
-                looked_at += f" No part of network {network} is installed. To deploy it: bevel-tui deploy --preset FILE"
-        looked_at += "".join(f" Not checked: {summary}." for summary in list_unchecked(snapshot))
+                coverage += f" No part of network {network} is installed. To deploy it: bevel-tui deploy --preset FILE"
+        coverage += "".join(f" Not checked: {summary}." for summary in list_unchecked(snapshot))
         if not (checked or diagnosis.findings):
-            looked_at += " Addresses were not checked (--no-checks). To test them, run bevel-tui check."
+            coverage += " Addresses were not checked (--no-checks). To test them, run bevel-tui check."
         is_deployed = not snapshot.networks or len(absent_networks) < len(snapshot.networks)
         if is_deployed and not diagnosis.findings:
-            looked_at += f" Not examined: {_describe_limits(snapshot)}."
-        findings.text(results(colour=color), diagnosis, looked_at=looked_at, is_deployed=is_deployed, ledgers=ledgers)
+            coverage += f" Not examined: {_describe_limits(snapshot)}."
+        findings.text(results(colour=color), diagnosis, coverage=coverage, is_deployed=is_deployed, ledgers=ledgers)
     return exit_code(snapshot, diagnosis)
 
 

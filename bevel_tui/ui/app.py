@@ -175,9 +175,8 @@ class BevelApp(OrderedKeys[int]):
         yield SystemCommand("Screenshot", "Save a screenshot (SVG) in the current folder", self.save_picture)
         yield SystemCommand("Quit", "Leave bevel-tui", self.action_quit)
         for session in self.sessions:
-            run_name = f"{session.view.command} of {session.network or 'a network'}"
             yield SystemCommand(
-                f"Show the {run_name}", "The run continues in the background", partial(self.show_run, session)
+                f"Show the {session.title}", "The run continues in the background", partial(self.show_run, session)
             )
 
     def places(self) -> Iterable[PaletteCommand]:
@@ -187,8 +186,7 @@ class BevelApp(OrderedKeys[int]):
             if heading:
                 yield PaletteCommand(heading, "open screen", partial(self.return_to, screen))
         for session in self.sessions:
-            run_name = f"{session.view.command} of {session.network or 'a network'}"
-            yield PaletteCommand(run_name.capitalize(), "run", partial(self.show_run, session))
+            yield PaletteCommand(session.title.capitalize(), "run", partial(self.show_run, session))
         yield PaletteCommand("Quit", "q", self.action_quit)
 
     def action_press_key(self, key: str) -> None:
@@ -298,7 +296,7 @@ class BevelApp(OrderedKeys[int]):
     def _ask_about_runs(self, running: list[Session]) -> None:
         from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
 
-        names = ", ".join(f"{s.view.command} of {s.network or 'a network'}" for s in running)
+        names = " and the ".join(session.title for session in running)
 
         def answered(answer: str | None) -> None:
             if answer in ("stop", "now"):
@@ -306,7 +304,7 @@ class BevelApp(OrderedKeys[int]):
                     session.control.stop()
                     if answer == "now":
                         session.control.stop()
-                self.run_worker(self._when_ended(running), name="leaving")
+                self.run_worker(self._exit_after(running), name="leaving")
 
         consequence = "Everything in the clusters is kept. The next run resumes from this point."
         if all(session.deployment is not None and session.deployment.rehearsal for session in running):
@@ -320,14 +318,19 @@ class BevelApp(OrderedKeys[int]):
                     DialogButton("stop", "Finish the running steps, then quit", "f"),
                     DialogButton("now", "Quit within two seconds", "n", danger=True),
                 ),
+                until=partial(_wait_for_runs, running),
             ),
             answered,
         )
 
-    async def _when_ended(self, running: list[Session]) -> None:
-        for session in running:
-            await session.ended()
+    async def _exit_after(self, running: list[Session]) -> None:
+        await _wait_for_runs(running)
         self._exit_with_run_code()
+
+
+async def _wait_for_runs(sessions: list[Session]) -> None:
+    for session in sessions:
+        await session.ended()
 
 
 def _list_losses(screen: Screen[Any]) -> Iterable[str]:

@@ -21,7 +21,7 @@ T = TypeVar("T")
 #: seconds until we test whether the widget still exists. A removed widget reports nothing
 PATIENCE = 0.5
 #: how often a busy machine gets more time before the next key is handled anyway
-_LOOKS = 4
+_EXTENSIONS = 4
 #: rounds to wait: a key may cause messages that cause others. Enter submits a field, then the form moves the focus
 _ROUNDS = 2
 
@@ -64,7 +64,7 @@ class OrderedKeys(App[T]):
             if moves and self.is_running:
                 self._number += 1
                 self._handling = self._number
-                self._look_later(self._number, _LOOKS)
+                self._start_timer(self._number, _EXTENSIONS)
                 self._follow(self._number, _ROUNDS)
 
     def _follow(self, number: int, rounds: int) -> None:
@@ -72,14 +72,14 @@ class OrderedKeys(App[T]):
         if not self._asked.post_message(KeyHandled(number, rounds)):
             self._next(number)
 
-    def _look_later(self, number: int, looks: int) -> None:
-        self._later = asyncio.get_running_loop().call_later(PATIENCE, self._look, number, looks)
+    def _start_timer(self, number: int, extensions: int) -> None:
+        self._later = asyncio.get_running_loop().call_later(PATIENCE, self._handle_timeout, number, extensions)
 
-    def _look(self, number: int, looks: int) -> None:
+    def _handle_timeout(self, number: int, extensions: int) -> None:
         if number != self._handling:
             return
-        if looks and self._asked is not None and self._is_there(self._asked):
-            self._look_later(number, looks - 1)
+        if extensions and self._asked is not None and self._is_there(self._asked):
+            self._start_timer(number, extensions - 1)
         else:
             self._next(number)
 

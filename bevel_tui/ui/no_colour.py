@@ -7,7 +7,6 @@ than a success. This filter runs before that, for all widgets at once.
 from __future__ import annotations
 
 import math
-import re
 
 from rich.segment import Segment
 from rich.style import Style
@@ -15,15 +14,13 @@ from textual.color import Color
 from textual.filter import LineFilter
 from textual.theme import Theme
 
-_CROSS = re.compile("(✗)")
-
 
 def _is_near(one: tuple[int, int, int], other: tuple[int, int, int]) -> bool:
     return math.dist(one, other) < 3  # Textual rounds a theme's colours on their way into styles
 
 
 class FailureMarker(LineFilter):
-    """Draws failures and warnings in bold with the most contrast, a failure's sign in reverse, and successes muted."""
+    """Draws failures and warnings in bold with the most contrast, and successes muted."""
 
     def __init__(self, theme: Theme) -> None:
         super().__init__()
@@ -36,7 +33,6 @@ class FailureMarker(LineFilter):
         self._styles = {Color.parse(colour).rgb: style for colour, style in replacements if colour}
         self._error = Color.parse(theme.error or theme.primary).rgb
         self._badge = Style(bgcolor="#ffffff" if theme.dark else "#000000")
-        self._cross = Style(reverse=True, bold=True)
 
     def _find_style(self, rgb: tuple[int, int, int]) -> Style | None:
         for known, style in self._styles.items():
@@ -54,7 +50,5 @@ class FailureMarker(LineFilter):
                 continue
             triplet = own.color.triplet if own.color is not None else None
             own += self._find_style(triplet) if triplet is not None else None
-            marked += [
-                Segment(part, own + self._cross if part == "✗" else own, control) for part in _CROSS.split(text) if part
-            ]
+            marked.append(Segment(text, own, control))
         return marked

@@ -130,7 +130,10 @@ def draw_origin(origin: str, rows: Sequence[HostRow], canvas: Canvas, *, is_brie
 
 
 def draw_table(rows: Sequence[HostRow], canvas: Canvas) -> list[TableLine]:
-    """The line of column titles, then each cluster's heading and rows. A cluster that is folded to one row has no heading."""
+    """The line of column titles, then each cluster's heading and rows. A cluster that is folded to one row has no heading.
+
+    A stage that applies to no row has no column.
+    """
     domains = {cluster: find_domain(cluster, list(group)) for cluster, group in groupby(rows, lambda row: row.cluster)}
     counts = Counter(row.cluster for row in rows)
     folded = {row.cluster for row in rows if row.size > 1 and counts[row.cluster] == 1 and row.state == "ok"}
@@ -141,7 +144,8 @@ def draw_table(rows: Sequence[HostRow], canvas: Canvas) -> list[TableLine]:
         return f"{row.size} host names" if row.size > 1 else row.host.removesuffix(f".{domains[row.cluster]}")
 
     labelled = [(name_row(row), row) for row in rows]
-    stage_titles = _choose_gap(canvas).join(STAGES) + "  "
+    used_stages = [title for index, title in enumerate(STAGES) if any(row.host and row.stages[index] for row in rows)]
+    stage_titles = "".join(title + _choose_gap(canvas) for title in used_stages).rstrip() + "  " * bool(used_stages)
     room = canvas.width - _SIGN - len(stage_titles) - _TIME - 2
     name_width = max(4, min(max((len(label) for label, _ in labelled), default=0), room - _LEAST_ANSWER))
     answer_width = max(1, min(room - name_width, _MOST_ANSWER))
@@ -159,7 +163,9 @@ def draw_table(rows: Sequence[HostRow], canvas: Canvas) -> list[TableLine]:
         elif has_heading:  # otherwise these rows would seem to belong to the cluster above
             table.append(TableLine(canvas.fit(" ", ("other clusters", "bold"))))
             has_heading = False
-        table += [TableLine(_draw_row(label, row, name_width, answer_width, canvas), row) for label, row in group]
+        table += [
+            TableLine(_draw_row(label, row, used_stages, name_width, answer_width, canvas), row) for label, row in group
+        ]
     return table
 
 
@@ -188,7 +194,9 @@ def draw_paths(checks: Sequence[CheckResult], canvas: Canvas) -> list[Line]:
     return lines
 
 
-def _draw_row(label: str, row: HostRow, name_width: int, answer_width: int, canvas: Canvas) -> Line:
+def _draw_row(
+    label: str, row: HostRow, used_stages: Sequence[str], name_width: int, answer_width: int, canvas: Canvas
+) -> Line:
     emphasis = style(row.state) if row.state != "ok" else ""
     sign = (f"  {glyph(row.state, unicode=canvas.unicode) if is_bad(row.state) else ' '} ", style(row.state))
     if not row.host:
@@ -199,13 +207,14 @@ def _draw_row(label: str, row: HostRow, name_width: int, answer_width: int, canv
     stages = [
         (_sign_stage(state, canvas).center(len(title)) + gap, style(_SHOWN_AS.get(state, state)) or "dim")
         for title, state in zip(STAGES, row.stages, strict=True)
+        if title in used_stages
     ]
     time = "" if row.seconds is None else _format_time(row.seconds)
     return canvas.fit(
         sign,
         (canvas.column(label, name_width) + "  ", emphasis if is_bad(row.state) else ""),
         *stages,
-        " " * (2 - len(gap)),
+        " " * (2 - len(gap)) if stages else "",
         (canvas.column(row.answer, answer_width) if time else row.answer, emphasis),
         (f"{time:>{_TIME}}" if time else "", "dim"),
     )

@@ -24,6 +24,9 @@ if TYPE_CHECKING:
 _EFFECTS = {"restarts": " (restarts pods)", "changes": " (changes objects)", "destroys": " (destroys data)"}
 #: the most places that are named; the others are counted
 _NAMED_PLACES = 6
+#: cells from which a screen lists the sentences of a remedy one below the other
+_LISTED_FROM = 96
+_SENTENCE_END = re.compile(r"(?<=\w\w\.|.\)\.) (?=[A-Z][a-z ])")
 
 
 class Paragraph(NamedTuple):
@@ -96,9 +99,18 @@ def merge_equal(problems: Iterable[Problem]) -> list[Problem]:
 
 
 def list_paragraphs(
-    problem: Problem, *, unicode: bool = True, evidence: bool = True, heading: Span | None = None, indent: int = 2
+    problem: Problem,
+    *,
+    unicode: bool = True,
+    evidence: bool = True,
+    heading: Span | None = None,
+    indent: int = 2,
+    is_listed: bool = False,
 ) -> list[Paragraph]:
-    """The parts of a problem, in the order of reading. `heading` replaces the sign before the cause and the code after it."""
+    """The parts of a problem, in the order of reading. `heading` replaces the sign before the cause and the code after it.
+
+    `is_listed` gives each sentence of a long remedy a bullet.
+    """
     margin, hang = " " * indent, indent + 8
     if heading is None:
         sign = (f"{glyph(problem.severity, unicode=unicode)} ", style(problem.severity))
@@ -110,9 +122,14 @@ def list_paragraphs(
     if problem.places:
         paragraphs.append(Paragraph(((f"{margin}where:  ", "dim"), (few(problem.places, _NAMED_PLACES), "")), hang))
     label = f"{margin}remedy{_EFFECTS.get(problem.effect, '')}: "
-    for line in problem.remedy.splitlines():
-        paragraphs.append(Paragraph(((label, "dim"), (line.strip(), "")), hang))
-        label = " " * hang
+    remedy_lines = problem.remedy.splitlines()
+    sentences = _SENTENCE_END.split(problem.remedy) if is_listed and len(remedy_lines) == 1 else []
+    bullet = ("• " if unicode else "- ") if len(sentences) > 1 and len(problem.remedy) > _LISTED_FROM else ""
+    for line in sentences if bullet else remedy_lines:
+        paragraphs.append(
+            Paragraph(((label + bullet, "dim"), (line.strip(), "")), len(label + bullet) if bullet else hang)
+        )
+        label = " " * (len(label) if bullet else hang)
     if problem.command and problem.command not in problem.remedy:
         # a command that only reads must not look like the repair
         prompt = f"{margin}inspect: " if problem.effect == "reads" else f"{margin}  $ "
@@ -124,15 +141,27 @@ def list_paragraphs(
 
 def draw_problem(problem: Problem, canvas: Canvas, *, evidence: bool = True) -> list[Line]:
     """The lines of a problem for a screen. They are wrapped and never cut, because a remedy must stay complete."""
-    return _wrap_paragraphs(list_paragraphs(problem, unicode=canvas.unicode, evidence=evidence), problem, canvas)
+    is_listed = canvas.width >= _LISTED_FROM
+    paragraphs = list_paragraphs(problem, unicode=canvas.unicode, evidence=evidence, is_listed=is_listed)
+    return _wrap_paragraphs(paragraphs, problem, canvas)
 
 
-def draw_problem_frame(problem: Problem, canvas: Canvas, *, evidence: bool = True, keys: Line = ()) -> list[Line]:
-    """A problem in a frame, with the title of its code above and the `keys` that help below."""
+def draw_problem_frame(
+    problem: Problem, canvas: Canvas, *, evidence: bool = True, keys: Line = (), title: str = ""
+) -> list[Line]:
+    """A problem in a frame, with `title` or the title of its code above and the `keys` that help below."""
     from bevel_tui.diagnosis.catalogue import BY_CODE
 
-    title = BY_CODE[problem.code].title if problem.code in BY_CODE else word(problem.severity).capitalize()
-    paragraphs = list_paragraphs(problem, unicode=canvas.unicode, evidence=evidence, heading=("", ""), indent=0)
+    if not title:
+        title = BY_CODE[problem.code].title if problem.code in BY_CODE else word(problem.severity).capitalize()
+    paragraphs = list_paragraphs(
+        problem,
+        unicode=canvas.unicode,
+        evidence=evidence,
+        heading=("", ""),
+        indent=0,
+        is_listed=canvas.width >= _LISTED_FROM,
+    )
     lines = _wrap_paragraphs(paragraphs, problem, Canvas(canvas.width - 4))
     heading = (f"{glyph(problem.severity, unicode=canvas.unicode)} {title}", style(problem.severity))
     return draw_frame(lines, canvas, [heading], edge=style(problem.severity), note=problem.code, foot=keys)

@@ -182,7 +182,7 @@ class DnsView:
 
 
 @dataclass(slots=True)
-class ClusterView:
+class ClusterProgress:
     """A cluster: organizations, gateway, domains and checks."""
 
     name: str

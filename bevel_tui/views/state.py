@@ -39,7 +39,7 @@ from bevel_tui.records.events import (
     StepWaiting,
 )
 from bevel_tui.records.findings import Finding
-from bevel_tui.views.run_parts import BAD, KEPT, ClusterView, DnsView, OrganizationView, StepState, StepView
+from bevel_tui.views.run_parts import BAD, KEPT, ClusterProgress, DnsView, OrganizationView, StepState, StepView
 
 _T = TypeVar("_T")
 #: seconds by which any step may exceed its estimate before the remaining time counts as unknown
@@ -62,7 +62,7 @@ class RunView:
     first_step: float | None = None
     now: float = 0.0
     revision: int = 0
-    clusters: dict[str, ClusterView] = field(default_factory=dict)
+    clusters: dict[str, ClusterProgress] = field(default_factory=dict)
     steps: dict[str, StepView] = field(default_factory=dict)
     critical_path: tuple[str, ...] = ()
     findings: list[tuple[str | None, Finding]] = field(default_factory=list)
@@ -157,7 +157,7 @@ class RunView:
         return max(0.0, (self.now if now is None else now) - begin) if begin is not None else 0.0
 
     def list_missing_domains(self) -> list[DnsWaiting]:
-        """The domains whose DNS records did not exist when a step last looked, also after the end of the run."""
+        """The domains whose DNS records did not exist when a step last asked, also after the end of the run."""
         domains = (domain for cluster in self.clusters.values() for domain in cluster.domains.values())
         return [domain.waiting for domain in domains if domain.waiting is not None and domain.ready is None]
 
@@ -291,10 +291,10 @@ class RunView:
         if step is None:
             self._place(StepView(**fields))  # type: ignore[arg-type]
 
-    def _cluster(self, name: str) -> ClusterView:
+    def _cluster(self, name: str) -> ClusterProgress:
         cluster = self.clusters.get(name)
         if cluster is None:
-            cluster = self.clusters[name] = ClusterView(name, simulated=name in self.simulated)
+            cluster = self.clusters[name] = ClusterProgress(name, simulated=name in self.simulated)
         return cluster
 
     def _step(

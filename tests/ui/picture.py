@@ -28,7 +28,7 @@ SHOWN = {
     "deploy-done-120x40": "reference/screens.md",
     "deploy-problem-120x40": "reference/screens.md",
     "reach-done-120x40": "reference/reachability.md",
-    "dashboard-finding-120x40": "troubleshooting.md",
+    "dashboard-partition-120x40": "troubleshooting.md",
     "adopt-preset-120x40": "reference/adopt.md",
 }
 #: pixels of a cell
@@ -48,15 +48,15 @@ def svg(segments: Iterable[Segment], width: int, height: int, title: str) -> str
         column = 0
         for segment in Segment.simplify(line):
             cells = segment.cell_length
-            front, back, weight = _look(segment.style or Style.null())
+            front, back, weight = _read_style(segment.style or Style.null())
             x, y = f"{column * WIDE:.5g}", row * HIGH
             span = f"{cells * WIDE:.5g}"
             if back != BACK:
                 boxes.append(f'<rect x="{x}" y="{y}" width="{span}" height="{HIGH}" fill="{back}"/>')
             if segment.text.strip(_BLANK):
-                look = ("" if front == FRONT else f' fill="{front}"') + weight
+                attributes = ("" if front == FRONT else f' fill="{front}"') + weight
                 texts.append(
-                    f'<text x="{x}" y="{y + 13}" textLength="{span}"{look}>{escape(segment.text, quote=False)}</text>'
+                    f'<text x="{x}" y="{y + 13}" textLength="{span}"{attributes}>{escape(segment.text, quote=False)}</text>'
                 )
             column += cells
     size = f"{width * WIDE:.5g} {height * HIGH}"
@@ -88,7 +88,7 @@ def animate(frames: Sequence[str], seconds: int) -> str:
     return "\n".join([head, *groups, "</svg>\n"])
 
 
-def _look(style: Style) -> tuple[str, str, str]:
+def _read_style(style: Style) -> tuple[str, str, str]:
     """Colour of the text, colour behind it, and attributes."""
     front, back = _hex(style.color, FRONT, foreground=True), _hex(style.bgcolor, BACK, foreground=False)
     if style.reverse:

@@ -18,7 +18,7 @@ RECORDINGS = Path(__file__).parent / "recordings"
 
 @cache
 def recording(name: str) -> tuple[AnyEvent, ...]:
-    """A run of `bevel-tui --preset NAME --sandbox -o jsonl`. Facts that later versions report were added by hand."""
+    """A run of `bevel-tui --preset NAME --sandbox -o jsonl`."""
     lines = (RECORDINGS / f"{name}.jsonl").read_text().splitlines()
     return tuple(EVENTS.validate_json(line) for line in lines)
 

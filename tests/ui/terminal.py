@@ -39,7 +39,7 @@ class Terminal:
                 return shown
             assert time.monotonic() < end, f"{words} are not shown:\n{self.run('capture-pane', '-p')}"
             time.sleep(pause)
-            pause = min(2 * pause, 0.5)  # each look starts a process
+            pause = min(2 * pause, 0.5)  # each capture starts a process
 
     def keys(self, *keys: str) -> None:
         """Press keys, by tmux's names."""

@@ -214,7 +214,7 @@ async def test_quitting_asks_while_a_run_goes_on():
         await asyncio.sleep(0)
         await pilot.press("ctrl+q")
         await settle(pilot)
-        assert "Quitting ends the deploy of supplychain" in picture(app)
+        assert "Quitting ends the deployment of supplychain" in picture(app)
         await pilot.press("k")
         await settle(pilot)
         assert session.running

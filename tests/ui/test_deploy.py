@@ -80,13 +80,13 @@ def several() -> list[ev.AnyEvent]:
 
 
 def paused() -> list[ev.AnyEvent]:
-    return [*until(recording("besu-two-clusters"), "release-applied", 6), ev.RunPaused()]
+    return [*until(recording("besu-haproxy"), "release-applied", 6), ev.RunPaused()]
 
 
 #: what happened until now, by the name of its snapshot
 STATES: dict[str, Callable[[], list[ev.AnyEvent]]] = {
     "connecting": lambda: [ev.Notice(time=T0, text="bevel-tui uses placeholder charts.")],
-    "running": lambda: until(recording("besu-two-clusters"), "release-applied", 8),
+    "running": lambda: until(recording("besu-haproxy"), "release-applied", 8),
     "paused": paused,
     "dns": lambda: story("healthy_start"),
     "problem": lambda: story("failing"),
@@ -95,7 +95,7 @@ STATES: dict[str, Callable[[], list[ev.AnyEvent]]] = {
     "failed": lambda: story("failed"),
     "rollback": rolling_back,
     "cancelled": cancelled,
-    "done": lambda: list(recording("besu-two-clusters")),
+    "done": lambda: list(recording("besu-haproxy")),
 }
 
 
@@ -119,13 +119,13 @@ class Shown:
             await self.session.ended()
         self.screen = DeployScreen(self.session, zone=UTC)
         await self.app.push_screen(self.screen)
-        await self.look()
+        await self.redraw()
         return self
 
     async def __aexit__(self, *error: Any) -> None:
         await self._running.__aexit__(*error)
 
-    async def look(self) -> None:
+    async def redraw(self) -> None:
         await settle(self.pilot)
         if isinstance(self.app.screen, DeployScreen | ReachScreen):
             self.app.screen.redraw()
@@ -133,14 +133,14 @@ class Shown:
 
     async def press(self, *keys: str) -> None:
         await self.pilot.press(*keys)
-        await self.look()
+        await self.redraw()
 
     async def tell(self, *events: ev.AnyEvent) -> None:
         for event in events:
             self.session.queue.put_nowait(event)
         while not self.session.queue.empty():
             await self.pilot.pause(0.01)
-        await self.look()
+        await self.redraw()
 
     @property
     def text(self) -> str:
@@ -222,21 +222,33 @@ async def test_cancelling_asks_what_shall_become_of_it(key, stage, rollback, siz
         assert (shown.session.control.cancel.stage, shown.session.control.rollback) == (stage, rollback)
 
 
+@pytest.mark.parametrize("key", ["q", "c", "x"])
+async def test_a_question_closes_when_its_run_ends(key):
+    async with Shown(story("healthy_start"), (80, 24)) as shown:
+        await shown.press(key)
+        assert isinstance(shown.app.screen, Dialog)
+        await shown.tell(ev.RunFinished(time=T0 + 50, outcome="ok", exit_code=0, duration=50.0))
+        await shown.session.ended()
+        await shown.redraw()
+        assert shown.app.screen is shown.screen
+        assert shown.app.return_value is None
+
+
 async def test_leaving_and_coming_back_loses_nothing():
-    events = list(recording("besu-two-clusters"))
+    events = list(recording("besu-haproxy"))
     async with Shown(events[:120], (120, 40)) as shown:
         await shown.press("escape")
         assert isinstance(shown.app.screen, Home)
         await shown.tell(*events[120:])
         await shown.session.ended()
         shown.app.show_run(shown.session)
-        await shown.look()
+        await shown.redraw()
         assert "is deployed and reachable" in shown.text
         assert shown.app.screen.session.view == RunView.of(events)
 
 
 async def test_the_cursor_follows_until_it_is_moved():
-    events = list(recording("besu-two-clusters"))
+    events = list(recording("besu-haproxy"))
     async with Shown(until(events, "release-applied", 6), (120, 40)) as shown:
         tree = shown.screen.query_one(RunTree)
         await shown.press("s")
@@ -252,7 +264,7 @@ async def test_the_cursor_follows_until_it_is_moved():
 
 @pytest.mark.parametrize("size", SIZES, ids=lambda s: f"{s[0]}x{s[1]}")
 async def test_events_and_logs_remain_after_the_pod_is_deleted(size, snapshot):
-    async with Shown(list(recording("besu-two-clusters")), size) as shown:
+    async with Shown(list(recording("besu-haproxy")), size) as shown:
         step = next(s for s in shown.session.view.steps.values() if s.release == "genesis" and s.logs)
         shown.screen._go_to(step)
         await shown.press("2")
@@ -278,7 +290,7 @@ async def test_records_are_copied_in_every_form(size, snapshot, tmp_path, monkey
         await shown.press("enter")
         assert "203.0.113.10" in shown.app.clipboard
         await shown.press("y", "down", "s")
-        await shown.look()
+        await shown.redraw()
         assert "203.0.113.10" in next(tmp_path.iterdir()).read_text()
 
 
@@ -287,7 +299,7 @@ async def test_the_mouse_chooses_and_opens():
         tree = shown.screen.query_one(RunTree)
         await shown.press("s", "home")
         assert await shown.pilot.click(RunTree, offset=(3, 1))
-        await shown.look()
+        await shown.redraw()
         assert tree.chosen.key == "c/east"
         assert ORG not in shown.text
 
@@ -296,7 +308,7 @@ async def test_a_terminal_that_grows_and_shrinks_shows_all_of_it():
     async with Shown(story("failing"), (80, 24)) as shown:
         for size in ((200, 60), (100, 30), (80, 24)):
             await shown.pilot.resize_terminal(*size)
-            await shown.look()
+            await shown.redraw()
             lines = shown.text.splitlines()
             assert len(lines) <= size[1]
             assert "Set platform.version to a tag" in shown.text
@@ -321,7 +333,7 @@ async def test_text_from_clusters_cannot_draw():
 
 def unreachable() -> list[ev.AnyEvent]:
     """A firewall in front of west drops the packets of east's pods."""
-    *events, end = recording("besu-two-clusters")
+    *events, end = recording("besu-haproxy")
     hosts = [f"member-carrier-1{suffix}.west.example.test" for suffix in ("", "rpc", "ws")]
     path = CheckResult(
         id="cluster-path",
@@ -340,9 +352,9 @@ def unreachable() -> list[ev.AnyEvent]:
 
 
 REACHED: dict[str, Callable[[], list[ev.AnyEvent]]] = {
-    "done": lambda: list(recording("besu-two-clusters")),
+    "done": lambda: list(recording("besu-haproxy")),
     "unreachable": unreachable,
-    "live": lambda: until(recording("besu-two-clusters"), "check-done", 45),
+    "live": lambda: until(recording("besu-haproxy"), "check-done", 45),
 }
 
 
@@ -383,7 +395,7 @@ async def test_the_mouse_chooses_an_origin_and_opens_a_name():
         async def click(text: str) -> None:
             y, line = next((y, line) for y, line in enumerate(shown.text.splitlines()) if text in line[:80])
             await shown.pilot.click(offset=(line.index(text), y))
-            await shown.look()
+            await shown.redraw()
 
         await shown.press("r")
         await click("✓ this machine")

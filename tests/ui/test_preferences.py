@@ -61,9 +61,9 @@ async def test_without_colour_a_failure_is_the_brightest_text(monkeypatch):
     monkeypatch.setenv("NO_COLOR", "1")
     async with running(BevelApp(Results()), (80, 24)) as pilot:
         styles = {segment.text.strip(): segment.style for segment in _printed(pilot.app)._record_buffer}
-    greys = [styles[text].color.triplet.red for text in ("✓ good", "plain", "bad")]
+    greys = [styles[text].color.triplet.red for text in ("✓ good", "plain", "✗ bad")]
     assert greys == sorted(set(greys))
-    assert styles["✗"].reverse
+    assert styles["✗ bad"].bold
 
 
 async def test_help_groups_the_keys_by_panel():

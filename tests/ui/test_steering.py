@@ -69,7 +69,7 @@ class Person:
                 pause = 0.05
                 while not ready():
                     await asyncio.sleep(pause)
-                    pause = min(2 * pause, 0.5)  # each look draws the whole screen
+                    pause = min(2 * pause, 0.5)  # each attempt draws the whole screen
         except TimeoutError:
             raise AssertionError(f"{what} did not come:\n{picture(self.app)}") from None
 

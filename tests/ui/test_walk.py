@@ -31,7 +31,7 @@ SPEED = 60.0
 class Operator(Person):
     """A person who also types, and whose screens are kept as pictures."""
 
-    async def looks(self, name: str, *words: str) -> None:
+    async def expect_screen(self, name: str, *words: str) -> None:
         await self.sees(*words)
         keep_picture(self.app, f"walk-{name}")
 
@@ -75,26 +75,26 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
     async with running(app, size) as pilot:
         ann = Operator(app, pilot)
         await ann.presses("enter")
-        await ann.looks("clusters", "2 of 2 selected", "● ready")
+        await ann.expect_screen("clusters", "2 of 2 selected", "● ready")
         await ann.steps("ctrl+n", "down", "ctrl+n", "ctrl+n", "enter", "down", "down")
         await ann.types("1")  # one orderer keeps the test short
-        await ann.looks("organizations", "Orderers")
+        await ann.expect_screen("organizations", "Orderers")
         await ann.steps("ctrl+r", "ctrl+n", "d")
         await ann.waits_for_run(1)
-        await ann.looks("deployed", "is deployed", "host names can be reached", "✓ Ledger")
+        await ann.expect_screen("deployed", "is deployed", "host names can be reached", "✓ Ledger")
 
         # a channel and an organization
         await ann.goes_to_network("fabric-network", "5/5 nodes")
-        await ann.looks("start", "Back up")
+        await ann.expect_screen("start", "Back up")
         await ann.steps("plus", "2")
         await ann.types("claims")
-        await ann.looks("channels", "claims")
+        await ann.expect_screen("channels", "claims")
         await ann.steps("up", "1", "a")
         await ann.types("insurer")
         await ann.presses("ctrl+n")
-        await ann.looks("changes", "+ channel claims", "+ organization insurer")
+        await ann.expect_screen("changes", "+ channel claims", "+ organization insurer")
         await ann.presses("ctrl+n")
-        await ann.looks("changes-asked", "insurer-ca of insurer is added")
+        await ann.expect_screen("changes-asked", "insurer-ca of insurer is added")
         assert "handoff" not in picture(app)
         await ann.presses("d")
         await ann.waits_for_run(2)
@@ -102,31 +102,31 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         # a backup, from the dashboard, and its restore
         await ann.goes_to_network("7/7 nodes")
         await ann.presses("enter")
-        await ann.looks("dashboard", "No problems", "insurer")
+        await ann.expect_screen("dashboard", "No problems", "insurer")
         await ann.presses("m")
-        await ann.looks("manage", "Back up keys")
+        await ann.expect_screen("manage", "Back up keys")
         await ann.presses("b")
-        await ann.looks("backup-asked", "Public key")
+        await ann.expect_screen("backup-asked", "Public key")
         await ann.steps("enter", "enter", "w")
         await ann.waits_for_task()
-        await ann.looks("backup", "The backup is in")
+        await ann.expect_screen("backup", "The backup is in")
         key = (tmp_path / "fabric-network-key.txt").read_bytes()
         backups = [
             api.unseal_backup(path.read_bytes(), [key]) for path in (tmp_path / "fabric-network-backup").glob("*.age")
         ]
         assert {backup.organization for backup in backups} == {"supplychain", "carrier", "insurer"}
         await ann.steps("escape", "U")
-        await ann.looks("restore-asked", "private key")
+        await ann.expect_screen("restore-asked", "private key")
         await ann.steps("enter", "enter", "enter", "enter")
         await ann.waits_for_task()
         await ann.presses("escape")
-        await ann.looks("unchanged", "Nothing would change")
+        await ann.expect_screen("unchanged", "Nothing would change")
 
         # the organization leaves, with consent
         await ann.steps("down", "down", "down", "enter", "end", "d", "ctrl+n")
-        await ann.looks("removal", "- organization insurer")
+        await ann.expect_screen("removal", "- organization insurer")
         await ann.presses("ctrl+n")
-        await ann.looks("consent", 'Type "insurer"')
+        await ann.expect_screen("consent", 'Type "insurer"')
         await ann.types("carrier")
         await ann.presses("enter")
         assert len(app.sessions) == 2
@@ -139,19 +139,19 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         await ann.presses("R")
         await ann.types("400")
         await ann.presses("enter")
-        await ann.looks("renewal-asked", "restart one at a time")
+        await ann.expect_screen("renewal-asked", "restart one at a time")
         await ann.presses("r")
         await ann.waits_for_task()
-        await ann.looks("renewal", "are renewed")
+        await ann.expect_screen("renewal", "are renewed")
         assert (await api.certificates(kubeconfig=setup.kubeconfig)).certificates[0].left > before[0].left
 
         await ann.goes_to_network()
         await ann.steps("D", "p")
-        await ann.looks("destroy-asked", "--purge-data")
+        await ann.expect_screen("destroy-asked", "--purge-data")
         await ann.types("fabric-network")
         await ann.presses("enter")
         await ann.waits_for_run(4)
-        await ann.looks("destroyed", "is removed")
+        await ann.expect_screen("destroyed", "is removed")
         await ann.presses("escape")
         await ann.until(lambda: "Your networks" not in picture(app), "an empty list")
     assert not list(tmp_path.glob("*.yaml"))
@@ -176,11 +176,11 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
         app, setup = build_wizard(kubeconfig, None, SPEED)
         async with running(app, (140, 45)) as pilot:
             ann = Operator(app, pilot)
-            await ann.looks("found", "Your networks", network.name, "takes transactions")
+            await ann.expect_screen("found", "Your networks", network.name, "takes transactions")
             await ann.presses("enter")
-            await ann.looks("blocks", "No problems", "Content", "Restarts")
+            await ann.expect_screen("blocks", "No problems", "Content", "Restarts")
             await ann.presses("c")
-            await ann.looks("connection", "--connect-to ::127.")
+            await ann.expect_screen("connection", "--connect-to ::127.")
             await ann.steps("escape", "escape")
 
             # its file, opened like any other preset
@@ -220,7 +220,7 @@ async def test_a_network_is_closed_and_restored_on_the_screens(tmp_path: Path, m
             ann = Operator(app, pilot)
             await ann.sees("Your networks", network.name)
             app.screen._adopt_network()
-            await ann.looks("nothing-to-adopt", "Nothing to adopt")
+            await ann.expect_screen("nothing-to-adopt", "Nothing to adopt")
             await ann.presses("b")
 
             await ann.goes_to_network(network.name)
@@ -244,7 +244,7 @@ async def test_a_network_is_closed_and_restored_on_the_screens(tmp_path: Path, m
             await ann.steps("U", "enter", "enter", "enter", "enter")
             await ann.waits_for_task()
             await ann.presses("escape")
-            await ann.looks("restored", "installs")
+            await ann.expect_screen("restored", "installs")
             await ann.steps("ctrl+n", "d")
             await ann.waits_for_run(2)
             restored = await west.get(keys)

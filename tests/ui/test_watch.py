@@ -16,10 +16,10 @@ from tests.ui.snapshot import picture, running, settle
 
 async def test_finished_deployment_leads_to_the_dashboard() -> None:
     watched: list[Any] = []
-    events = recording("besu-two-clusters")
+    events = recording("besu-haproxy")
     app = BevelApp(BaseScreen(), clock=lambda: events[-1].time)
     async with running(app, (120, 40)) as pilot:
-        deployment = Deployment(network=load("besu-two-clusters"), options=RunOptions(), watch=watched.append)
+        deployment = Deployment(network=load("besu-haproxy"), options=RunOptions(), watch=watched.append)
         session = Played(events, deployment=deployment)
         await session.ended()
         await app.push_screen(DeployScreen(session))

@@ -449,12 +449,12 @@ async def test_the_sandbox_is_first_without_a_kubeconfig(monkeypatch: pytest.Mon
     def contexts(_kubeconfig: str | None = None) -> tuple[Any, ...]:
         return tuple(row(r.context) for r in found)
 
-    async def look(_kubeconfig: str | None = None, names: Any = None) -> Any:
+    async def survey(_kubeconfig: str | None = None, names: Any = None) -> Any:
         for r in found:
             yield r
 
     monkeypatch.setattr(api, "contexts", contexts)
-    monkeypatch.setattr(api, "look", look)
+    monkeypatch.setattr(api, "look", survey)
     async with running(app, (80, 24)) as pilot:
         await ready_now(pilot)
         assert app.screen.query_one(OptionList).highlighted_option.id == "sandbox"
@@ -554,12 +554,12 @@ async def test_the_first_paint_waits_for_no_cluster(monkeypatch: pytest.MonkeyPa
     app, setup = wizard(monkeypatch, tmp_path, CLUSTERS)
     gate = asyncio.Event()
 
-    async def look(_kubeconfig: str | None = None, names: Any = None) -> Any:
+    async def survey(_kubeconfig: str | None = None, names: Any = None) -> Any:
         await gate.wait()
         for found in CLUSTERS:
             yield found
 
-    monkeypatch.setattr(api, "look", look)
+    monkeypatch.setattr(api, "look", survey)
     async with running(app, (120, 40)) as pilot:
         await settle(pilot)
         await pilot.press("enter")

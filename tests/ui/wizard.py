@@ -106,13 +106,13 @@ def wizard(
     def contexts(_kubeconfig: str | None = None) -> tuple[SurveyRow, ...]:
         return tuple(row(r.context) for r in found)
 
-    async def look(_kubeconfig: str | None = None, names: Iterable[str] | None = None) -> AsyncIterator[SurveyRow]:
+    async def survey(_kubeconfig: str | None = None, names: Iterable[str] | None = None) -> AsyncIterator[SurveyRow]:
         for r in found:
             if names is None or r.context in names:
                 yield r
 
     monkeypatch.setattr(api, "contexts", contexts)
-    monkeypatch.setattr(api, "look", look)
+    monkeypatch.setattr(api, "look", survey)
     monkeypatch.chdir(folder)
     setup = Setup(hooks=hooks or Hooks(), recent=RecentPresets(folder / "state" / "recent.json"))
     return BevelApp(StartScreen(setup, clusters=bool(found)), clock=lambda: 0.0), setup

@@ -95,7 +95,7 @@ def test_a_release_is_named_by_its_role(release: str, role: str) -> None:
 
 
 def test_a_run_is_drawn_in_the_users_words() -> None:
-    events = recording("besu-two-clusters")
+    events = recording("besu-haproxy")
     east, west = describe_run(RunView.of(until(events, "address-known"))).clusters
     assert [phase.title for phase in west.phases] == ["Gateway", "DNS", "Genesis", "Members", "Checks"]
     assert [node.state for node in east.organizations[0].nodes] == ["planned"] * 5
@@ -104,8 +104,20 @@ def test_a_run_is_drawn_in_the_users_words() -> None:
     assert finished.links == {("east", "west"): "ok", ("west", "east"): "ok"}
 
 
+def test_a_repair_draws_only_the_changed_node_as_starting() -> None:
+    (started,) = (event for event in recording("besu-haproxy") if event.type == "run-started")
+    steps = tuple(step.model_copy(update={"existed": True}) for step in started.steps)
+    view = RunView.of([started.model_copy(update={"steps": steps})])
+    for event in recording("besu-haproxy"):
+        if event.type == "step-started" or (event.type == "release-applied" and event.cluster == "west"):
+            view.apply(event)
+    east, west = describe_run(view).clusters
+    assert [node.state for node in east.organizations[0].nodes] == ["ok"] * 5
+    assert [node.state for node in west.organizations[0].nodes] == ["running"]
+
+
 def test_an_exposure_is_shown_and_leaves_the_drawing_green() -> None:
-    events = recording("besu-two-clusters")
+    events = recording("besu-haproxy")
     seen = {
         "cluster": "east",
         "target": "admin",
@@ -121,7 +133,7 @@ def test_an_exposure_is_shown_and_leaves_the_drawing_green() -> None:
 
 
 def test_the_report_has_the_drawing_and_the_table() -> None:
-    html = page.render(facts.of(RunView.of(recording("besu-two-clusters"))))
+    html = page.render(facts.of(RunView.of(recording("besu-haproxy"))))
     assert "Validators" in html and "All 18 host names" in html
 
 

@@ -66,7 +66,7 @@ def test_no_estimate_while_the_end_is_unknown(event):
 
 def test_a_repair_draws_installed_nodes_as_present():
     (cluster,) = describe_run(RunView.of([start(existed=True), begin("carrier")])).clusters
-    assert [node.state for node in cluster.phases[0].nodes] == ["ok", "running", "ok"]
+    assert [node.state for node in cluster.phases[0].nodes] == ["ok", "ok", "ok"]
 
 
 def test_local_clusters_are_steps_and_their_time_counts():

@@ -46,11 +46,11 @@ async def print_demo(network: Network, speed: float) -> int:
             _print_heading(printer, "2. Cut the link between the clusters, and look for the cause")
             await set_partition(kubeconfig, is_cut=True)
             broken = await _wait_for(snapshots, lambda found: any(root.code == "NET-PARTITION" for root in found.roots))
-            diagnosis_text.text(printer, broken, looked_at="")
+            diagnosis_text.text(printer, broken, coverage="")
             _print_heading(printer, "3. Remove the firewall, and wait for the network")
             await set_partition(kubeconfig, is_cut=False)
             healed = await _wait_for(snapshots, lambda found: not found.findings)
-            diagnosis_text.text(printer, healed, looked_at="")
+            diagnosis_text.text(printer, healed, coverage="")
     print_next_steps(printer)
     return ExitCode.OK
 

@@ -43,7 +43,7 @@ def text(
     printer: TextStream,
     diagnosis: Diagnosis,
     *,
-    looked_at: str,
+    coverage: str,
     is_deployed: bool = True,
     ledgers: Sequence[CheckResult] = (),
 ) -> None:
@@ -51,7 +51,7 @@ def text(
     if not diagnosis.findings:
         is_certain = all(line.facts.get("answer") == "yes" for line in ledgers)
         headline = ("No problem found.", "green" if is_certain else "") if is_deployed else "Nothing is deployed."
-        printer.line(headline, f" {looked_at}")
+        printer.line(headline, f" {coverage}")
     groups = _group_equal(diagnosis.roots)
     for number, (problem, roots) in enumerate(groups, start=1):
         _print_cause(printer, number, problem)
@@ -67,7 +67,7 @@ def text(
     folded = len(diagnosis.findings) - len(diagnosis.roots)
     printer.line(
         f"{errors} {_plural_word('root problem', errors)}, {warnings} {_plural_word('warning', warnings)}, "
-        f"{folded} {_plural_word('consequence', folded)}. {looked_at}"
+        f"{folded} {_plural_word('consequence', folded)}. {coverage}"
     )
 
 

@@ -1,6 +1,6 @@
 """The end of a successful deployment: verdict, what changed, proof, addresses and the next command.
 
-It fits a terminal of 80x24, so that the verdict stays in sight. Lists that would not fit are cut, the least important one
+It fits a terminal of 80x24, so that the verdict stays visible. Lists that would not fit are cut, the least important one
 first. `-o plain` and the report have everything.
 """
 

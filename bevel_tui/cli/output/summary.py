@@ -69,7 +69,7 @@ def closing(
 
 
 def _print_missing_records(printer: TextStream, view: RunView) -> None:
-    """Repeat the DNS records that somebody has to create. The messages about them are out of sight by now."""
+    """Repeat the DNS records that somebody has to create. The messages about them have scrolled away by now."""
     for event in view.list_missing_domains():
         if event.mode == "manual":
             printer.line("")

@@ -80,8 +80,12 @@ def platform(draft: Draft) -> tuple[FieldGroup, ...]:
     names = [n for n in _settings_of(kind) if n not in ("type", *record.settings_not_asked)]
     names.sort(key=lambda name: name not in record.main_settings)
     settings = [field(("platform", name), kind, advanced=name not in record.main_settings) for name in names]
-    settings.sort(key=lambda setting: (setting.advanced, bool(setting.question)))
-    return (FieldGroup("", (field(("platform", "type")), field(("name",)), *settings)),)
+    settings.sort(key=lambda setting: bool(setting.question))
+    main_settings = (setting for setting in settings if not setting.advanced)
+    return (
+        FieldGroup("", (field(("platform", "type")), field(("name",)), *main_settings)),
+        FieldGroup("", tuple(setting for setting in settings if setting.advanced)),
+    )
 
 
 def _settings_of(kind: str) -> list[str]:

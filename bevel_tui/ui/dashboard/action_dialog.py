@@ -149,7 +149,8 @@ def extend_run(screen: Screen[None], source: SnapshotSource, runs: Sequence[Sess
             run.control.extend(None, 60.0 * int(answer))
             screen.notify(f"Added {answer} minutes to the run's time limit.")
 
-    heading = clean(f"Extend the time limit for the {run.view.command} run on {run.network or 'a network'}.")
+    heading = clean(f"Extend the time limit for the {run.title}.")
     screen.app.push_screen(
-        dialog.ask_minutes(f"{heading}\n\nTo give a single step more time, press x on the run's screen."), answered
+        dialog.ask_minutes(f"{heading}\n\nTo give a single step more time, press x on the run's screen.", run.ended),
+        answered,
     )

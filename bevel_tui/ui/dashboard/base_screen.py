@@ -1,4 +1,4 @@
-"""The base of the dashboard's screens. They look at the source several times a second and draw what is new."""
+"""The base of the dashboard's screens. They read the source several times a second and draw what is new."""
 
 from __future__ import annotations
 

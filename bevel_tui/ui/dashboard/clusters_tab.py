@@ -88,13 +88,8 @@ class ConnectionsTab(Vertical):
         table.display = bool(states)
         note = self.query_one("#matrix-note", Static)
         note.display = not path_results
-        origin = "are shown as the ledger's nodes report them" if states else "have not been tested yet"
-        note.update(
-            Content(
-                f"The connections between the clusters {origin}.\n"
-                "Press t to test them with a short-lived pod in each cluster."
-            )
-        )
+        origin = "The ledger's nodes report these links." if states else "The links have not been tested yet."
+        note.update(Content(f"{origin}\nPress t to test them with a short-lived pod in each cluster."))
 
     def on_data_table_cell_selected(self, event: DataTable.CellSelected) -> None:
         """Open the check behind a cell."""

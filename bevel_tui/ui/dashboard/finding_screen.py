@@ -2,23 +2,27 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import ClassVar
 
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.content import Content
 
-from bevel_tui.records.findings import Finding
+from bevel_tui.diagnosis.catalogue import BY_CODE
+from bevel_tui.diagnosis.short_findings import get_short_cause
+from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard.action_dialog import Retry, offer_actions
 from bevel_tui.ui.dashboard.base_screen import INSPECT, SourceScreen, subject_of
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.findings import finding_lines
+from bevel_tui.views.finding_subject import name_subject
 from bevel_tui.views.objects import ScreenSubject
-from bevel_tui.views.state_labels import clean
-from bevel_tui.views.text_width import Canvas
+from bevel_tui.views.problems import draw_problem, from_finding
+from bevel_tui.views.state_labels import Line, clean, glyph, style
+from bevel_tui.views.text_width import Canvas, wrap
 from bevel_tui.views.verdict import name_cause
 
 
@@ -46,7 +50,8 @@ class FindingScreen(SourceScreen):
 
     def on_mount(self) -> None:
         super().on_mount()
-        self.header.crumbs = tuple(part for part in (self.finding.cluster, self.finding.namespace) if part)
+        if self.finding.kind != "Ledger":  # it has no place in one cluster
+            self.header.crumbs = tuple(part for part in (self.finding.cluster, self.finding.namespace) if part)
         self.set_focus(self.query_one("#finding"))
 
     def draw(self, snapshot: Snapshot) -> None:
@@ -58,7 +63,7 @@ class FindingScreen(SourceScreen):
 
     def _show_finding(self) -> None:
         box = self.query_one("#finding", Lines)
-        box.show(finding_lines(self.finding, self.source.diagnosis, Canvas(min(box.room, 110)), resolved=self.over))
+        box.show(_draw_finding(self.finding, self.source.diagnosis, Canvas(min(box.room, 110)), resolved=self.over))
 
     def on_lines_resized(self) -> None:
         """Wrap the lines again for the new width."""
@@ -87,3 +92,36 @@ class FindingScreen(SourceScreen):
 
     def where(self) -> tuple[str, str | None] | None:
         return self.finding.cluster, self.finding.namespace
+
+
+def _draw_finding(finding: Finding, diagnosis: Diagnosis, canvas: Canvas, *, resolved: bool = False) -> list[Line]:
+    """The lines of a finding, wrapped to the canvas. `resolved`: the newest snapshot does not contain it any more."""
+    problem = from_finding(finding)
+    lines: list[Line] = []
+    if resolved:
+        answer = (f"{glyph('ok')} resolved", style("ok"))
+        lines = [*wrap(canvas, answer, f" {name_subject(finding)} no longer has this problem."), ()]
+        problem = replace(problem, severity="info", remedy="", command="")
+    lines += draw_problem(replace(problem, code=""), canvas)
+    chain = diagnosis.chain(finding)[1:]
+    if chain:
+        lines += _draw_section(canvas, "Caused by", *map(_summarize_finding, chain))
+    below = diagnosis.consequences(finding)
+    if below:
+        lines += _draw_section(canvas, "Consequences", *(f"{name_subject(each)}: {name_cause(each)}" for each in below))
+    entry = BY_CODE.get(finding.code)
+    if entry is not None:
+        lines += _draw_section(canvas, f"About {finding.code}", entry.text, kind="dim")
+    return lines
+
+
+def _draw_section(canvas: Canvas, title: str, *paragraphs: str, kind: str = "") -> list[Line]:
+    lines: list[Line] = [(), ((title, "bold"),)]
+    for paragraph in paragraphs:
+        lines += wrap(canvas, "  " if kind else "  - ", (paragraph, kind), hang=2 if kind else 4)
+    return lines
+
+
+def _summarize_finding(finding: Finding) -> str:
+    """A finding in one sentence."""
+    return f"{name_subject(finding)} in {finding.namespace or finding.cluster}: {get_short_cause(finding)}"

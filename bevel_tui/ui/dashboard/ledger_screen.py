@@ -49,7 +49,7 @@ _FIRST, _LISTED = 100, 500
 #: minutes in the plots
 _MINUTES = 30
 #: seconds between two drawings, and before a lost ledger is read again
-_LOOK, _AGAIN = 0.5, 10.0
+_REDRAW_EVERY, _RETRY_AFTER = 0.5, 10.0
 
 Follow = Callable[["Network", LedgerQuery], AsyncGenerator[NodeHeight | LedgerBlock]]
 
@@ -136,7 +136,7 @@ class LedgerScreen(BaseScreen):
         blocks = self.query_one("#ledger-blocks", Table)
         blocks.refill = lambda: blocks.fill(self._list_entries())  # a filter also sees the folded blocks
         self.set_focus(blocks)
-        self.set_interval(_LOOK, self._draw)
+        self.set_interval(_REDRAW_EVERY, self._draw)
         self.run_worker(self._read(), name="ledger", group="ledger")
         if self._find_simulated is not None:
             self.run_worker(self._mark_simulated(self._find_simulated), name="simulated", group="simulated")
@@ -180,7 +180,7 @@ class LedgerScreen(BaseScreen):
                 return
             except BevelError as error:
                 self._problem = f"{error.message} {error.remedy}"
-            await asyncio.sleep(_AGAIN)
+            await asyncio.sleep(_RETRY_AFTER)
             self._view = LedgerView(self._organization)
 
     def _draw(self) -> None:

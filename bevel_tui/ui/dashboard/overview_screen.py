@@ -1,6 +1,6 @@
 """The first screen of the dashboard: whether the ledger works, the drawing, and one of six tabs.
 
-Until the user chooses a tab, the screen shows the findings if there are any, and else the nodes.
+The screen lays out these parts, and sends each key to what is selected in them. The tabs are in `overview_tabs`.
 """
 
 from __future__ import annotations
@@ -13,50 +13,33 @@ from typing import ClassVar
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.content import Content
-from textual.widget import Widget
-from textual.widgets import ContentSwitcher, DataTable, Input, Static
+from textual.widgets import DataTable, Input, Static
 
-from bevel_tui.diagnosis.certificate_list import expiry
-from bevel_tui.diagnosis.health.judge import judge_links
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard import jump_targets
 from bevel_tui.ui.dashboard.action_dialog import Retry, offer_actions
 from bevel_tui.ui.dashboard.base_screen import INSPECT, subject_of
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
-from bevel_tui.ui.dashboard.clusters_tab import ClustersTab, ConnectionsTab, describe_place, find_row
+from bevel_tui.ui.dashboard.clusters_tab import ClustersTab, describe_place, find_row
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
-from bevel_tui.ui.dashboard.finding_tree import Findings, group_by_cause
+from bevel_tui.ui.dashboard.finding_tree import Findings
 from bevel_tui.ui.dashboard.findings_tab import FindingsTab
 from bevel_tui.ui.dashboard.network_screen import NetworkScreen
 from bevel_tui.ui.dashboard.nodes_tab import NodesTab
 from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
+from bevel_tui.ui.dashboard.overview_tabs import TABS, OverviewTabs
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.dashboard.verdict_lines import draw_verdicts
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
-from bevel_tui.ui.help import Hint, with_help
+from bevel_tui.ui.help import Hint
 from bevel_tui.ui.network_keys import VERBS
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.network_map import NetworkMap
-from bevel_tui.ui.widgets.table import Table, plain_cell, state_cell
-from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
-from bevel_tui.views.certificates import remaining
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.node_rows import NodeRow
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
-from bevel_tui.views.state_labels import glyph
-from bevel_tui.views.time_formats import duration, time_of_day
-
-#: the id of each tab's widget, and its title
-_TABS = {
-    "findings": "Findings",
-    "checks": "Checks",
-    "matrix": "Links",
-    "timeline": "Changes",
-    "places": "Clusters",
-    "nodes": "Nodes",
-}
 
 
 class DashboardScreen(NetworkScreen):
@@ -88,29 +71,19 @@ class DashboardScreen(NetworkScreen):
     ) -> None:
         super().__init__(source, retry=retry, tools=tools)
         source.navigator = jump_targets
-        self._tab = "findings"
-        self._is_tab_chosen = False
-        self._usage_seen = 0
-        self._expiry = ""
         #: whether there are findings and networks. The keys in the footer depend on that
         self._offers = (False, False)
 
     def body(self) -> ComposeResult:
         yield Static(id="ledgers")
         yield NetworkMap()
-        with TabbedBox(id="below", classes="panel"), ContentSwitcher(id="tabs", initial="findings"):
-            yield FindingsTab(self.source)
-            yield ReachabilityPanel(id="checks")
-            yield ConnectionsTab(self.source)
-            yield with_help(
-                Table(id="timeline", sortable=True), "Changes since you opened the dashboard, latest first."
-            )
-            yield ClustersTab(self.source)
-            yield NodesTab(self.source, self._tools.follow if self._tools is not None else None)
+        yield OverviewTabs(self.source, self._tools.follow if self._tools is not None else None)
+
+    @property
+    def _tabs(self) -> OverviewTabs:
+        return self.query_one(OverviewTabs)
 
     def on_mount(self) -> None:
-        self.query_one("#timeline", Table).set_columns(("Time", "Cluster", "State", "Change"))
-        self._show_tabs()
         super().on_mount()
         self.run_worker(self.source.run(), name="source", group="source")
         self.run_worker(self.source.follow_usage(), name="usage", group="source")
@@ -120,10 +93,9 @@ class DashboardScreen(NetworkScreen):
         if self.source.problem is not None and self.source.snapshot is None:
             self.query_one(FindingsTab).draw()
         super().redraw()
-        self._show_footnote()
-        if self.is_current and self._usage_seen != self.source.usage_revision:
-            self._usage_seen = self.source.usage_revision
-            self.query_one(NodesTab).draw()
+        self._tabs.draw_footnote()
+        if self.is_current:
+            self._tabs.draw_new_usage()
 
     # ------------------------------------------------------------ drawing
 
@@ -132,32 +104,16 @@ class DashboardScreen(NetworkScreen):
         if overview is None:
             return
         self._draw_network(snapshot, overview)
+        self._tabs.draw(snapshot)
         nodes = self.query_one(NodesTab)
-        for tab in (self.query_one(FindingsTab), self.query_one(ConnectionsTab), self.query_one(ClustersTab), nodes):
-            tab.draw()
         self._show_verdicts(snapshot, overview, list(nodes.rows.values()))
-        self.query_one(ReachabilityPanel).show_checks(snapshot.checks)
-        self.query_one("#timeline", Table).fill(
-            (
-                str(number),
-                (
-                    plain_cell(time_of_day(e.time, None), "dim"),
-                    plain_cell(e.cluster),
-                    state_cell(e.state),
-                    plain_cell(e.text),
-                ),
-            )
-            for number, e in reversed(list(enumerate(self.source.timeline)))
-        )
         nodes.follow_blocks("" if has_findings else self.name_selected_network())
         if self._offers != (has_findings, bool(overview.networks)):
             self._offers = (has_findings, bool(overview.networks))
             self.refresh_bindings()
         has_nodes = bool(nodes.rows) and overview.stopped != overview.networks
-        wanted = self._tab if self._is_tab_chosen else "nodes" if has_nodes and not has_findings else "findings"
-        if wanted != self._tab or self.focused is None:
-            self._open_tab(wanted, takes_focus=not isinstance(self.focused, NetworkMap | Input))
-        self._show_tabs()
+        wanted = "nodes" if has_nodes and not has_findings else "findings"
+        self._tabs.propose_tab(wanted, takes_focus=not isinstance(self.focused, NetworkMap | Input))
 
     def _draw_network(self, snapshot: Snapshot, overview: Overview) -> None:
         height = self.app.size.height
@@ -178,50 +134,15 @@ class DashboardScreen(NetworkScreen):
         if not (isinstance(box.content, Content) and text.is_same(box.content)):
             box.update(text)
 
-    def _show_tabs(self) -> None:
-        snapshot, titles = self.source.snapshot, dict(_TABS)
-        panel = self.query_one("#below", TabbedBox)
-        if snapshot is not None:
-            causes = len(group_by_cause(self.source.diagnosis.roots))
-            titles["findings"] += f" ({causes})" if causes else ""
-            has_failed = any(check.status == "failed" and check.id != "ledger-works" for check in snapshot.checks)
-            titles["checks"] += f" {glyph('failed')}" if has_failed else ""
-            titles["matrix"] += f" {glyph('failed')}" if "failed" in judge_links(snapshot).values() else ""
-            if certificates := expiry(snapshot).certificates:
-                left = certificates[0].left
-                text = f"first certificate expires in {remaining(left)}" if left > 0 else "a certificate has expired"
-                self._expiry = "" if causes else text  # a certificate that expires soon is a finding
-        panel.show_tabs(list(titles.values()), list(_TABS).index(self._tab))
-
-    def _show_footnote(self) -> None:
-        """The age grows in steps, because each change paints the whole panel."""
-        age = self.source.age_of_checks
-        checked = "" if age is None else "checked just now" if age < 10 else f"checked {duration(age // 10 * 10)} ago"
-        panel, text = self.query_one("#below", TabbedBox), " · ".join(filter(None, (checked, self._expiry)))
-        if (panel.border_subtitle or "") != text:
-            panel.border_subtitle = text
-
     # ------------------------------------------------------------ tabs
 
     def action_tab(self, name: str) -> None:
         """Show a tab and focus it. It stays when findings come or go."""
-        self._is_tab_chosen = True
-        self._open_tab(name)
-
-    def _open_tab(self, name: str, *, takes_focus: bool = True) -> None:
-        self._tab = self.query_one("#tabs", ContentSwitcher).current = name
-        self._show_tabs()
-        if takes_focus:
-            widgets = self.query_one(f"#{name}").walk_children(Widget, with_self=True)
-            self.set_focus(next((widget for widget in widgets if widget.can_focus and widget.display), None))
-
-    def on_tab_chosen(self, event: TabChosen) -> None:
-        """Show the clicked tab."""
-        self.action_tab(list(_TABS)[event.index])
+        self._tabs.choose_tab(name)
 
     def action_filter(self) -> None:
         """On the tab Checks, switch between all names and problems. On other tabs, open Checks."""
-        if self._tab == "checks":
+        if self._tabs.current == "checks":
             self.query_one(ReachabilityPanel).toggle_problems()
         self.action_tab("checks")
 
@@ -243,7 +164,7 @@ class DashboardScreen(NetworkScreen):
         return find_row(self.source.overview, key)
 
     def _find_selected_finding(self) -> Finding | None:
-        node = self.query_one(NodesTab).selected if self._tab == "nodes" else None
+        node = self.query_one(NodesTab).selected if self._tabs.current == "nodes" else None
         if node is not None and node.cause is not None:
             return node.cause
         return self.query_one(Findings).selected if self.source.diagnosis.findings else None
@@ -260,7 +181,7 @@ class DashboardScreen(NetworkScreen):
     def selected_subject(self) -> ScreenSubject | None:
         """The workload of the selected node, or the object of the selected finding."""
         finding, node = self._find_selected_finding(), self.query_one(NodesTab).selected
-        if self._tab != "nodes" and finding is not None:
+        if self._tabs.current != "nodes" and finding is not None:
             return subject_of(finding)
         return node.workload if node is not None else None
 
@@ -308,7 +229,7 @@ class DashboardScreen(NetworkScreen):
 
     def places(self) -> Iterable[PaletteCommand]:
         """The tabs and pages of the dashboard, then its clusters, organizations, findings and objects."""
-        for tab, title in _TABS.items():
+        for tab, title in TABS.items():
             yield PaletteCommand(title, "tab", partial(self.action_tab, tab))
         for action, title in (
             ("ledger", "Ledger"),

@@ -1,6 +1,6 @@
 """The data of the dashboard: the newest snapshot, its findings, and the changes since the dashboard was opened.
 
-It belongs to the application, so a new screen reads nothing again. Screens look at `revision` several times a second
+It belongs to the application, so a new screen reads nothing again. Screens read `revision` several times a second
 and draw only after a change.
 """
 

@@ -139,7 +139,7 @@ class DeployScreen(BaseScreen):
                 yield with_help(Lines(id="needs"), _NEEDS)
                 yield with_help(
                     Lines(id="activity"),
-                    "The steps that run now, then the finished ones. Press s for all steps.",
+                    "The steps that run now, then those that come next. Press s for all steps.",
                 )
                 yield with_help(TabbedLines(id="detail", classes="panel"), _DETAIL)
 
@@ -430,7 +430,7 @@ class DeployScreen(BaseScreen):
         text = f"More time for {subject}."
         if not is_for_step:
             text += "\n\nTo give one step more time, select a running step that has a time limit."
-        self.app.push_screen(ask_minutes(text), answered)
+        self.app.push_screen(ask_minutes(text, self.session.ended), answered)
 
     def action_cancel(self) -> None:
         """Ask how to cancel the run."""
@@ -457,7 +457,7 @@ class DeployScreen(BaseScreen):
             answers, text = answers[-1:], "The run is already stopping."
         elif view.held:
             answers.insert(0, DialogButton("finish", "End the run and mark it as failed", "e"))
-        self.app.push_screen(Dialog("Cancel the run?", text, answers), answered)
+        self.app.push_screen(Dialog("Cancel the run?", text, answers, until=self.session.ended), answered)
 
     # ------------------------------------------------------------ copying
 

@@ -151,6 +151,12 @@ class Session:
         return self.view.network or (self.deployment.network.name if self.deployment is not None else "")
 
     @property
+    def title(self) -> str:
+        """The run as a noun, such as ``deployment of demo``."""
+        noun = {"deploy": "deployment", "destroy": "removal"}.get(self.view.command, self.view.command)
+        return f"{noun} of {self.network or 'a network'}"
+
+    @property
     def deployed(self) -> tuple[Network, RunOptions] | None:
         """The network and the options with which a deployment has succeeded."""
         has_succeeded = (

@@ -89,7 +89,8 @@ class Choice(Widget, can_focus=True):
             text = f"{'●' if chosen else '○'} {self.describe(choice).title}"
             style = ("bold $block-cursor-foreground on $block-cursor-background" if here else "bold") if chosen else ""
             self._spans.append((column, column + cell_len(text), choice))
-            parts += [(text, style or "$text-muted"), "  "]
+            mark_style = "bold $primary" if chosen and not here else style or "$text-muted"
+            parts += [(text[0], mark_style), (text[1:], style), "  "]
             column += cell_len(text) + 2
         if column - 2 <= self.size.width:
             return Content.assemble(*parts)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from typing import Any, ClassVar
 
@@ -30,7 +30,10 @@ class DialogButton:
 
 
 class Dialog(ModalScreen[str | None]):
-    """Asks `text` and returns the value of the answer, or None for Esc. The first answer has the focus."""
+    """Asks `text` and returns the value of the answer, or None for Esc. The first answer has the focus.
+
+    `until` ends when the question has no subject any more, such as a run that has ended. The dialog then closes as with Esc.
+    """
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape", "refuse", "Back", id="dialog.back"),
@@ -40,8 +43,16 @@ class Dialog(ModalScreen[str | None]):
         Binding("pagedown", "page(1)", show=False, id="dialog.page-down"),
     ]
 
-    def __init__(self, title: str, text: str, answers: Sequence[DialogButton]) -> None:
+    def __init__(
+        self,
+        title: str,
+        text: str,
+        answers: Sequence[DialogButton],
+        *,
+        until: Callable[[], Awaitable[object]] | None = None,
+    ) -> None:
         super().__init__()
+        self._until, self._is_obsolete = until, False
         self._heading, self._text, self._answers = title, text, tuple(answers)
 
     def compose(self) -> ComposeResult:
@@ -62,6 +73,18 @@ class Dialog(ModalScreen[str | None]):
         box.border_title = self._heading
         box.border_subtitle = link_keys(("escape", "Back"))
         self.call_after_refresh(self._mention_more)
+        if self._until is not None:
+            self.run_worker(self._close_after(self._until), name="obsolete")
+
+    async def _close_after(self, until: Callable[[], Awaitable[object]]) -> None:
+        await until()
+        self._is_obsolete = True
+        self.on_screen_resume()
+
+    def on_screen_resume(self) -> None:
+        """Close an obsolete question. Textual can only close the screen on top."""
+        if self._is_obsolete and self.is_active:
+            self.dismiss(None)
 
     def _mention_more(self) -> None:
         """Say how to scroll, if the text is longer than the dialog. The answers stay visible."""
@@ -89,11 +112,12 @@ class Dialog(ModalScreen[str | None]):
         self.dismiss(None)
 
 
-def ask_minutes(text: str) -> Dialog:
-    """Ask for a number of minutes by which a run or step may take longer."""
-    return Dialog(
-        "More time", text, tuple(DialogButton(str(m), f"{m} minutes", k) for m, k in ((5, "5"), (15, "1"), (60, "6")))
-    )
+def ask_minutes(text: str, until: Callable[[], Awaitable[object]]) -> Dialog:
+    """Ask for a number of minutes by which a run or step may take longer. `until` waits for the end of the run."""
+    answers = [
+        DialogButton(str(minutes), f"{minutes} minutes", key) for minutes, key in ((5, "5"), (15, "1"), (60, "6"))
+    ]
+    return Dialog("More time", text, answers, until=until)
 
 
 def show_error(app: App[Any], error: BevelError) -> None:

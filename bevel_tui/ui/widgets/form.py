@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from typing import Any, ClassVar
 
 from textual import events
@@ -25,11 +26,12 @@ from bevel_tui.network.wizard.questions import FieldGroup
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.themes import theme_style
+from bevel_tui.ui.widgets.card import Card, deal_cards
 from bevel_tui.ui.widgets.choice import Choice, ListedChoice
 from bevel_tui.views.state_labels import glyph, style
 
-#: cells for a label and for a text field, as in wizard.tcss
-_LABEL_WIDTH, _INPUT_WIDTH = 28, 40
+#: cells for a label, as in wizard.tcss
+_LABEL_WIDTH = 28
 #: a state of `state_labels`, and a text
 Note = tuple[str, str]
 _PLACEHOLDERS = {
@@ -128,7 +130,7 @@ class FieldRow(Widget):
     """
 
     def __init__(self, field: Field, draft: Draft, answered: Callable[[FieldRow, str], None]) -> None:
-        super().__init__(classes="field -listed" if field.question else "field")
+        super().__init__(classes="field -listed" if field.question else f"field -{field.kind}")
         self.field = field
         self._draft = draft
         self._complaint: tuple[PresetProblem | None, Note | None, str] = (None, None, "")
@@ -153,16 +155,17 @@ class FieldRow(Widget):
             yield self._problem
 
     def render(self) -> Content:
-        """Draw the question above the control, or the label to its left."""
-        is_wrong = self.has_class("-wrong")
+        """Draw the label to the left of the control. A question has none, because it is the title of its card."""
         if self.field.question:
-            return Content.styled(self.field.question, "bold $error" if is_wrong else "bold")
+            return Content("")
+        is_wrong = self.has_class("-wrong")
         label = Content(f"  {self.field.label}").truncate(_LABEL_WIDTH - 1, ellipsis=True)
         label = label.stylize("bold $error" if is_wrong else "bold" if self.has_focus_within else "$foreground")
         if not isinstance(self.control, TypedField):
             return label
-        brackets = f"{'[':>{_LABEL_WIDTH + 1 - label.cell_length}}{']':>{_INPUT_WIDTH + 1}}"
-        return label + Content.styled(brackets, "bold $primary" if self.has_focus_within else "$text-muted")
+        # the edge shows the field in themes that do not fill it
+        edge_colour = "$error" if is_wrong else "$primary" if self.has_focus_within else "$text-muted"
+        return label + Content.styled("▕".rjust(_LABEL_WIDTH + 1 - label.cell_length), edge_colour)
 
     def on_click(self) -> None:
         """Focus the control after a click on its label."""
@@ -340,11 +343,9 @@ class Form(VerticalScroll, can_focus=False):
             self._groups = tuple(groups)
             shape = self._form_shape()
             if shape == self._shown:
-                rows, titles = iter(self.query(FieldRow)), iter(self.query(".group").results(Static))
-                for group in self._groups:
-                    fields = self._visible_fields(group)
-                    if fields and group.title:
-                        next(titles).update(self._group_title(group))
+                rows = iter(self.query(FieldRow))
+                for card, (title, fields) in zip(self.query(Card), self._deal_cards(), strict=True):
+                    card.border_title = title
                     for field in fields:
                         next(rows).rebind(field)
             else:
@@ -367,20 +368,17 @@ class Form(VerticalScroll, can_focus=False):
         return focused is not None and self in focused.ancestors
 
     def _make_widgets(self) -> list[Widget]:
-        widgets: list[Widget] = []
-        for group in self._groups:
-            fields = self._visible_fields(group)
-            if group.title and fields:
-                widgets.append(Static(self._group_title(group), classes="group"))
-            widgets += [FieldRow(field, self._draft, self._answer) for field in fields]
+        widgets: list[Widget] = [
+            Card(title, *(FieldRow(field, self._draft, self._answer) for field in fields))
+            for title, fields in self._deal_cards()
+        ]
         hidden = [f for group in self._groups for f in group.fields if f.advanced and f.path not in self._skip]
         if hidden:
             widgets.append(More(len(hidden), self._opened))
         return widgets
 
-    def _group_title(self, group: FieldGroup) -> Content:
-        note = f"  {group.note}" if group.note else ""
-        return Content.assemble((group.title, "bold"), (note, "$text-muted"))
+    def _deal_cards(self) -> list[tuple[Content, list[Field]]]:
+        return deal_cards(replace(group, fields=tuple(self._visible_fields(group))) for group in self._groups)
 
     def _visible_fields(self, group: FieldGroup) -> list[Field]:
         return [
@@ -394,10 +392,7 @@ class Form(VerticalScroll, can_focus=False):
 
     def _form_shape(self) -> Any:
         """Decides whether rows can be reused: the kinds and labels of the visible fields."""
-        rows = [
-            [(f.kind, f.label, f.question and f.choices) for f in self._visible_fields(group)] for group in self._groups
-        ]
-        return [(bool(group.title), fields) for group, fields in zip(self._groups, rows, strict=True) if fields]
+        return [[(f.kind, f.label, f.question and f.choices) for f in fields] for _, fields in self._deal_cards()]
 
     async def toggle(self) -> None:
         """Show or hide advanced settings."""

@@ -20,6 +20,7 @@ from bevel_tui import api
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
+from bevel_tui.ui.widgets.card import Card
 from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.widgets.table import Table
 from bevel_tui.ui.wizard.context_rows import column_widths, context_cells, context_details
@@ -31,8 +32,8 @@ from bevel_tui.views.text_filter import is_match
 
 #: seconds for which answers are collected before they are drawn
 _TOGETHER = 0.05
-#: the widths of a step and of the preview, as in wizard.tcss
-_PAGE, _PREVIEW = 150, 40
+#: the widths of a step and of the preview with the margins, as in wizard.tcss
+_PAGE, _PREVIEW = 150, 41
 
 
 class ContextTable(Table):
@@ -86,9 +87,7 @@ class ClustersScreen(StepScreen):
                 "bevel-tui reads all contexts in your kubeconfig in parallel. It changes nothing in the clusters and never "
                 "writes kubeconfig files.",
             )
-            with Vertical(id="side"):
-                yield Static("", id="about")
-                yield Form(self.draft)
+            yield Card("", Static("", id="about"), Form(self.draft), id="side")
 
     def on_mount(self) -> None:
         table = self.table
@@ -260,6 +259,7 @@ class ClustersScreen(StepScreen):
     def _show_context(self) -> None:
         row = self.setup.rows.get(self.current or "")
         if row is not None:
+            self.query_one("#side").border_title = Content(row.context)
             self.query_one("#about", Static).update(context_details(row, low=self.app.size.height < 30))
 
     async def answered(self, path: YamlPath) -> None:

@@ -95,9 +95,11 @@ def column_widths(room: int, rows: Iterable[SurveyRow] = ()) -> dict[str, int]:
     longest = max((len(facts["Context"]) for facts in row_facts), default=64)
     for name in chosen_widths.keys() - {"Use"} if row_facts else ():
         chosen_widths[name] = min(chosen_widths[name], max(len(name), *(len(facts[name]) for facts in row_facts)))
+    if row_facts and not any(facts["Installed"] for facts in row_facts):
+        del chosen_widths["Installed"]
     for name, _, _ in sorted((c for c in _COLUMNS if c[2]), key=lambda column: -column[2]):
         if sum(chosen_widths.values()) + 2 * len(chosen_widths) > room:
-            del chosen_widths[name]
+            chosen_widths.pop(name, None)
     spare_width = max(0, room - sum(chosen_widths.values()) - 2 * len(chosen_widths))
     context = min(64, max(longest, 7), chosen_widths["Context"] + spare_width)
     if "Installed" in chosen_widths:
@@ -178,4 +180,4 @@ def context_details(row: SurveyRow, *, low: bool) -> FactList:
         lines += [("TLS", "the kubeconfig disables certificate verification")]
     if low:  # the table has the others
         lines = [line for line in lines if line[0] not in ("server", "Kubernetes")]
-    return FactList(Content.styled(row.context, "bold"), [(label.ljust(26), text) for label, text in lines])
+    return FactList(Content(""), [(f"{label[0].upper()}{label[1:]}".ljust(26), text) for label, text in lines])

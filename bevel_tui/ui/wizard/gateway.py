@@ -13,6 +13,7 @@ from bevel_tui.network.wizard.fields import field
 from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
+from bevel_tui.ui.widgets.card import Card
 from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.widgets.options import RadioList
 from bevel_tui.ui.wizard.plan_summary import list_firewall_tasks
@@ -40,11 +41,11 @@ class GatewayScreen(StepScreen):
         reasons = [
             f"{choices.GATEWAYS[name].title}: {reason}" for name, reason in self._refusal_reasons().items() if reason
         ]
-        yield self.ask()
-        yield with_help(
+        with_help(
             options,
             "\n\n".join(("Other clusters and your applications connect to the nodes through the gateway.", *reasons)),
         )
+        yield Card(self.section.sentence, options, id="main-question")
         yield Form(self.draft, self.section.groups(self.draft), skip=frozenset({_TYPE, _EDITION}))
         yield Static("", id="ports")
 

@@ -50,7 +50,7 @@ class OrganizationsScreen(StepScreen):
     _list: ListTable = ORGANIZATIONS
 
     def content(self) -> ComposeResult:
-        yield self.ask()
+        yield Static(Content(self.section.sentence), id="question")
         with Vertical(id="split"):
             with TabbedBox(id="lists", classes="panel"):
                 yield with_help(Table(id="organizations"), _HELP)
@@ -96,7 +96,8 @@ class OrganizationsScreen(StepScreen):
         if len(all_tables) > 1:
             box.show_tabs([each.title for each in all_tables], all_tables.index(self._list))
         else:
-            box.border_title = ORGANIZATIONS.title
+            box.border_title = Content.styled(self.section.sentence, "bold")
+        self.query_one("#question").display = len(all_tables) > 1  # the tabs have taken its place
         box.border_subtitle = link_actions(("add", "a Add"), ("remove", "d Remove"))
         owner = ["Organization"] if self._list.is_by_organization else []
         labels = [

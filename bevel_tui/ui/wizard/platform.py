@@ -13,6 +13,7 @@ from bevel_tui.network.wizard.summary import judge_version
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
+from bevel_tui.ui.widgets.card import Card
 from bevel_tui.ui.widgets.facts import FactList
 from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.widgets.options import RadioList
@@ -34,9 +35,8 @@ class PlatformScreen(StepScreen):
         for heading, names in choices.group_platforms().items():
             entries.append((None, heading, ""))
             entries += [(name, PLATFORMS[name].title, _name_purpose(PLATFORMS[name].sentence)) for name in names]
-        yield self.ask()
-        yield with_help(RadioList(entries, self.draft.platform, id="platforms"), _HELP)
-        yield Static(id="about")
+        ledgers = with_help(RadioList(entries, self.draft.platform, id="platforms"), _HELP)
+        yield Card(self.section.sentence, ledgers, Static(id="about"), id="main-question")
         yield Form(self.draft, self.section.groups(self.draft), skip=frozenset({_TYPE}))
 
     def on_mount(self) -> None:
@@ -67,8 +67,13 @@ class PlatformScreen(StepScreen):
         form.judge()
         sentence = record.sentence if self.app.size.height >= 30 else ""  # the list has its first words
         is_maintained = record.maintenance == "maintained"
-        facts = FactList(Content(sentence), [] if is_maintained else [("Upstream".ljust(26), record.maintenance)])
-        self.query_one("#about", Static).update(facts)
+        facts = FactList(
+            Content.styled(sentence, "$text-muted"),
+            [] if is_maintained else [("Upstream".ljust(26), record.maintenance)],
+        )
+        about = self.query_one("#about", Static)
+        about.update(facts)
+        about.display = bool(facts.text)
         with_help(self.query_one(RadioList), f"{_HELP}\n\n{record.title} needs {record.needs}.")
 
 

@@ -12,7 +12,7 @@ from bevel_tui.views.text_width import Canvas, wrap
 BESIDE_FROM = 120
 
 
-class Preview(NetworkMap):
+class NetworkPreview(NetworkMap):
     """A narrow terminal has the drawing above the questions if it is high enough, and else not at all."""
 
     def __init__(self, title: str) -> None:
@@ -38,7 +38,9 @@ class Preview(NetworkMap):
     def _lay_out(self, canvas: Canvas, marked: DrawingPart | None) -> Picture:
         clusters = self._drawing.clusters
         facts = [*self._drawing.caption.split(" · "), *dict.fromkeys(cluster.gateway for cluster in clusters)]
-        caption = [line for fact in facts if fact for line in wrap(canvas, (fact, "dim"))]
+        caption = [
+            line for fact in facts if fact for line in wrap(canvas, (fact, "title" if fact == facts[0] else "dim"))
+        ]
         share = (canvas.height - len(caption) - 1) // max(1, len(clusters))
         if not self._is_beside or not clusters or share < 3:
             return super()._lay_out(canvas, marked)

@@ -178,8 +178,8 @@ class ReviewScreen(StepScreen):
         )
         warning_count = len(judgement.problems) + len(self._list_warnings(judgement.network))
         warnings = f" {plural(warning_count, 'warning')}." if warning_count else ""
-        sign = ("! Ready to deploy ", "bold $warning") if warnings else ("✓ Ready to deploy ", "bold $success")
-        return Content.assemble(sign, f"{counts}.", (warnings, "$warning"))
+        badge = (" ✓ Ready to deploy ", "bold $background on $success")
+        return Content.assemble(badge, (f"  {counts}.", "bold"), (warnings, "$warning"))
 
     def _compare_if_running(self) -> None:
         if not self.is_current:  # a deployment may be changing the clusters

@@ -24,7 +24,7 @@ from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.dialog import Dialog, DialogButton, show_error
 from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.widgets.network_map import NetworkMap
-from bevel_tui.ui.wizard.preview import BESIDE_FROM, Preview
+from bevel_tui.ui.wizard.preview import BESIDE_FROM, NetworkPreview
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.views.network_drawings import describe_draft
 
@@ -136,7 +136,7 @@ class StepScreen(BaseScreen):
         with Vertical(id="page"):
             yield Steps(self.section_id)
             with Vertical(id="columns"):
-                preview = Preview("Your network" if self.section_id == "review" else "Preview, with suggested answers")
+                preview = NetworkPreview("Your network" if self.section_id == "review" else "Your network, as proposed")
                 preview.can_focus = self.section_id == "review"  # elsewhere, Tab goes from question to question
                 yield preview
                 with Vertical(id="questions"):
@@ -153,16 +153,13 @@ class StepScreen(BaseScreen):
             return "Deploy… ›"
         return "To the review ›" if self.editing else f"Next: {following[0].title} ›"
 
-    def ask(self) -> Static:
-        """The step's question, as a heading."""
-        return Static(Content(self.section.sentence), id="question")
-
     def content(self) -> ComposeResult:
         """The widgets of the step."""
         yield from ()
 
     def on_mount(self) -> None:
         super().on_mount()
+        self.header.crumbs = (f"step {questions.SECTIONS.index(self.section) + 1} of {len(questions.SECTIONS)}",)
         self.show_answers()
 
     def show_answers(self) -> None:
@@ -175,7 +172,7 @@ class StepScreen(BaseScreen):
 
     def _draw_network(self) -> None:
         self.set_class(self.app.size.width >= BESIDE_FROM, "-beside")
-        self.query_one(Preview).show_network(describe_draft(self.draft))
+        self.query_one(NetworkPreview).show_network(describe_draft(self.draft))
 
     def on_resize(self) -> None:
         """Give the drawing its share of the new height."""

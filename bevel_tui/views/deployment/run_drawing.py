@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.views.checks import find_links
-from bevel_tui.views.deployment.run_topics import CHECKS, CLUSTER, DNS, GATEWAY, Topic, assign_topics, order_titles
+from bevel_tui.views.deployment.run_topics import CHECKS, CLUSTER, DNS, GATEWAY, RunTopic, assign_topics, order_titles
 from bevel_tui.views.drawing import (
     PLANNED,
     ClusterBox,
@@ -19,7 +19,7 @@ from bevel_tui.views.drawing import (
     name_role,
 )
 from bevel_tui.views.host_rows import HERE, list_rows_by_origin
-from bevel_tui.views.run_parts import BAD, DONE, ClusterView, StepView
+from bevel_tui.views.run_parts import BAD, DONE, ClusterProgress, StepView
 from bevel_tui.views.state import RunView
 
 
@@ -49,8 +49,8 @@ def describe_reachability(view: RunView, checks: Sequence[CheckResult]) -> Drawi
 
 def _describe_cluster(
     view: RunView,
-    cluster: ClusterView,
-    topics: Mapping[str, Topic],
+    cluster: ClusterProgress,
+    topics: Mapping[str, RunTopic],
     titles: Sequence[str],
     failed_steps: Collection[str],
 ) -> ClusterBox:
@@ -85,7 +85,9 @@ def _describe_cluster(
     )
 
 
-def _describe_topic(view: RunView, cluster: ClusterView, title: str, steps: Sequence[StepView], state: str) -> Phase:
+def _describe_topic(
+    view: RunView, cluster: ClusterProgress, title: str, steps: Sequence[StepView], state: str
+) -> Phase:
     nodes = tuple(DrawnNode(title, _judge_node(view, step)) for step in steps if step.is_node)
     done = sum(_judge_step(view, step) in DONE for step in steps)
     if view.command == "destroy":
@@ -108,7 +110,7 @@ def _describe_topic(view: RunView, cluster: ClusterView, title: str, steps: Sequ
     return Phase(title, state, note)
 
 
-def _describe_checks(cluster: ClusterView, steps: Sequence[StepView], state: str) -> Phase:
+def _describe_checks(cluster: ClusterProgress, steps: Sequence[StepView], state: str) -> Phase:
     """Exposures and the Ledger line are no checks of the way to a cluster. They have their own lines."""
     results = [
         check for check in cluster.checks.values() if check.category != "exposure" and check.id != "ledger-works"
@@ -124,12 +126,15 @@ def _describe_checks(cluster: ClusterView, steps: Sequence[StepView], state: str
 
 
 def _judge_step(view: RunView, step: StepView) -> str:
-    """The state of what a step is about. What existed before the run stays there until its step begins."""
+    """The state of what a step is about. What existed before the run stays there until its step changes it or waits for it."""
+    is_kept = step.existed and view.command == "deploy"
+    if step.state == "running" and step.findings:
+        return "warning"
     if step.state == "running":
-        return "warning" if step.findings else "running"
+        return "ok" if is_kept and step.applied is None and not step.waiting_for else "running"
     if step.state in BAD:
         return "failed"
-    if step.state in DONE or (step.existed and step.started is None and view.command == "deploy"):
+    if step.state in DONE or (is_kept and step.started is None):
         return "ok"
     return "cancelled" if step.state == "cancelled" and step.started is not None else PLANNED
 

@@ -12,7 +12,7 @@ from typing import Literal
 
 from bevel_tui.views.deployment.run_progress import count_steps, name_state
 from bevel_tui.views.deployment.run_topics import assign_topics, name_place, name_step
-from bevel_tui.views.run_parts import BAD, DONE, ClusterView, OrganizationView, ResourceView, StepView
+from bevel_tui.views.run_parts import BAD, DONE, ClusterProgress, OrganizationView, ResourceView, StepView
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line, Span, glyph, style, word
 from bevel_tui.views.text_filter import is_match
@@ -25,8 +25,6 @@ Kind = Literal["cluster", "organization", "step", "resource"]
 _LOUDEST = ("failed", "timed-out", "running", "planned", "cancelled", "skipped", "ok", "unchanged")
 #: cells below which the beginning of a detail says nothing
 _LEAST_DETAIL = 20
-#: the most steps that are listed before they run
-_MOST_COMING = 5
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,7 +35,7 @@ class OutlineRow:
     kind: Kind
     depth: int
     open: bool | None
-    cluster: ClusterView
+    cluster: ClusterProgress
     organization: OrganizationView | None = None
     step: StepView | None = None
     resource: ResourceView | None = None
@@ -138,7 +136,7 @@ def list_activity(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     current.sort(key=lambda step: (step.state not in BAD, step.kind == "check", step.cluster))
     coming = [step for step in steps if step.state in ("planned", "skipped") and step.kind != "namespace"]
     coming = [step for step in coming if topics[step.id].is_counted]
-    steps = [*current, *coming[:_MOST_COMING]][: max(0, canvas.height - 3)]
+    steps = [*current, *coming][: max(0, canvas.height - 3)]
     if not steps:
         return []
     inner = Canvas(canvas.width - 4, unicode=canvas.unicode)

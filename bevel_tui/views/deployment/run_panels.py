@@ -15,7 +15,7 @@ from bevel_tui.views.deployment.run_problems import draw_records, list_run_probl
 from bevel_tui.views.host_rows import list_rows_by_origin
 from bevel_tui.views.host_table import list_check_problems, state_answer
 from bevel_tui.views.problems import draw_problem, draw_problem_frame, from_finding
-from bevel_tui.views.run_parts import BAD, ClusterView, StepView, refused
+from bevel_tui.views.run_parts import BAD, ClusterProgress, StepView, refused
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line, glyph, join_words, plural, style, word
 from bevel_tui.views.text_width import Canvas, command, draw_frame, wrap
@@ -33,7 +33,9 @@ def draw_needs(view: RunView, canvas: Canvas, *, keys: Line = (), dns_keys: Line
     failed_checks = list_check_problems(checks)[:3]
     evidence = len(problems) + len(failed_checks) == 1 and canvas.height > 14
     lines = [line for each in problems for line in draw_problem_frame(each, canvas, evidence=evidence, keys=keys)]
-    lines += [line for each in failed_checks for line in draw_problem_frame(each, canvas, evidence=evidence)]
+    for check_problem in failed_checks:
+        title = "A check has failed" if check_problem.severity == "error" else "A check warns"
+        lines += draw_problem_frame(check_problem, canvas, evidence=evidence, title=title)
     domains = view.list_awaited_domains() if view.finished is None else view.list_missing_domains()
     return [*lines, *draw_records(view, domains, canvas, keys=dns_keys)]
 
@@ -171,7 +173,7 @@ def about(
     return lines
 
 
-def about_cluster(cluster: ClusterView, canvas: Canvas) -> list[Line]:
+def about_cluster(cluster: ClusterProgress, canvas: Canvas) -> list[Line]:
     """The details of a cluster: gateway, domains and checks."""
     lines = wrap(canvas, (cluster.name, "bold"), ("  simulated" if cluster.simulated else "", "yellow"))
     if cluster.addresses:

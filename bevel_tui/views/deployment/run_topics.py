@@ -21,18 +21,18 @@ _BY_CHART_WORD = {"chaincode": "Chaincode", "channel": "Channels", "genesis": "G
 _FIRST = (CLUSTER, GATEWAY, DNS)
 
 
-class Topic(NamedTuple):
+class RunTopic(NamedTuple):
     """The topic of a step. Only steps that `is_counted` appear in its count."""
 
     title: str
     is_counted: bool = True
 
 
-def assign_topics(view: RunView) -> dict[str, Topic]:
+def assign_topics(view: RunView) -> dict[str, RunTopic]:
     """The topic of each step, by its id."""
     with_gateway = {step.cluster for step in view.steps.values() if step.kind == "address"}
     topics = {
-        step.id: Topic(title)
+        step.id: RunTopic(title)
         for step in view.steps.values()
         if (title := _find_title(step, has_gateway=step.cluster in with_gateway))
     }
@@ -41,12 +41,12 @@ def assign_topics(view: RunView) -> dict[str, Topic]:
         step = view.steps[waiting.popleft()]
         for need in step.needs:
             if need in view.steps and need not in topics and view.steps[need].cluster == step.cluster:
-                topics[need] = Topic(topics[step.id].title, is_counted=False)
+                topics[need] = RunTopic(topics[step.id].title, is_counted=False)
                 waiting.append(need)
     for step in view.steps.values():
         if step.id not in topics:  # such as a copy for another cluster: it belongs to what it copies
             needs = [need for need in step.needs if need in topics and view.steps[need].cluster == step.cluster]
-            topics[step.id] = Topic(topics[needs[-1]].title, is_counted=False) if needs else Topic(SETUP)
+            topics[step.id] = RunTopic(topics[needs[-1]].title, is_counted=False) if needs else RunTopic(SETUP)
     return topics
 
 
@@ -63,7 +63,7 @@ def _find_title(step: StepView, *, has_gateway: bool) -> str:
     return next((title for word, title in _BY_CHART_WORD.items() if word in words), "")
 
 
-def order_titles(view: RunView, topics: Mapping[str, Topic]) -> tuple[str, ...]:
+def order_titles(view: RunView, topics: Mapping[str, RunTopic]) -> tuple[str, ...]:
     """The titles in the order in which the plan begins them."""
     titles = dict.fromkeys(topics[name].title for name in view.steps if topics[name].is_counted)
     return tuple(sorted(titles, key=lambda title: _FIRST.index(title) if title in _FIRST else 3 + (title == CHECKS)))

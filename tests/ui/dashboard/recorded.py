@@ -40,6 +40,11 @@ def healthy() -> Snapshot:
     return replace(snapshot, ledgers=ledgers)
 
 
+def partitioned() -> Snapshot:
+    """The simulated network `fabric-two-clusters` with a firewall between its clusters."""
+    return load(FILE.with_name("fabric-partition.snapshot.json.gz"))
+
+
 def _with(snapshot: Snapshot, name: str, **changes: Any) -> Snapshot:
     clusters = tuple(replace(c, **changes) if c.cluster == name else c for c in snapshot.clusters)
     return replace(snapshot, clusters=clusters)

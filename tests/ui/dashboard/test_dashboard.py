@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from types import SimpleNamespace
@@ -39,7 +40,7 @@ from bevel_tui.views.deployment.run_panels import problem
 from bevel_tui.views.text_width import Canvas
 from tests.stories import T0
 from tests.ui.contrast import legible
-from tests.ui.dashboard.recorded import POD, Played, argocd, checked, cluster_dead, healthy, image_gone
+from tests.ui.dashboard.recorded import POD, Played, argocd, checked, cluster_dead, healthy, image_gone, partitioned
 from tests.ui.dashboard.test_ledger_screen import play
 from tests.ui.snapshot import SIZES, picture, running, settle
 
@@ -122,6 +123,12 @@ async def test_inside_of_an_organization(size: tuple[int, int], snapshot: Compar
         await settle(pilot)
         assert isinstance(pilot.app.screen, PlaceScreen)
         snapshot(pilot, "dashboard-organization")
+
+
+async def test_a_partition_shows_its_cause_and_both_clusters(snapshot: Compare) -> None:
+    async with dashboard(Played(partitioned())) as (pilot, _):
+        assert pilot.app.screen.query_one(Findings).selected.code == "NET-PARTITION"
+        snapshot(pilot, "dashboard-partition")
 
 
 async def test_a_check_and_the_matrix(snapshot: Compare) -> None:
@@ -270,7 +277,8 @@ async def test_more_time_works_only_for_runs_of_this_process(readonly: bool) -> 
 
     class Run:
         running = True
-        network = "besu-two-clusters"
+        title = "deployment of besu-two-clusters"
+        ended = asyncio.Event().wait
         view = SimpleNamespace(command="deploy", finished=None)
         control = SimpleNamespace(extend=lambda step, seconds: given.append((step, seconds)))
 
@@ -294,7 +302,7 @@ async def test_more_time_works_only_for_runs_of_this_process(readonly: bool) -> 
         command.run()
         await settle(pilot)
         if not readonly:
-            assert "deploy run on besu-two-clusters" in picture(pilot.app)
+            assert "deployment of besu-two-clusters" in picture(pilot.app)
             await pilot.press("escape")
             await settle(pilot)
             assert given == []
@@ -420,7 +428,7 @@ async def test_cursor_returns_to_the_nodes_after_a_recovery() -> None:
             assert pilot.app.focused is pilot.app.screen.query_one(focused)
 
 
-async def test_all_tabs_stay_in_sight_after_a_resize() -> None:
+async def test_all_tabs_stay_visible_after_a_resize() -> None:
     async with dashboard(Played(checked())) as (pilot, _):
         await pilot.resize_terminal(80, 24)
         await settle(pilot)

@@ -267,7 +267,7 @@ def test_every_report_says_whether_the_ledger_works() -> None:
 
 def test_the_critical_path_is_not_longer_than_the_run() -> None:
     """Validators that start together are on one path, but their durations do not add up."""
-    view = RunView.of(recording("besu-two-clusters"))
+    view = RunView.of(recording("besu-haproxy"))
     assert view.finished is not None
     report = facts.of(view)
     assert len(report["critical_path"]) > 5

@@ -1,0 +1,138 @@
+"""The six tabs of the dashboard's first screen, with the marks in their titles and the age of the checks below them.
+
+Until the user chooses a tab, the screen proposes one: the findings if there are any, and else the nodes.
+"""
+
+from __future__ import annotations
+
+from textual.app import ComposeResult
+from textual.widget import Widget
+from textual.widgets import ContentSwitcher
+
+from bevel_tui.diagnosis.certificate_list import expiry
+from bevel_tui.diagnosis.health.judge import judge_links
+from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.ui.dashboard.clusters_tab import ClustersTab, ConnectionsTab
+from bevel_tui.ui.dashboard.finding_tree import group_by_cause
+from bevel_tui.ui.dashboard.findings_tab import FindingsTab
+from bevel_tui.ui.dashboard.nodes_tab import Follow, NodesTab
+from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
+from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
+from bevel_tui.ui.help import with_help
+from bevel_tui.ui.widgets.table import Table, plain_cell, state_cell
+from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
+from bevel_tui.views.certificates import remaining
+from bevel_tui.views.state_labels import glyph
+from bevel_tui.views.time_formats import duration, time_of_day
+
+#: the id of each tab's widget, and its title
+TABS = {
+    "findings": "Findings",
+    "checks": "Checks",
+    "matrix": "Links",
+    "timeline": "Changes",
+    "places": "Clusters",
+    "nodes": "Nodes",
+}
+
+
+class OverviewTabs(TabbedBox):
+    """`follow` reads the blocks of a network for the tab Nodes."""
+
+    def __init__(self, source: SnapshotSource, follow: Follow | None) -> None:
+        super().__init__(id="below", classes="panel")
+        self._source, self._follow = source, follow
+        #: the id of the visible tab
+        self.current = "findings"
+        self._is_chosen = False
+        self._titles_by_tab = dict(TABS)
+        self._usage_seen = 0
+        self._expiry = ""
+
+    def compose(self) -> ComposeResult:
+        with ContentSwitcher(id="tabs", initial=self.current):
+            yield FindingsTab(self._source)
+            yield ReachabilityPanel(id="checks")
+            yield ConnectionsTab(self._source)
+            yield with_help(
+                Table(id="timeline", sortable=True), "Changes since you opened the dashboard, latest first."
+            )
+            yield ClustersTab(self._source)
+            yield NodesTab(self._source, self._follow)
+
+    def on_mount(self) -> None:
+        self.query_one("#timeline", Table).set_columns(("Time", "Cluster", "State", "Change"))
+        self._draw_titles()
+
+    def draw(self, snapshot: Snapshot) -> None:
+        """Show the newest snapshot in all tabs."""
+        self.query_one(FindingsTab).draw()
+        self.query_one(ConnectionsTab).draw()
+        self.query_one(ClustersTab).draw()
+        self.query_one(NodesTab).draw()
+        self.query_one(ReachabilityPanel).show_checks(snapshot.checks)
+        self._draw_timeline()
+        causes = len(group_by_cause(self._source.diagnosis.roots))
+        has_failed = any(check.status == "failed" and check.id != "ledger-works" for check in snapshot.checks)
+        titles = self._titles_by_tab = dict(TABS)
+        titles["findings"] += f" ({causes})" if causes else ""
+        titles["checks"] += f" {glyph('failed')}" if has_failed else ""
+        titles["matrix"] += f" {glyph('failed')}" if "failed" in judge_links(snapshot).values() else ""
+        self._draw_titles()
+        self._expiry = "" if causes else _describe_expiry(snapshot)  # a certificate that expires soon is a finding
+
+    def _draw_timeline(self) -> None:
+        rows = []
+        for number, entry in enumerate(self._source.timeline):
+            time = plain_cell(time_of_day(entry.time, None), "dim")
+            rows.append(
+                (str(number), (time, plain_cell(entry.cluster), state_cell(entry.state), plain_cell(entry.text)))
+            )
+        self.query_one("#timeline", Table).fill(reversed(rows))
+
+    def _draw_titles(self) -> None:
+        self.show_tabs(list(self._titles_by_tab.values()), list(TABS).index(self.current))
+
+    def draw_new_usage(self) -> None:
+        """Draw the nodes again if their CPU and memory have been read since the last call."""
+        if self._usage_seen != self._source.usage_revision:
+            self._usage_seen = self._source.usage_revision
+            self.query_one(NodesTab).draw()
+
+    def draw_footnote(self) -> None:
+        """Show the age of the checks. It grows in steps, because each change paints the whole panel."""
+        age = self._source.age_of_checks
+        checked = "" if age is None else "checked just now" if age < 10 else f"checked {duration(age // 10 * 10)} ago"
+        text = " · ".join(filter(None, (checked, self._expiry)))
+        if (self.border_subtitle or "") != text:
+            self.border_subtitle = text
+
+    def choose_tab(self, name: str) -> None:
+        """Show and focus the tab that the user wants."""
+        self._is_chosen = True
+        self._open_tab(name, takes_focus=True)
+
+    def propose_tab(self, name: str, *, takes_focus: bool) -> None:
+        """Show a tab unless the user has chosen one."""
+        wanted = self.current if self._is_chosen else name
+        if wanted != self.current or self.screen.focused is None:
+            self._open_tab(wanted, takes_focus=takes_focus)
+
+    def _open_tab(self, name: str, *, takes_focus: bool) -> None:
+        self.current = self.query_one("#tabs", ContentSwitcher).current = name
+        self._draw_titles()
+        if takes_focus:
+            widgets = self.query_one(f"#{name}").walk_children(Widget, with_self=True)
+            self.screen.set_focus(next((widget for widget in widgets if widget.can_focus and widget.display), None))
+
+    def on_tab_chosen(self, event: TabChosen) -> None:
+        """Show the clicked tab."""
+        self.choose_tab(list(TABS)[event.index])
+
+
+def _describe_expiry(snapshot: Snapshot) -> str:
+    certificates = expiry(snapshot).certificates
+    if not certificates:
+        return ""
+    left = certificates[0].left
+    return f"first certificate expires in {remaining(left)}" if left > 0 else "a certificate has expired"

@@ -1,0 +1,46 @@
+"""A frame around one question of the wizard. The question is its title, and the frame lights up while it has the focus.
+
+On a low terminal, only the upper edge is drawn, so a card needs no more lines than a heading.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from textual.containers import VerticalGroup
+from textual.content import Content
+from textual.widget import Widget
+
+from bevel_tui.network.wizard.fields import Field
+from bevel_tui.network.wizard.questions import FieldGroup
+
+#: the most rows between which a tall terminal leaves an empty line
+_MOST_SPACED_ROWS = 6
+
+
+class Card(VerticalGroup):
+    """The rows that answer one question."""
+
+    def __init__(self, title: Content | str, *rows: Widget, id: str | None = None) -> None:
+        super().__init__(*rows, id=id, classes="-spaced" if len(rows) <= _MOST_SPACED_ROWS else "")
+        self.border_title = Content(title) if isinstance(title, str) else title
+
+
+def deal_cards(groups: Iterable[FieldGroup]) -> list[tuple[Content, list[Field]]]:
+    """The title and the fields of each card.
+
+    A question shares its card with the fields that follow it in its group. Neighbouring fields without any heading share one.
+    """
+    cards: list[tuple[Content, list[Field]]] = []
+    has_heading = True
+    for group in groups:
+        for position, field in enumerate(group.fields):
+            if field.question:
+                cards.append((Content(field.question), []))
+            elif position == 0 and group.title:
+                cards.append((Content.assemble(group.title, (f"  {group.note}".rstrip(), "not bold $text-muted")), []))
+            elif position == 0 and has_heading:
+                cards.append((Content("Other settings" if cards else "Settings"), []))
+            has_heading = bool(field.question or group.title or (position and has_heading))
+            cards[-1][1].append(field)
+    return cards
