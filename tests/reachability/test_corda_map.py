@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import itertools
 from collections.abc import AsyncIterator
 
 import pytest
@@ -60,9 +61,10 @@ async def test_a_complete_map_is_well(served: tuple[Map, Target]) -> None:
 
 
 def test_a_name_inside_another_finds_its_own_document() -> None:
-    names = [NOTARY, NOTARY.replace("Notary", "Notary 2")]
-    documents = {name: Map.serialized(name) for name in reversed(names)}
-    assert find_documents(names, list(documents.values())) == documents
+    names = [f"O=Manufacturer,OU={unit},L=Rome,C=IT" for unit in ("Manufacturer", "Notary", "Notary 2")]
+    for order in itertools.permutations(names):
+        documents = {name: Map.serialized(name) for name in order}
+        assert find_documents(names, list(documents.values())) == documents
 
 
 async def test_a_node_that_the_map_lacks_is_named(served: tuple[Map, Target]) -> None:

@@ -31,10 +31,10 @@ def read_publication_time(document: bytes, now: float) -> float | None:
 
 
 def find_documents(names: Iterable[str], documents: Sequence[bytes]) -> Mapping[str, bytes]:
-    """The document of each node by its legal name. Longer names are searched first, because a name can be a part of
-    another one, as ``OU=Notary`` is of ``OU=Notary 2``."""
+    """The document of each node by its legal name. Names with more distinct text are searched first, because the document of
+    ``O=A,OU=Notary 2`` also contains all parts of ``O=A,OU=Notary`` and of ``O=A,OU=A``."""
     remaining_documents, found_documents = list(documents), {}
-    for name in sorted(names, key=lambda name: (-name.count("="), -len(name))):
+    for name in sorted(names, key=lambda name: -sum(map(len, _read_values(name)))):
         document = next((document for document in remaining_documents if is_named_in(name, document)), None)
         if document is not None:
             found_documents[name] = document
@@ -44,4 +44,8 @@ def find_documents(names: Iterable[str], documents: Sequence[bytes]) -> Mapping[
 
 def is_named_in(name: str, document: bytes) -> bool:
     """Whether a document contains all parts of a legal name."""
-    return all(part.partition("=")[2].strip().encode() in document for part in name.split(","))
+    return all(value in document for value in _read_values(name))
+
+
+def _read_values(name: str) -> set[bytes]:
+    return {part.partition("=")[2].strip().encode() for part in name.split(",")}
