@@ -362,6 +362,8 @@ def try_fault(target: Target, name: str, fault: Fault) -> Result:
             send(options)
             time.sleep(1)
         failing, report = send(options), diagnose(options, name)
+        if failing and report["ledgers"][0]["takes_transactions"] == "yes":
+            failing &= send(options)  # Kubernetes may have ended the fault before the diagnosis
     (ledger,) = report["ledgers"]
     first = next(iter(report["findings"]), None)
     causes = [
