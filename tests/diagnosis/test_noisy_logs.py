@@ -220,3 +220,8 @@ def test_complaint_about_an_object_ends_with_its_creation(created_ago, is_quoted
     objects["Service"][0]["metadata"]["creationTimestamp"] = build.at(created_ago)
     line = f'{build.at(120)} ERROR odd status err="Service \\"gateway\\" not found"'
     assert ("odd" in describe_cluster(objects, logs={GATEWAY_LOG: (line,)}, checks=(NO_ANSWER,))) == is_quoted
+
+
+def test_no_log_explains_a_missing_route():
+    check = failed_check("route-object", "route-missing", "no Ingress matches the host", "node.east.example.test")
+    assert "odd" not in describe_cluster(build.behind_gateway(), logs={GATEWAY_LOG: ("ERROR odd",)}, checks=(check,))

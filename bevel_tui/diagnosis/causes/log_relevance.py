@@ -72,8 +72,11 @@ def _is_single_remark(line: str) -> bool:
 def _is_contradicted(needs: Needs, log: Finding, failure: Finding) -> bool:
     """Whether a failed check rules out a log: it has not come as far as this pod, or has reached a backend that was down.
 
-    A server that presents the wrong certificate runs, so only what it logs about TLS can explain that.
+    A server that presents the wrong certificate runs, so only what it logs about TLS can explain that. No log explains a
+    route that does not exist.
     """
+    if failure.facts.check_code == "route-missing":
+        return True
     if failure.code == "TLS-SERVED" and failure.facts.check_code in _WRONG_CERTIFICATE:
         return not any(map(_ABOUT_TLS.search, log.evidence))
     if failure.kind == "Ledger":

@@ -492,17 +492,9 @@ class Needs:
                 if domain:
                     yield Dependency(endpoint.cluster, "Domain", "", domain)
                 yield from self._claimants(endpoint)
+                yield from self._find_damaged_routes(network, endpoint)
                 release_key = (endpoint.cluster, endpoint.service_namespace, endpoint.release)
-                for changed_object, release in self._changed:
-                    if (
-                        changed_object.cluster,
-                        changed_object.namespace,
-                        release,
-                    ) == release_key and changed_object.kind in ROUTES:
-                        yield changed_object
                 _, step = self._releases.get(release_key, (None, None))
-                if step is not None:
-                    yield from self._find_deleted_routes(step)
                 if endpoint.gateway:
                     target_namespace, _, service_name = endpoint.gateway.partition("/")
                     yield Dependency(endpoint.cluster, "Service", target_namespace, service_name)
@@ -511,6 +503,19 @@ class Needs:
                 if step is not None:
                     yield Dependency(endpoint.cluster, "Release", endpoint.service_namespace, endpoint.release)
                     yield from self._step(network, step)
+
+    def _find_damaged_routes(self, network: NetworkFacts, endpoint: PlannedEndpoint) -> Iterator[Dependency]:
+        """The changed and deleted routes of an endpoint's release, and of the release that adds routes to it."""
+        place, names = (endpoint.cluster, endpoint.service_namespace), {endpoint.release}
+        for step in (step for step in network.steps if (step.cluster, step.namespace) == place and step.release):
+            is_named_after_it = str(step.release).rpartition("-")[0] == endpoint.release
+            has_only_routes = all(key.partition("/")[0] in ROUTES for key in step.renders)
+            if step.release == endpoint.release or (is_named_after_it and has_only_routes):
+                names.add(str(step.release))
+                yield from self._find_deleted_routes(step)
+        for changed, release in self._changed:
+            if (changed.cluster, changed.namespace) == place and release in names and changed.kind in ROUTES:
+                yield changed
 
     def _find_deleted_routes(self, step: SnapshotStep) -> list[Dependency]:
         """The missing objects of an installed release, if a route is among them. HELM-GONE is reported at any one of them."""
