@@ -295,7 +295,7 @@ def list_check_problems(checks: Iterable[CheckResult]) -> list[Problem]:
         problem = from_check(first)
         if others and all(check.summary == first.summary and check.category == "objects" for check in others):
             problem = replace(problem, places=())  # several ports of one object
-        elif others:
-            problem = replace(problem, details=(f"and {len(others)} more, such as {others[0].target}",))
+        elif targets := list(dict.fromkeys(check.target for check in others if check.target != first.target)):
+            problem = replace(problem, details=(f"and {len(targets)} more, such as {targets[0]}",))
         problems.append(problem)
     return problems
