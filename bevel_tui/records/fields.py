@@ -45,6 +45,9 @@ class Model(BaseModel):
 class SecretRef(Model):
     """A reference to a secret. bevel-tui reads the secret only when it is needed. Set either `env` or `file`."""
 
+    # Programs create these through `bevel_tui.api`, and a model has its signature only after it is built.
+    model_config = ConfigDict(defer_build=False)
+
     env: str | None = Field(
         None, description="Name of an environment variable.", pattern=r"^[A-Za-z_][A-Za-z0-9_]*$", max_length=255
     )
