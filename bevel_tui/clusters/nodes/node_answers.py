@@ -2,8 +2,8 @@
 
 An open port proves nothing, because the kernel accepts connections for a program that hangs. So each program gets a request
 in its own protocol. The requests use forwarded ports. That way needs no pod, no write and no gateway, and NetworkPolicies do
-not close it. It therefore proves the program, and not the way to it. The way between organizations is proved by nodes that
-pass a request on.
+not close it. It therefore proves the program, and not the way to it. Nodes that pass a request on prove the way
+between organizations.
 """
 
 from __future__ import annotations

@@ -119,7 +119,7 @@ def _judge_paths(
             return replace(health, answer="unknown", reason=f"this machine reaches no node: {reason}")
         return replace(health, answer="no", reason=reason)
     doubts = [verdict.reason for _, verdict in services if verdict.answer == "unknown"]
-    if organizations and health.blocked and all(verdict.answer != "yes" for verdict in organizations.values()):
+    if health.blocked and all(verdict.answer != "yes" for verdict in organizations.values()):
         doubts += (verdict.reason for verdict in organizations.values() if verdict.answer == "unknown")
     if doubts:
         reasons = (doubts[0], _describe_fault(health)) if cuts or links else doubts[:1]

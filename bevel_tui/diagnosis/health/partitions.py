@@ -114,14 +114,14 @@ def find_unreached(snapshot: Snapshot, states: Sequence[NodeState], obstructed: 
     A partner's node that is down or has just started explains that, unless checks have found the way to it `obstructed`.
     """
     outcomes: dict[Partners, set[str]] = {}
-    starting = {
+    excused = {
         (state.node.organization, state.node.role)
         for state in states
         if state.state == "down" or (state.settled > snapshot.taken and state.node.organization not in obstructed)
     }
     for state in states:
         if state.state == "ready" and state.settled <= snapshot.taken:
-            for answer in (one for one in state.relayed if (one.partner, state.node.role) not in starting):
+            for answer in (one for one in state.relayed if (one.partner, state.node.role) not in excused):
                 outcomes.setdefault((answer.organization, answer.partner), set()).add(answer.state)
     return frozenset(partners for partners, found in outcomes.items() if found == {"silent"})
 
