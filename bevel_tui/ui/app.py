@@ -8,8 +8,10 @@ The code that makes a screen also passes everything that the screen needs.
 
 from __future__ import annotations
 
+import asyncio
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, ClassVar
@@ -35,6 +37,8 @@ if TYPE_CHECKING:
 
 #: the styles that the start screen does not need. Parsing them takes about 10 ms
 _OTHER_STYLES = ("styles.tcss", "wizard/wizard.tcss", "dashboard/dashboard.tcss")
+#: seconds for which the screen shows that the runs are stopping, after a second Ctrl+C
+_LONGEST_STOP = 2.0
 
 
 class BevelApp(OrderedKeys[int]):
@@ -52,7 +56,8 @@ class BevelApp(OrderedKeys[int]):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("q", "quit", "Quit", id="leave", tooltip="Quit"),
         Binding("ctrl+q", "quit", "Quit", id="quit", tooltip="Quit", priority=True),
-        Binding("ctrl+c", "help_quit", show=False, system=True),
+        # without priority, the key would not get past a dialog
+        Binding("ctrl+c", "interrupt", show=False, system=True, priority=True),
         Binding("ctrl+p", "command_palette", "Commands", id="palette", tooltip="Find any command", show=False, priority=True),
     ]  # fmt: skip
 
@@ -94,6 +99,9 @@ class BevelApp(OrderedKeys[int]):
         self._first = first
         self._has_all_styles = False
         self._complaints: list[str] = []
+        self._quit_dialog: Screen[Any] | None = None
+        #: whether the user has confirmed quitting, and the application only waits for its runs
+        self._is_quitting = False
         self._deaf: Callable[[], None] = lambda: None
         for own_theme in THEMES:
             self.register_theme(own_theme)
@@ -248,7 +256,7 @@ class BevelApp(OrderedKeys[int]):
         return session
 
     def _end(self) -> None:
-        """End without questions, because the terminal is gone. Runs stop within two seconds."""
+        """Exit as interrupted, without questions. Runs stop within two seconds."""
         self.exit(int(ExitCode.INTERRUPTED))
 
     async def on_unmount(self) -> None:
@@ -259,25 +267,59 @@ class BevelApp(OrderedKeys[int]):
 
     # ------------------------------------------------------------ leaving
 
-    async def action_help_quit(self) -> None:  # type: ignore[override]
-        """Quit on Ctrl+C, as other programs do."""
-        await self.action_quit()
+    async def action_interrupt(self) -> None:
+        """Ctrl+C copies selected text, or else quits. If quitting needs a confirmation, a second Ctrl+C gives it."""
+        if self._is_quitting or self._quit_dialog in self.screen_stack:
+            self._quit_now()
+        elif not self._copy_selection():
+            await self.action_quit()
+
+    def _copy_selection(self) -> bool:
+        """Copy the selected text, if there is any. A field selects its text on focus, so the selection is removed."""
+        from textual.widgets import Input
+
+        field = self.focused if isinstance(self.focused, Input) else None
+        text = self.screen.get_selected_text() or (field.selected_text if field and not field.password else "")
+        if not text:
+            return False
+        self.copy_to_clipboard(text)
+        self.screen.clear_selection()
+        if field is not None:
+            field.action_end()
+        self.notify("The selected text was copied. To quit, press Ctrl+C again.")
+        return True
+
+    def _quit_now(self) -> None:
+        """Stop every run without waiting for its steps, and exit as interrupted."""
+        if self._quit_dialog is not None and self._quit_dialog.is_active:
+            self.pop_screen()
+        running = [session for session in self.sessions if session.running]
+        for session in running:
+            session.control.stop()
+            session.control.stop()
+        self._is_quitting = True
+        if running:
+            self.notify(f"Stopping the {_name_runs(running)} now.", severity="warning")
+        self.run_worker(self._exit_interrupted(running), name="leaving")
+
+    async def _exit_interrupted(self, running: list[Session]) -> None:
+        with suppress(TimeoutError):  # `on_unmount` cancels a run that is still active
+            await asyncio.wait_for(_wait_for_runs(running), _LONGEST_STOP)
+        self._end()
 
     async def action_quit(self) -> None:
         """Quit. Ask first if something would be lost."""
-        from bevel_tui.ui.widgets.dialog import Dialog
-
-        running = [session for session in self.sessions if session.running]
-        if running:
-            if not any(isinstance(screen, Dialog) for screen in self.screen_stack):
-                self._ask_about_runs(running)
+        if self._quit_dialog in self.screen_stack:
             return
+        running = [session for session in self.sessions if session.running]
         # several screens share the same answers: name a loss once
         lost = list(dict.fromkeys(sentence for screen in self.screen_stack for sentence in _list_losses(screen)))
-        if lost and not any(isinstance(screen, Dialog) for screen in self.screen_stack):
+        if running:
+            self._ask_about_runs(running)
+        elif lost:
             self._ask_about_answers(lost)
-            return
-        self._exit_with_run_code()
+        else:
+            self._exit_with_run_code()
 
     def _exit_with_run_code(self) -> None:
         last = next((s.view.finished for s in reversed(self.sessions) if s.view.finished is not None), None)
@@ -291,41 +333,44 @@ class BevelApp(OrderedKeys[int]):
                 self._exit_with_run_code()
 
         answers = (DialogButton("stay", "Stay", "s"), DialogButton("leave", "Quit", "q", danger=True))
-        self.push_screen(Dialog("Quit?", "\n".join(lost), answers), answered)
+        self._quit_dialog = Dialog("Quit?", "\n".join(lost), answers)
+        self.push_screen(self._quit_dialog, answered)
 
     def _ask_about_runs(self, running: list[Session]) -> None:
         from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
 
-        names = " and the ".join(session.title for session in running)
-
         def answered(answer: str | None) -> None:
-            if answer in ("stop", "now"):
+            if answer == "now":
+                self._quit_now()
+            elif answer == "stop":
                 for session in running:
                     session.control.stop()
-                    if answer == "now":
-                        session.control.stop()
+                self._is_quitting = True
+                self.notify("bevel-tui quits when the running steps have finished. To quit now, press Ctrl+C.")
                 self.run_worker(self._exit_after(running), name="leaving")
 
         consequence = "Everything in the clusters is kept. The next run resumes from this point."
         if all(session.deployment is not None and session.deployment.rehearsal for session in running):
             consequence = "The simulated clusters stop when you quit, and keep nothing."
-        self.push_screen(
-            Dialog(
-                "Quit?",
-                f"Quitting ends the {names}.\n\n{consequence}",
-                (
-                    DialogButton("stay", "Keep watching", "k"),
-                    DialogButton("stop", "Finish the running steps, then quit", "f"),
-                    DialogButton("now", "Quit within two seconds", "n", danger=True),
-                ),
-                until=partial(_wait_for_runs, running),
+        self._quit_dialog = Dialog(
+            "Quit?",
+            f"Quitting ends the {_name_runs(running)}.\n\n{consequence}",
+            (
+                DialogButton("stay", "Keep watching", "k"),
+                DialogButton("stop", "Finish the running steps, then quit", "f"),
+                DialogButton("now", "Stop now and quit (or press Ctrl+C)", "n", danger=True),
             ),
-            answered,
+            until=partial(_wait_for_runs, running),
         )
+        self.push_screen(self._quit_dialog, answered)
 
     async def _exit_after(self, running: list[Session]) -> None:
         await _wait_for_runs(running)
         self._exit_with_run_code()
+
+
+def _name_runs(sessions: list[Session]) -> str:
+    return " and the ".join(session.title for session in sessions)
 
 
 async def _wait_for_runs(sessions: list[Session]) -> None:

@@ -11,6 +11,7 @@ import pkgutil
 import signal
 import subprocess
 import sys
+from unittest import mock
 
 import pytest
 from textual.app import ComposeResult
@@ -225,6 +226,50 @@ async def test_quitting_asks_while_a_run_goes_on():
         await settle(pilot)
     assert stopped == [1]
     assert app.return_value == 130
+
+
+@pytest.mark.parametrize("before", [(), ("f1",), ("ctrl+p",), ("ctrl+q", "f")], ids="+".join)
+async def test_a_second_ctrl_c_stops_the_run_and_quits(before):
+    may_end = asyncio.Event()
+
+    async def events(control, stack):
+        yield RunStarted(time=T0, network="supplychain", plan="x", platform="besu", clusters=("east",))
+        await may_end.wait()
+
+    app = BevelApp(Sample(), clock=lambda: T0)
+    async with running(app, (80, 24)) as pilot:
+        session = Session(events, clock=app.clock)
+        app.sessions.append(session)
+        with mock.patch.object(app, "notify", wraps=app.notify) as notify:
+            await pilot.press(*before, "ctrl+c")
+            if "f" not in before:
+                assert session.control.cancel.stage == 0
+                await pilot.press("ctrl+c")
+        assert session.control.cancel.stage == 2
+        assert "Stopping the deployment of supplychain" in notify.call_args.args[0]
+        may_end.set()
+        await app.workers.wait_for_complete()
+    assert app.return_value == 130
+
+
+async def test_ctrl_c_in_a_field_copies_once_then_quits():
+    app = BevelApp(Sample("The answers are not saved."))
+    async with running(app, (80, 24)) as pilot:
+        await pilot.press("a", "b", "tab", "shift+tab", "ctrl+c")
+        assert (app.clipboard, app.screen.query_one(Input).value) == ("ab", "ab")
+        await pilot.press("ctrl+c")
+        assert isinstance(app.screen, Dialog)
+        await pilot.press("ctrl+c")
+    assert app.return_value == 130
+
+
+async def test_quitting_over_another_dialog_still_asks():
+    app = BevelApp(Sample("The answers are not saved."))
+    async with running(app, (80, 24)) as pilot:
+        await app.push_screen(Dialog("Error", "It failed.", ()))
+        await pilot.press("ctrl+q")
+        await settle(pilot)
+        assert "not saved" in picture(app)
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="signals of terminals")
