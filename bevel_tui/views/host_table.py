@@ -11,7 +11,7 @@ from dataclasses import replace
 from itertools import groupby
 from typing import NamedTuple
 
-from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.problem import Problem
 from bevel_tui.views.checks import cells, place
 from bevel_tui.views.host_rows import (
@@ -25,7 +25,7 @@ from bevel_tui.views.host_rows import (
     is_bad,
 )
 from bevel_tui.views.problems import draw_problem, from_check
-from bevel_tui.views.state_labels import Line, Span, glyph, join_words, plural, style
+from bevel_tui.views.state_labels import Line, Span, few, glyph, join_words, plural, style
 from bevel_tui.views.text_width import Canvas, draw_headline, wrap
 
 RowsByOrigin = Mapping[str, Sequence[HostRow]]
@@ -295,7 +295,20 @@ def list_check_problems(checks: Iterable[CheckResult]) -> list[Problem]:
         problem = from_check(first)
         if others and all(check.summary == first.summary and check.category == "objects" for check in others):
             problem = replace(problem, places=())  # several ports of one object
-        elif targets := list(dict.fromkeys(check.target for check in others if check.target != first.target)):
-            problem = replace(problem, details=(f"and {len(targets)} more, such as {targets[0]}",))
+        elif targets := _list_further_targets(first, others):
+            problem = replace(problem, details=(f"also affects {few(targets, 1)}",))
         problems.append(problem)
     return problems
+
+
+def _list_further_targets(first: CheckResult, others: Iterable[CheckResult]) -> list[str]:
+    """The targets that the first check does not name. A host, ``host:port`` and a URL can name the same target."""
+    named = [split_target(first.target)]
+    targets = []
+    for check in others:
+        host, port = split_target(check.target)
+        is_named = any(host == known and (port == its or None in (port, its)) for known, its in named)
+        if not is_named and check.target not in first.summary.replace(",", " ").split():
+            named.append((host, port))
+            targets.append(check.target)
+    return targets

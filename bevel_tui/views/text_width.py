@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import textwrap
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
@@ -15,6 +14,8 @@ from bevel_tui.views.state_labels import Line, Span, clean, glyph, style
 _WORD = re.compile(r"""(?:[^\s'"]|'[^']*'|"(?:\\.|[^"\\])*"|['"])+""")
 
 _OPTION = re.compile(r"--?[\w-]+")
+#: where a word that is longer than a line may break, the best place first: after a dot or a slash, after a hyphen, anywhere
+_NAME_PARTS = (r"[^./,]*[./,]+|[^./,]+", r"[^-_:=]*[-_:=]+|[^-_:=]+", r".")
 #: cells from which a badge leaves room for the usual sentences
 _BADGE_FROM = 98
 
@@ -66,15 +67,29 @@ def wrap(canvas: Canvas, *spans: Span | str, hang: int = 2) -> list[Line]:
     full_text = "".join(text for text, _ in clean_spans)
     if len(full_text) <= canvas.width and full_text.isascii():
         return [tuple(span for span in clean_spans if span[0])]
-    pieces = textwrap.wrap(
-        full_text,
-        max(hang + 10, canvas.width),
-        subsequent_indent=" " * hang,
-        drop_whitespace=True,
-        replace_whitespace=False,
-        break_on_hyphens=False,
-    ) or [""]
+    pieces = _break_lines(full_text, max(hang + 10, canvas.width), hang)
     return _restore_styles(full_text, pieces, clean_spans, hang)
+
+
+def _break_lines(text: str, width: int, hang: int) -> list[str]:
+    """The text as lines. Unlike `textwrap`, this breaks a long host name or URL between its parts."""
+    lines = [""]
+    for spaces, whole_word in re.findall(r"( *)([^ ]+)", text):
+        gap = spaces
+        for part in _split_name(whole_word, width - hang):
+            if len(lines[-1] + gap + part) <= width or not lines[-1]:
+                lines[-1] += gap + part
+            else:
+                lines.append(" " * hang + part)
+            gap = ""
+    return lines
+
+
+def _split_name(name: str, room: int, patterns: Sequence[str] = _NAME_PARTS) -> list[str]:
+    """The largest parts of a name that fit into `room` cells."""
+    if len(name) <= room or not patterns:
+        return [name]
+    return [piece for part in re.findall(patterns[0], name) for piece in _split_name(part, room, patterns[1:])]
 
 
 def draw_headline(canvas: Canvas, state: str, sentence: str, *, badge: str = "") -> list[Line]:

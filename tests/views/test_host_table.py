@@ -7,7 +7,7 @@ from bevel_tui.reachability.probe_pod.host_facts import describe_hosts
 from bevel_tui.reachability.probe_pod.script import HostQuestion, ProbeLog
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.views.host_rows import list_rows_by_origin
-from bevel_tui.views.host_table import draw_table, state_answer
+from bevel_tui.views.host_table import draw_table, list_check_problems, state_answer
 from bevel_tui.views.text_width import Canvas
 
 A, B, GATEWAY = "a.org.west.test", "b.org.west.test", "192.0.2.2"
@@ -122,3 +122,12 @@ def test_planned_names_have_rows_before_their_first_result():
     assert [(row.host, row.state) for row in rows["here"]] == [(A, "ok"), (B, "planned")]
     assert "1 of 2" in state_answer(rows, is_running=True)[1]
     assert [row.host for row in list_rows_by_origin(healthy(A), planned=planned)["here"]] == [A]
+
+
+@pytest.mark.parametrize(
+    ("other", "details"),
+    [(A, ()), (f"https://{A}", ()), (f"{A}:80", (f"also affects {A}:80",)), (B, (f"also affects {B}",))],
+)
+def test_a_problem_names_each_further_target_once(other, details):
+    checks = [check("protocol", target, "failed") for target in (f"{A}:443", other, other)]
+    assert [problem.details for problem in list_check_problems(checks)] == [details]

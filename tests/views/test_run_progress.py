@@ -10,8 +10,9 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.views.deployment.preparation import Preparation
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_problems import list_run_problems
-from bevel_tui.views.deployment.run_progress import count_steps
+from bevel_tui.views.deployment.run_progress import count_steps, draw_progress
 from bevel_tui.views.state import RunView
+from bevel_tui.views.text_width import Canvas
 from tests.stories import IMAGE
 
 ORGANIZATIONS = ("bank", "carrier", "store")
@@ -90,3 +91,9 @@ async def test_a_preparation_yields_its_events_and_can_be_stopped():
     with pytest.raises(BevelError) as stopped:
         await anext(events)
     assert stopped.value.code == Code.INTERRUPTED
+
+
+def test_the_bar_shows_progress_without_colour():
+    view = RunView.of([start(), end("bank", "ok")])
+    bar = "".join(text for text, _ in draw_progress(view, 2.0, Canvas(81))[1])
+    assert "█" * 5 + "░" * 10 in bar

@@ -150,8 +150,8 @@ def list_activity(view: RunView, now: float, canvas: Canvas) -> list[Line]:
         detail = {"running": _describe_wait(step), "warning": "has a problem"}.get(state, name_state(step))
         if state == "planned":
             needs = (view.steps[name] for name in step.needs if name in view.steps)
-            detail = next((name_place(need) for need in needs if need.state not in DONE), "its turn")
-        detail = _cut_middle(detail, inner.width - cluster_width - name_width - 13, canvas)
+            detail = next((_name_need(need, step) for need in needs if need.state not in DONE), "its turn")
+        detail = _shorten(detail, inner.width - cluster_width - name_width - 13, canvas)
         place = f"{inner.column(step.cluster, cluster_width)}  {inner.column(names[step.id], name_width)}"
         lines.append(
             inner.fit(
@@ -174,12 +174,20 @@ def _describe_wait(step: StepView) -> str:
     return first.removesuffix(": running") + (f" and {len(others)} more" if others else "")
 
 
-def _cut_middle(text: str, width: int, canvas: Canvas) -> str:
-    """Names of objects differ at their ends, so a text that is too long loses its middle."""
-    if len(text) <= width or width < 12:
+def _name_need(need: StepView, step: StepView) -> str:
+    """The step that another one waits for. The row already names their common cluster or organization."""
+    is_same_place = (need.cluster, need.organization) == (step.cluster, step.organization)
+    return name_step(need) if is_same_place and need.kind != "cluster" else name_place(need)
+
+
+def _shorten(text: str, width: int, canvas: Canvas) -> str:
+    """Fit ``object: reason`` into a column. The object goes first, then the last words, so that no name is cut."""
+    if len(text) > width:
+        text = text.partition(": ")[2] or text.removeprefix("namespace ")
+    if len(text) <= width:
         return text
-    start = width // 4
-    return f"{text[:start]}{'…' if canvas.unicode else '~'}{text[start + 1 - width :]}"
+    whole_words = text[:width].rpartition(" ")[0]
+    return whole_words + ("…" if canvas.unicode else "~") if whole_words else text
 
 
 def _state_of(steps: list[StepView]) -> str:

@@ -138,5 +138,5 @@ def _draw_bar(view: RunView, cells: int, canvas: Canvas) -> list[Span]:
     total = max(1, len(view.steps))
     done = cells * sum(step.state in DONE for step in view.steps.values()) // total
     failed = min(cells - done, -(-cells * sum(step.state in BAD for step in view.steps.values()) // total))
-    full, empty = ("━", "─") if canvas.unicode else ("#", ".")
+    full, empty = ("█", "░") if canvas.unicode else ("#", ".")
     return [(full * done, "green"), (full * failed, style("failed")), (empty * (cells - done - failed), "dim")]

@@ -1,0 +1,54 @@
+"""A narrow screen shortens or wraps a name between its parts, never inside one."""
+
+import pytest
+
+from bevel_tui.records import events as ev
+from bevel_tui.views.deployment.run_outline import list_activity
+from bevel_tui.views.state import RunView
+from bevel_tui.views.text_width import Canvas, wrap
+
+
+def plain(lines):
+    return ["".join(text for text, _ in line) for line in lines]
+
+
+@pytest.mark.parametrize(
+    ("name", "expected"),
+    [
+        ("peer0.carrier-net.west.example.com", ["x peer0.carrier-net.", "  west.example.com"]),
+        ("https://rpc.maker.example.com/path", ["x https://rpc.maker.", "  example.com/path"]),
+        ("besu-node-validator-carrier-1", ["x besu-node-validator-", "  carrier-1"]),
+        ("0123456789" * 3, ["x 01234567890123456789", "  0123456789"]),
+    ],
+)
+def test_a_long_name_wraps_between_its_parts(name, expected):
+    assert plain(wrap(Canvas(22), "x ", name)) == expected
+
+
+def draw_activity(*events):
+    steps = (
+        ev.PlannedStep(id="east/namespace/ingress-controller", kind="namespace", cluster="east"),
+        ev.PlannedStep(
+            id="gateway", kind="release", cluster="east", release="validator-with-a-long-name-1", is_node=True,
+            needs=("east/namespace/ingress-controller",),
+        ),
+    )  # fmt: skip
+    started = ev.RunStarted(time=0, network="n", plan="p", platform="besu", clusters=("east",), steps=steps)
+    return plain(list_activity(RunView.of([started, *events]), 1.0, Canvas(84)))[2].rstrip(" │")
+
+
+def test_a_queued_step_names_its_need_in_full():
+    assert draw_activity().endswith("ingress-controller")
+
+
+@pytest.mark.parametrize(
+    ("reason", "shown"),
+    [
+        ("Service haproxy-ingress: no address yet", "  no address yet"),
+        ("the pods of StatefulSet besu-node-validator-1", "  the pods of StatefulSet…"),
+    ],
+)
+def test_a_long_wait_loses_whole_words(reason, shown):
+    began = ev.StepStarted(time=0, step="gateway", kind="release", cluster="east")
+    waiting = ev.StepWaiting(time=0, step="gateway", cluster="east", waiting_for=(reason,))
+    assert draw_activity(began, waiting).endswith(shown)
