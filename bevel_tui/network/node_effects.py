@@ -5,7 +5,7 @@ The facts are those of the clusters. A version that was asked for, but never ope
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Literal
 
@@ -21,7 +21,7 @@ NodeAction = Literal["add", "resume", "restart", "remove"]
 _VERBS: dict[NodeAction, tuple[str, str]] = {
     "add": ("is added", "are added"),
     "resume": ("starts again with its data", "start again with their data"),
-    "restart": ("restarts", "restart in turn"),
+    "restart": ("restarts", "restart"),
     "remove": ("is removed with its data", "are removed with their data"),
 }
 _ROLE_NAMES = {"ca": "CA", "member": "member node", "chaincode": "chaincode server", "ipfs": "IPFS node"}
@@ -44,14 +44,19 @@ class NodeChange:
     possible: frozenset[tuple[str, str]] = frozenset()
 
 
-def list_node_effects(nodes: Sequence[NodeChange]) -> Iterator[Effect]:
-    """Yield one effect for each action and role, then one for each change of a version."""
+def list_node_effects(nodes: Sequence[NodeChange], lanes: Sequence[Collection[str]] = ()) -> Iterator[Effect]:
+    """Yield one effect for each action and role, then one for each change of a version.
+
+    Each of `lanes` has the step ids of nodes that take turns. A node that is in no lane waits for no other node.
+    """
     for action, (singular, plural) in _VERBS.items():
         for role in dict.fromkeys(node.role for node in nodes if node.action == action):
             group = [node for node in nodes if (node.action, node.role) == (action, role)]
             verb = singular if len(group) == 1 else plural
             if action == "remove" and not any(node.opened or node.possible for node in group):
                 verb = verb.partition(" with ")[0]
+            if action == "restart" and len(group) > 1:
+                verb = _describe_restarts(group, lanes)
             yield make_effect(f"nodes-{action}", role, f"{_name_nodes(group)} {verb}")
     nodes_by_change: dict[tuple[ImageChange, bool], list[NodeChange]] = {}
     for node in nodes:
@@ -59,6 +64,21 @@ def list_node_effects(nodes: Sequence[NodeChange]) -> Iterator[Effect]:
             nodes_by_change.setdefault(key, []).append(node)
     for (change, is_certain), group in nodes_by_change.items():
         yield _describe_image_change(change, group, is_certain=is_certain)
+
+
+def _describe_restarts(nodes: Sequence[NodeChange], lanes: Sequence[Collection[str]]) -> str:
+    """The predicate for the restart of several nodes, with their order."""
+    lane_numbers = {step: number for number, lane in enumerate(lanes) for step in lane}
+    lane_of = {node: lane_numbers.get(node.step, node.step) for node in nodes}
+    lane_count = len(set(lane_of.values()))
+    if lane_count == 1:
+        return "restart in turn"
+    if lane_count == len(nodes):
+        return "may restart at the same time"
+    organization_count = len({node.organization for node in nodes})
+    if len({(node.organization, lane) for node, lane in lane_of.items()}) == organization_count:
+        return "restart in turn within each organization"
+    return f"restart, up to {lane_count} at a time"
 
 
 def _list_image_changes(node: NodeChange) -> Iterator[tuple[ImageChange, bool]]:

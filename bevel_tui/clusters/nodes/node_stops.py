@@ -13,12 +13,13 @@ from typing import Literal
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.nodes.node_roles import find_consensus_container, find_endorser
+from bevel_tui.clusters.nodes.node_roles import find_endorser
 from bevel_tui.clusters.nodes.node_states import NodeReader
 from bevel_tui.network import stop_rule
 from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_services
 from bevel_tui.network.stop_rule import Objection, State
+from bevel_tui.plan.running.node_roles import plan_stop_lanes
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ReleaseStep, Step
@@ -67,14 +68,11 @@ class NodeStops:
         return node if node is not None and stop_rule.is_stoppable(node) else None
 
     async def plan_lanes(self, nodes: Sequence[LedgerNode]) -> tuple[list[list[LedgerNode]], set[LedgerNode]]:
-        """The order in which these nodes take turns (`stop_rule.plan_lanes`), and those of them that are down."""
+        """The order in which these nodes take turns (`plan_stop_lanes`), and those of them that are down."""
         states = await self._reader.read_states(nodes)
         led_channels = dict(zip(nodes, await gather_all(map(self._reader.count_led_channels, nodes)), strict=True))
-        lanes = stop_rule.plan_lanes(self._services, nodes)
-        # all nodes with the voters' program share their lane, so that a bad change reaches only one node
-        alike = [node for lane in lanes for node in lane if find_consensus_container(self._reader.steps[node.id].chart)]
-        lanes = [sorted(alike, key=nodes.index), *(lane for lane in lanes if lane[0] not in alike)]
-        lanes = [stop_rule.sort_lane(lane, states, led_channels) for lane in lanes if lane]
+        lanes = plan_stop_lanes(self._services, nodes, self._reader.steps)
+        lanes = [stop_rule.sort_lane(lane, states, led_channels) for lane in lanes]
         return lanes, {node for node in nodes if states.get(node) == "down"}
 
     async def wait_for_turn(

@@ -1,15 +1,15 @@
-"""The containers and StatefulSets of a release that take part in consensus."""
+"""The containers and StatefulSets of a release that take part in consensus, and the nodes that therefore take turns."""
 
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable, Mapping, Sequence
 from functools import cache
 
+from bevel_tui.network.stop_rule import plan_lanes
+from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.pod_behaviour import Behaviour
-from bevel_tui.records.steps import (
-    ObjectRef,
-    ReleaseStep,
-)
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 
 @cache
@@ -37,3 +37,15 @@ def list_consensus_sets(step: ReleaseStep) -> list[ObjectRef]:
     if node is None:
         return []
     return [i.ref for i in step.expects if i.ref.kind == node.kind and re.fullmatch(node.workload, i.ref.name)]
+
+
+def plan_stop_lanes(
+    services: Iterable[Service], nodes: Sequence[LedgerNode], releases: Mapping[str, ReleaseStep]
+) -> list[list[LedgerNode]]:
+    """Divide nodes into lanes, as `stop_rule.plan_lanes` does. `releases` has the step of each node, by its id.
+
+    All nodes with the voters' program share one lane, so that a bad change reaches only one of them.
+    """
+    alike = [node for node in nodes if find_consensus_container(releases[node.id].chart)]
+    lanes = (alike, *(lane for lane in plan_lanes(services, nodes) if lane[0] not in alike))
+    return [lane for lane in lanes if lane]

@@ -1,14 +1,15 @@
-"""Changes of a running Corda network that need the user's consent, open source and Enterprise. Pure."""
+"""The effects of changes to a running Corda network, open source and Enterprise. Pure."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from typing import cast
 
+from bevel_tui.platforms.common.membership import list_nodes
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.corda.enterprise_settings import CordaEnterprise
 from bevel_tui.platforms.corda.settings import Corda
-from bevel_tui.records.effects import Effect
+from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.network import Network
 
 #: the value for ``--allow-destructive``
@@ -16,6 +17,25 @@ PASSWORD = "password"  # noqa: S105
 
 
 def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+    """The effects of another password, and of new notaries."""
+    yield from _list_password_effects(past, wanted)
+    if isinstance(wanted.platform, Corda):  # Enterprise's network map changes its parameters only on request
+        yield from _list_notary_effects(past, wanted)
+
+
+def _list_notary_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+    """A node exits when the network's parameters change [corda: NetworkMapUpdater, exitOnParametersMismatch]."""
+    known_notaries = list_nodes(past.deployed, "notary")
+    for organization, notary in list_nodes(wanted, "notary"):
+        if (organization, notary) not in known_notaries:
+            sentence = (
+                f"the new notary {notary} of {organization} changes the network's parameters, so all running nodes and "
+                "notaries restart at the same time"
+            )
+            yield make_effect("notary-restarts-nodes", notary, sentence, "warning")
+
+
+def _list_password_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """A password that is added or removed."""
     before, after = (
         "not set" if cast("Corda | CordaEnterprise", network.platform).password is None else "set"

@@ -7,10 +7,12 @@ from dataclasses import replace
 from typing import Any
 
 from bevel_tui.network.node_effects import NodeAction, NodeChange, list_node_effects
-from bevel_tui.network.stop_rule import list_pauses
+from bevel_tui.network.services import list_services
+from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.running.node_roles import plan_stop_lanes
 from bevel_tui.plan.running.node_volumes import NodeVolume, list_volumes, plan_images, presume_mark
 from bevel_tui.plan.running.volume_marks import Images
 from bevel_tui.platforms.common.patches.routes import NO_CHART_ROUTES
@@ -47,11 +49,18 @@ def list_step_effects(proposal: Proposal, decisions: Mapping[str, Decision]) -> 
     restarting = {node.step for node in nodes if node.action == "restart"}
     pauses = list_pauses(past.deployed if past else proposal.network, restarting)
     return [
-        *list_node_effects(nodes),
+        *list_node_effects(nodes, _list_lanes(proposal, decisions) if restarting else ()),
         *pauses,
         *_list_gateway_restarts(proposal, decisions),
         *_list_corrections(proposal, decisions),
     ]
+
+
+def _list_lanes(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[set[str]]:
+    """Return the step ids of the nodes that the deployment stops in turn."""
+    releases = {step.id: step for step in _select_releases(proposal.plan.steps) if step.id in decisions}
+    nodes = [node for node in list_stoppable_nodes(proposal.network) if node.managed and node.id in releases]
+    return [{node.id for node in lane} for lane in plan_stop_lanes(list_services(proposal.network), nodes, releases)]
 
 
 def list_changed_releases(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[ReleaseStep]:
