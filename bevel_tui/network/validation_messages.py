@@ -26,16 +26,20 @@ _ALTERNATIVE = "constrained-str"
 
 _NAME = "can contain only lower-case letters, digits and hyphens, and must start and end with a letter or digit"
 _WORD = "can contain only lower-case letters, digits and hyphens, must start with a letter, and must end with a letter or digit"
-#: descriptions of the models' patterns; other patterns are shown unchanged
-PATTERNS: dict[str, str] = {
+#: patterns of values that a message may repeat: names, domains and ports, which contain no credentials
+_SHOWN = {
     r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$": _NAME,
     r"^([a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?\.)+[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$": (
         "must be a DNS name with at least two lower-case labels, such as east.example.com "
         "(no scheme, no wildcard, no trailing dot)"
     ),
+    r"^[0-9]{1,5}-[0-9]{1,5}$": "must be a range of ports such as 15010-15050",
+}
+#: descriptions of the models' patterns; other patterns are shown unchanged
+PATTERNS: dict[str, str] = {
+    **_SHOWN,
     r"^[a-z]([a-z0-9-]*[a-z0-9])?$": _WORD,
     r"^[A-Za-z_][A-Za-z0-9_]*$": "must be the name of an environment variable (letters, digits, underscores)",
-    r"^[0-9]{1,5}-[0-9]{1,5}$": "must be a range of ports such as 15010-15050",
     r"^https?://": "must be a URL that begins with https:// or http://",
     pods.MIRROR_PATTERN: "must be a registry with an optional path, such as registry.example.com/ledger (no scheme, no final slash)",
     pods.IMAGE_PATTERN: "must be an image such as ghcr.io/example/server:1.0",
@@ -73,8 +77,6 @@ PATTERNS: dict[str, str] = {
     r"^[a-z]([a-z0-9]|-[a-z0-9])*$": "can contain only lower-case letters, digits and single hyphens, and must start with a letter",
     r"^https?://[^\s'\"]+$": "must be a URL that begins with https:// or http://, without spaces or quotation marks",
 }
-#: patterns of values that may be repeated: names and domains, which contain no credentials
-_SHOWN = {p for p in PATTERNS if PATTERNS[p] is _NAME or "DNS" in PATTERNS[p] or "range" in PATTERNS[p]}
 
 
 def translate_errors(

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 
-from bevel_tui.plan.decide.gate_table import TABLE, Refusal
+from bevel_tui.plan.decide.gate_table import Refusal, load_rules
 from bevel_tui.records.effects import Action, Effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.kubernetes.permit import Permit, Verb
@@ -32,7 +32,7 @@ def judge(effects: Iterable[Effect], allowed: Collection[str] = ()) -> tuple[Ref
     """Return a refusal for each change that must not happen. `allowed` are the names of ``--allow-destructive``."""
     refusals = []
     for effect in (_add_consent(each) for each in effects if each.is_guarded):
-        row = next((row for row in TABLE if row.action == effect.action and row.applies(effect)), None)
+        row = next((row for row in load_rules() if row.action == effect.action and row.when.is_met_by(effect)), None)
         # nobody consents for another network
         has_consent = not effect.owner and not effect.consents.isdisjoint(allowed)
         if row is not None and not has_consent:
@@ -61,7 +61,9 @@ def issue_permit(effects: Sequence[Effect], allowed: Collection[str] = ()) -> Pe
 
 def make_error(refusals: Iterable[Refusal]) -> BevelError | None:
     """Return one error with every refused change and every consent that is needed; None if the command can go on."""
-    refused = sorted((v for v in refusals if v.row.outcome == "refuse"), key=lambda refusal: TABLE.index(refusal.row))
+    refused = sorted(
+        (v for v in refusals if v.row.outcome == "refuse"), key=lambda refusal: load_rules().index(refusal.row)
+    )
     if not refused:
         return None
     ways = [way for refusal in refused if refusal.is_about_state for way in refusal.list_ways_out()]

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.plan.decide.gate_table import TABLE, Cost, GateRule, Refusal
+from bevel_tui.plan.decide.gate_table import Cost, GateRule, Refusal, load_rules
 from bevel_tui.plan.decide.loss_gate import issue_permit, judge, make_error
 from bevel_tui.plan.running.fingerprints import contradicts, take_fingerprint
 from bevel_tui.records.effects import Effect, Fact
@@ -44,7 +44,7 @@ def test_facts_and_consent_decide_a_change(kind: Any, facts: Any, allowed: Any, 
     assert [verdict.row.outcome for verdict in verdicts] == ([outcome] if outcome else [])
 
 
-@pytest.mark.parametrize("row", [row for row in TABLE if row.outcome == "refuse"])
+@pytest.mark.parametrize("row", [row for row in load_rules() if row.outcome == "refuse"])
 def test_every_refusal_begins_with_a_way_without_loss(row: GateRule) -> None:
     words = dict.fromkeys(
         ["former", "network", "context", "source", "command", "lack", "nodes", "spare", "secret", "release", "effect"],
