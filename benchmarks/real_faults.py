@@ -30,6 +30,8 @@ from bevel_tui import api
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.paths import list_client_endpoints
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
+from bevel_tui.platforms.ethereum.rpc_interfaces import CONTAINER as PROXY_CONTAINER
+from bevel_tui.platforms.ethereum.rpc_interfaces import TLS_SECRET
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.snapshot import PlannedEndpoint
 
@@ -132,6 +134,12 @@ def hang_nodes(target: Target, role: str, count: int = 1, container: str = "") -
         yield tuple(names)
 
 
+def hang_token_proxy(target: Target) -> AbstractContextManager[tuple[str, ...]]:
+    if not any(program.is_for_clients for program in target.entry.programs):
+        raise NotRunError("the network needs no token")
+    return hang_nodes(target, "member", container=PROXY_CONTAINER)
+
+
 @contextmanager
 def delete(target: Target, cluster: str, objects: list[Any]) -> Iterator[tuple[str, ...]]:
     kept = {"name", "namespace", "labels", "annotations"}
@@ -212,6 +220,7 @@ KNOWN: dict[str, Fault] = {
     "hung-orderer": lambda t: hang_nodes(t, "orderer", container="fabric-orderer"),
     "hung-member": lambda t: hang_nodes(t, "member", container="{release}-besu"),
     "hung-validators": lambda t: hang_nodes(t, "validator", 2, "{release}-besu"),
+    "hung-token-proxy": hang_token_proxy,
     "deleted-routes": delete_routes,
     "deleted-service": lambda t: delete_own(t, t.entry, "Service"),
     "deleted-workload": lambda t: delete_own(t, t.entry, "StatefulSet"),
@@ -246,11 +255,24 @@ def patch_service(target: Target, path: str, value: Any) -> AbstractContextManag
     return patch(target, target.entry, "service", target.find_endpoint(target.entry).service_name, path, value)
 
 
+def swap_certificate(target: Target) -> AbstractContextManager[tuple[str, ...]]:
+    return swap_peer_certificate(target) if target.entry.node.role == "peer" else swap_gateway_certificate(target)
+
+
 @contextmanager
-def swap_certificate(target: Target) -> Iterator[tuple[str, ...]]:
+def swap_gateway_certificate(target: Target) -> Iterator[tuple[str, ...]]:
+    """Give the gateway another organization's certificate for JSON-RPC. Only networks with a token have one."""
+    state, other = target.entry, target.other
+    if not any(program.is_for_clients for program in state.programs):
+        raise NotRunError("the network needs no token, so it has no TLS Secret")
+    data = target.read(other.cluster, other.node.namespace, "secret", TLS_SECRET)["data"]
+    with patch(target, state, "secret", TLS_SECRET, "/data", data) as words:
+        yield (*words, "TLS-SERVED")
+
+
+@contextmanager
+def swap_peer_certificate(target: Target) -> Iterator[tuple[str, ...]]:
     """Give a Fabric peer the TLS Secret of another node. It reads the Secret when it starts."""
-    if target.entry.node.role != "peer":
-        raise NotRunError("the nodes have no TLS Secret")
     state, other = target.entry, target.other
     data = target.read(other.cluster, other.node.namespace, "secret", f"{other.node.release}-tls")["data"]
     restart = (state.cluster, state.node.namespace, "delete", "pod", state.pod)
@@ -315,6 +337,18 @@ def hang_api_server(target: Target) -> Iterator[tuple[str, ...]]:
         send_signal("CONT")
 
 
+@contextmanager
+def block_client_port(target: Target) -> Iterator[tuple[str, ...]]:
+    """Drop the packets to the last node for clients inside its own cluster. Forwarded ports still reach it."""
+    pod, port = target.read_pod(target.entry), target.find_endpoint(target.entry).service.rpartition(":")[2]
+    rule = f"INPUT ! -i lo -p tcp --dport {port} -j DROP"
+    target.run_beside(pod, "", f"nsenter -t $PID -n iptables -I {rule}")
+    try:
+        yield (target.entry.node.release,)
+    finally:
+        target.run_beside(pod, "", f"nsenter -t $PID -n iptables -D {rule}")
+
+
 #: written after the diagnosis was finished, and therefore counted apart
 LATER: dict[str, Fault] = {
     "wrong-selector": lambda t: patch_service(t, "/spec/selector", {"app": "nothing"}),
@@ -325,6 +359,10 @@ LATER: dict[str, Fault] = {
     "large-packets": lambda t: drop_packets(t, (t.entry, t.other), match="-m length --length 1000:65535"),
     "hung-gateway": hang_gateway,
     "api-server-down": hang_api_server,
+    "scaled-to-zero": lambda t: patch(
+        t, t.entry, "statefulset", t.entry.workloads[0].rpartition("/")[2], "/spec/replicas", 0
+    ),
+    "blocked-port": block_client_port,
 }
 
 

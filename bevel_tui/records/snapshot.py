@@ -232,11 +232,25 @@ class PlannedEndpoint:
 
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
+class ListedVoters:
+    """The voters that a ledger counts in a channel ("" on a ledger without channels), of which `needed` must work.
+
+    `nodes` are (organization, release). `strangers` are the ledger's names for voters that are no nodes of the network.
+    """
+
+    channel: str
+    needed: int
+    nodes: tuple[tuple[str, str], ...]
+    strangers: tuple[str, ...] = ()
+
+
+@with_config(_STRICT)
+@dataclass(frozen=True, slots=True)
 class NetworkFacts:
     """A network from the ConfigMaps of its clusters or from a preset. `document` is the applied Network as YAML;
     references replace its secrets. `clusters` maps the names of its clusters in the snapshot to contexts.
     `other_contexts` are those that differ from `document`, as ``cluster=context`` for the option --context.
-    `needed_voters` is the quorum by role, if the ledger still lists voters that the preset has lost."""
+    `voters` outweigh those of `document`."""
 
     name: str
     platform: str = ""
@@ -248,7 +262,7 @@ class NetworkFacts:
     steps: tuple[SnapshotStep, ...] = ()
     endpoints: tuple[PlannedEndpoint, ...] = ()
     other_contexts: tuple[str, ...] = ()
-    needed_voters: Mapping[str, int] = field(default_factory=dict)
+    voters: tuple[ListedVoters, ...] = ()
 
     def list_endpoints(self, organization: str, release: str) -> list[PlannedEndpoint]:
         """The endpoints of one node."""

@@ -14,9 +14,9 @@ from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.save import dump
-from bevel_tui.operations.watch.planned_objects import build_network_facts
+from bevel_tui.plan.network_facts import build_network_facts
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.snapshot import ClusterSnapshot, LedgerFigures, ProgramAnswer, Snapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, LedgerFigures, ListedVoters, ProgramAnswer, Snapshot
 from tests.platforms.networks import document
 
 NOW = 1_800_000_000.0
@@ -277,10 +277,62 @@ def test_the_link_nearest_to_the_ledger_is_the_broken_one():
         assert broken.link == link
 
 
+def with_voters(network, needed, *strangers, without=()):
+    nodes = [node for node in read_shape(network.document).nodes if node.role == "validator"]
+    listed = tuple((node.organization, node.release) for node in nodes if node.release not in without)
+    return replace(network, voters=(ListedVoters("", needed, listed, strangers),))
+
+
 def test_voters_that_have_left_still_count():
     network = describe("quorum", ("bank", "east", 4, 0))
     for needed, answer in ((4, "yes"), (5, "no")):
-        assert judge(take(replace(network, needed_voters={"validator": needed}), None))[0] == answer
+        assert judge(take(with_voters(network, needed), None))[0] == answer
+
+
+def test_validators_voted_out_by_hand_are_not_missed():
+    network, gone = describe(*BESU), ["validator-1", "validator-2"]
+    pages, lost = besu_pages(each(3, 3), each(3, 3)), [f"bank/{name}" for name in gone]
+    assert judge(take(network, pages, lost=lost))[0] == "no"
+    assert judge(take(with_voters(network, 2, without=gone), pages, lost=lost))[0] == "yes"
+
+
+def test_missing_strangers_are_not_taken_for_grown_rounds():
+    network, halted = describe(*BESU), besu_pages(each(5, 5), each(300, 300))
+    assert judge_health(take(network, halted), network).has_grown_rounds
+    network = with_voters(network, 5, "0xa", "0xb", "0xc")
+    health = judge_health(take(network, halted), network)
+    assert (health.answer, health.has_grown_rounds) == ("no", False)
+    assert "0xa" in health.reason
+    assert judge(take(network, besu_pages(each(5, 5), each(3, 3))))[0] == "yes"
+
+
+@pytest.mark.parametrize(("height", "blocked"), [(17, ("fund",)), (18, ())])
+def test_a_node_that_downloads_the_chain_serves_no_clients(height, blocked):
+    network, current, old = describe(*BESU), besu_pages(each(5, 5), each(3, 3)), besu_pages(each(5, 5), each(0, 900))
+    snapshot = take(
+        network,
+        lambda node: old(node).replace("23.0", str(height)) if str(node) == "member-fund-1 of fund" else current(node),
+    )
+    health = judge_health(snapshot, network)
+    assert (health.answer, health.blocked, health.needs_repair) == ("yes", blocked, False)
+    assert read_line(snapshot)[0] == ("warning" if blocked else "ok")
+
+
+def test_a_hung_token_proxy_stops_clients_but_not_votes():
+    network = describe(*BESU)
+    network = replace(network, document=network.document + "exposure: {rpc: token}\n")
+    snapshot = take(network, besu_pages(each(5, 5), each(3, 3)))
+    for pod in (pod for cluster in snapshot.clusters for pod in cluster.of("Pod")):
+        pod["spec"]["containers"] = [{"name": "rpc-proxy"}]
+    proxies = tuple(
+        replace(answer, program="rpc-proxy", state="silent" if answer.organization == "fund" else "answers")
+        for answer in snapshot.answers
+    )
+    snapshot = replace(snapshot, answers=snapshot.answers + proxies)
+    health = judge_health(snapshot, network)
+    assert (health.answer, health.blocked) == ("yes", ("fund",))
+    assert {finding.code for finding in diagnose(snapshot).roots} <= {"POD-HUNG", "SHARED"}
+    assert read_line(snapshot)[0] == "failed"
 
 
 def relay(snapshot, *requests):

@@ -8,6 +8,7 @@ import pytest
 
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import Past, of_data, to_data
+from bevel_tui.plan.network_facts import list_voters
 from bevel_tui.platforms.common.membership import list_nodes
 from bevel_tui.platforms.common.permanent_facts import Installed, LedgerLists
 from bevel_tui.platforms.indy.ledger_transactions import list_validators
@@ -152,6 +153,16 @@ def test_a_member_node_that_was_voted_in_counts(validators, code):
     document = count_validators(BESU, validators)
     past = ask_ledger(document, "validators", "validator", added=["member-carrier-1"])
     assert code in [effect.code for effect in list_effects(past, network(change(document, ("organizations.1", ...))))]
+
+
+@pytest.mark.parametrize(
+    ("votes", "needed", "own", "strangers"),
+    [({}, 3, 4, 0), ({"added": ["a", "b", "c"]}, 5, 4, 3), ({"removed": [2, 3]}, 2, 2, 0)],
+)
+def test_health_gets_the_voters_that_the_ledger_lists(votes, needed, own, strangers):
+    past = ask_ledger(count_validators(BESU, 4), "validators", "validator", **votes)
+    (voters,) = list_voters(past.applied, past)
+    assert (voters.needed, len(voters.nodes), len(voters.strangers)) == (needed, own, strangers)
 
 
 def test_an_authority_with_another_key_is_a_stranger():

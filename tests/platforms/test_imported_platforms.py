@@ -11,7 +11,7 @@ import pytest
 PROGRAM = """
 import sys
 from bevel_tui import api
-from bevel_tui.operations.watch.planned_objects import build_network_facts
+from bevel_tui.plan.network_facts import build_network_facts
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.running.node_roles import find_consensus_container
 network = api.load(sys.argv[1])

@@ -35,8 +35,14 @@ _PODS = 2
 #: HAProxy reports that a backend does not answer
 _LOST_BACKEND = re.compile(r"has no server available|Server \S+ is DOWN")
 _ABOUT_TLS = re.compile(r"cert|tls|ssl|secret|x509|\bkey|\bpem\b|\bcrt\b", re.IGNORECASE)
-#: the codes of checks that got a certificate
-_WRONG_CERTIFICATE = frozenset({"tls-wrong-name", "tls-other-ca", "tls-expired"})
+#: By the code of a failed check: what a log must mention to explain it. None: no log does, because an object is missing.
+#: A server that presents a certificate runs, so its other complaints are about something else.
+_EXPLAINING_LOGS: dict[str | None, re.Pattern[str] | None] = {
+    "route-missing": None,
+    "tls-wrong-name": _ABOUT_TLS,
+    "tls-other-ca": _ABOUT_TLS,
+    "tls-expired": _ABOUT_TLS,
+}
 
 
 def is_noise_for(needs: Needs, candidate: Finding, problem: Finding) -> bool:
@@ -70,15 +76,10 @@ def _is_single_remark(line: str) -> bool:
 
 
 def _is_contradicted(needs: Needs, log: Finding, failure: Finding) -> bool:
-    """Whether a failed check rules out a log: it has not come as far as this pod, or has reached a backend that was down.
-
-    A server that presents the wrong certificate runs, so only what it logs about TLS can explain that. No log explains a
-    route that does not exist.
-    """
-    if failure.facts.check_code == "route-missing":
-        return True
-    if failure.code == "TLS-SERVED" and failure.facts.check_code in _WRONG_CERTIFICATE:
-        return not any(map(_ABOUT_TLS.search, log.evidence))
+    """Whether a failed check rules out a log: by its code, by not coming as far as this pod, or by reaching a backend that was down."""
+    if failure.facts.check_code in _EXPLAINING_LOGS:
+        topic = _EXPLAINING_LOGS[failure.facts.check_code]
+        return topic is None or not any(map(topic.search, log.evidence))
     if failure.kind == "Ledger":
         return _LOST_BACKEND.search(find_main_error(log.evidence)) is not None
     return failure.code == "NET-CLOSED" and needs.is_ledger_pod(locate_finding(log))

@@ -8,7 +8,9 @@ from itertools import permutations
 
 from bevel_tui.diagnosis.health.model import (
     BrokenLink,
+    Direction,
     Health,
+    Partners,
     Verdict,
     describe_failures,
     join_names,
@@ -27,7 +29,7 @@ from bevel_tui.diagnosis.health.paths import LOCAL_LINKS, find_broken_links, lis
 from bevel_tui.diagnosis.health.services import YES, ServiceJudge, describe_unasked
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, list_node_states, read_shape
 from bevel_tui.diagnosis.relations.network_presence import at_work, is_stopped
-from bevel_tui.platforms.common.quorums import Service
+from bevel_tui.platforms.common.quorums import NodeQuorum, Service
 from bevel_tui.records.snapshot import NetworkFacts, ProgramAnswer, Snapshot
 
 #: ids of checks
@@ -67,34 +69,31 @@ def _judge_network(snapshot: Snapshot, network: NetworkFacts) -> Health:
     is_changing = at_work(snapshot, network.name)
     if not is_changing and {state.state for state in states if state.node.managed} == {"absent"}:
         return Health("no", "no node is installed", states)
-    shape = replace(shape, services=tuple(_count_listed_voters(network, service) for service in shape.services))
+    shape = replace(shape, services=tuple(_use_listed_voters(network, shape, service) for service in shape.services))
     health = _apply_checks(snapshot, network, shape, _judge_paths(snapshot, network, shape, states))
     if is_changing and (health.answer != "yes" or health.cuts or health.unreached or health.blocked):
         return Health("unknown", "a run of bevel-tui is changing the network", states)
     return health
 
 
-def _count_listed_voters(network: NetworkFacts, service: Service) -> Service:
-    """Some ledgers keep counting the voters that have left."""
-    if service.kind != "consensus" or service.channel:
+def _use_listed_voters(network: NetworkFacts, shape: LedgerShape, service: Service) -> Service:
+    """The ledger counts its own list. Administrators can change that by hand, and some ledgers keep voters that have left."""
+    listed = next((voters for voters in network.voters if voters.channel == service.channel), None)
+    if service.kind != "consensus" or listed is None:
         return service
-    needed = network.needed_voters.get(next(service.quorum.list_nodes()).role, 0)
-    return replace(service, quorum=replace(service.quorum, needed=max(needed, service.quorum.needed)))
+    nodes = tuple(node for node in shape.nodes if (node.organization, node.release) in listed.nodes)
+    quorum = NodeQuorum(listed.needed - len(listed.strangers), nodes)
+    return replace(service, quorum=quorum, strangers=listed.strangers)
 
 
 def _judge_paths(
     snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, states: tuple[NodeState, ...]
 ) -> Health:
-    # nodes of different ledgers refuse each other over a link that works
-    has_two_ledgers = bool(list_other_ledgers(snapshot))
     links = tuple(find_broken_links(snapshot, network, shape, states))
     # a link that is broken for this machine, too, is nearer to the ledger than the network between the clusters
     obstructed = {broken.state.node.organization for broken in links if broken.host}
     unreached = find_unreached(snapshot, states, obstructed)
-    unexplained = frozenset(partners for partners in unreached if partners[1] not in obstructed)
-    cuts = find_cuts(snapshot, shape, states) | find_unreached_clusters(states, unexplained)
-    if has_two_ledgers:
-        cuts = unexplained = frozenset()
+    cuts, unexplained = _find_separations(snapshot, shape, states, unreached, obstructed)
     judge = ServiceJudge(snapshot, shape, states, cuts, unreached)
     services = [(service, judge.judge_service(service)) for service in judge.list_services()]
     organizations = {
@@ -103,28 +102,62 @@ def _judge_paths(
     }
     health = Health("yes", "", states, organizations, links, cuts=cuts, unreached=unexplained)
     if refusals := [(service, verdict) for service, verdict in services if verdict.answer == "no"]:
-        culprits = {state.node: state for _, verdict in refusals for state in verdict.culprits}
-        has_grown_rounds = not (culprits or has_two_ledgers) and judge.has_grown_rounds(refusals[0][0])
-        return replace(
-            health,
-            answer="no",
-            reason=describe_cuts(cuts) if cuts else refusals[0][1].reason,
-            stopped=tuple(service.name for service, _ in refusals),
-            culprits=tuple(culprits.values()),
-            has_grown_rounds=has_grown_rounds,
-        )
+        return _add_stopped_services(health, refusals, judge, has_two_ledgers=bool(list_other_ledgers(snapshot)))
     if organizations and len(health.blocked) == len(organizations):
-        reason = _describe_fault(health) if links and unreached else organizations[health.blocked[0]].reason
-        if links and {broken.link for broken in links} <= LOCAL_LINKS and not unreached:
-            return replace(health, answer="unknown", reason=f"this machine reaches no node: {reason}")
-        return replace(health, answer="no", reason=reason)
-    doubts = [verdict.reason for _, verdict in services if verdict.answer == "unknown"]
-    if health.blocked and all(verdict.answer != "yes" for verdict in organizations.values()):
-        doubts += (verdict.reason for verdict in organizations.values() if verdict.answer == "unknown")
-    if doubts:
-        reasons = (doubts[0], _describe_fault(health)) if cuts or links else doubts[:1]
-        return replace(health, answer="unknown", reason="; ".join(reasons))
-    return replace(health, reason=_describe_restriction(health))
+        return _block_everybody(health, has_failed_relay=bool(unreached))
+    return _add_doubts(health, [verdict.reason for _, verdict in services if verdict.answer == "unknown"])
+
+
+def _find_separations(
+    snapshot: Snapshot,
+    shape: LedgerShape,
+    states: Sequence[NodeState],
+    unreached: frozenset[Partners],
+    obstructed: set[str],
+) -> tuple[frozenset[Direction], frozenset[Partners]]:
+    """The fields `cuts` and `unreached` of `Health`."""
+    if list_other_ledgers(snapshot):  # nodes of different ledgers refuse each other over a link that works
+        return frozenset(), frozenset()
+    unexplained = frozenset((source, target) for source, target in unreached if target not in obstructed)
+    return find_cuts(snapshot, shape, states) | find_unreached_clusters(states, unexplained), unexplained
+
+
+def _add_stopped_services(
+    health: Health, refusals: Sequence[tuple[Service, Verdict]], judge: ServiceJudge, *, has_two_ledgers: bool
+) -> Health:
+    first_service, first_verdict = refusals[0]
+    culprits = {state.node: state for _, verdict in refusals for state in verdict.culprits}
+    return replace(
+        health,
+        answer="no",
+        reason=describe_cuts(health.cuts) if health.cuts else first_verdict.reason,
+        stopped=tuple(service.name for service, _ in refusals),
+        culprits=tuple(culprits.values()),
+        lacks_consensus=any(service.kind == "consensus" for service, _ in refusals),
+        has_grown_rounds=not (culprits or has_two_ledgers) and judge.has_grown_rounds(first_service),
+    )
+
+
+def _block_everybody(health: Health, *, has_failed_relay: bool) -> Health:
+    """The services work, but no organization reaches them. A failed relay shows that other nodes meet the broken links, too."""
+    links = {broken.link for broken in health.broken_links}
+    if links and has_failed_relay:
+        return replace(health, answer="no", reason=_describe_fault(health))
+    reason = health.organizations[health.blocked[0]].reason
+    if links and links <= LOCAL_LINKS:
+        return replace(health, answer="unknown", reason=f"this machine reaches no node: {reason}")
+    return replace(health, answer="no", reason=reason)
+
+
+def _add_doubts(health: Health, doubts: Sequence[str]) -> Health:
+    """The answer is unknown if a service is in doubt, or if all organizations that are not blocked are."""
+    verdicts = health.organizations.values()
+    if health.blocked and all(verdict.answer != "yes" for verdict in verdicts):
+        doubts = [*doubts, *(verdict.reason for verdict in verdicts if verdict.answer == "unknown")]
+    if not doubts:
+        return replace(health, reason=_describe_restriction(health))
+    reasons = (doubts[0], _describe_fault(health)) if health.cuts or health.broken_links else doubts[:1]
+    return replace(health, answer="unknown", reason="; ".join(reasons))
 
 
 def _list_entries(judge: ServiceJudge, shape: LedgerShape) -> dict[str, list[NodeState]]:

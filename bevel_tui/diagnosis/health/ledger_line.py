@@ -34,8 +34,7 @@ def _write_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
     ):  # some platforms describe no nodes, and only have checks
         summary += f"; {line.summary}"
     changes: dict[str, object] = {"summary": summary, "facts": facts}
-    has_hung_node = any(state.silent_programs for state in health.nodes)
-    if health.stopped or health.cuts or health.unreached or health.blocked or has_hung_node:
+    if health.needs_repair:
         remedy = line.remedy or "To find the cause, run bevel-tui diagnose."
         changes |= {"status": "failed", "code": "ledger-not-everywhere", "remedy": remedy}
     elif line.status == "ok" and health.answer != "yes":

@@ -14,8 +14,9 @@ from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.records.checks import CheckResult
 
 Answer = Literal["yes", "no", "unknown"]
-#: from the client to the ledger. ``blocks``: the node runs, but does not get the new blocks
-Link = Literal["name", "load balancer", "gateway", "route", "Service", "pod", "program", "blocks"]
+#: from the client to the ledger. ``blocks``: the node runs, but does not get the new blocks.
+#: ``download``: it gets the old ones first, which needs no repair
+Link = Literal["name", "load balancer", "gateway", "route", "Service", "pod", "program", "blocks", "download"]
 #: connections from the pods of one cluster to another cluster
 Direction = tuple[str, str]
 
@@ -55,6 +56,7 @@ class Health:
     - `culprits`: the nodes that these services lack.
     - `cuts`: the directions in which clusters cannot connect.
     - `unreached`: the organizations whose nodes cannot connect to another's, although nothing else on that way is broken.
+    - `lacks_consensus`: one of these services is the one that orders transactions.
     - `has_grown_rounds`: enough voters work and see each other, but they wait in different rounds.
     """
 
@@ -67,6 +69,7 @@ class Health:
     culprits: tuple[NodeState, ...] = ()
     cuts: frozenset[Direction] = frozenset()
     unreached: frozenset[Partners] = frozenset()
+    lacks_consensus: bool = False
     has_grown_rounds: bool = False
 
     @property
@@ -82,6 +85,13 @@ class Health:
     def blocked(self) -> tuple[str, ...]:
         """The organizations whose clients cannot send."""
         return tuple(name for name, verdict in self.organizations.items() if verdict.answer == "no")
+
+    @property
+    def needs_repair(self) -> bool:
+        """Whether something is broken that does not end by itself."""
+        waiting = {broken.state.node.organization for broken in self.broken_links if broken.link == "download"}
+        has_hung_node = any(state.silent_programs for state in self.nodes)
+        return bool(self.stopped or self.cuts or self.unreached or set(self.blocked) - waiting or has_hung_node)
 
 
 def rank_verdict(verdict: Verdict) -> int:

@@ -97,6 +97,16 @@ def stays_behind(snapshot: Snapshot, shape: LedgerShape, state: NodeState, state
     return False
 
 
+def is_catching_up(snapshot: Snapshot, shape: LedgerShape, state: NodeState, states: Sequence[NodeState]) -> bool:
+    """Whether a node has peers, but lacks so many blocks that it refuses transactions."""
+    figures = state.find_figures("")
+    if shape.metrics is None or shape.metrics.tolerated_lag is None or figures is None or not figures.peers:
+        return False
+    # nodes are read at different moments, so a gap alone proves nothing
+    is_late = (read_block_age(snapshot, Report(state, figures)) or 0.0) > shape.metrics.block_period + LATENESS
+    return is_late and _count_gap(figures, states) > shape.metrics.tolerated_lag
+
+
 def find_cuts(snapshot: Snapshot, shape: LedgerShape, states: Sequence[NodeState]) -> frozenset[Direction]:
     """The directions in which clusters cannot connect."""
     cuts: set[Direction] = set()

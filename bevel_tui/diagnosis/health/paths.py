@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from bevel_tui.diagnosis.health.model import BrokenLink, Link, describe_failures
-from bevel_tui.diagnosis.health.partitions import count_missing_blocks, stays_behind
+from bevel_tui.diagnosis.health.partitions import count_missing_blocks, is_catching_up, stays_behind
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, read_host
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import NetworkFacts, PlannedEndpoint, Snapshot
@@ -33,10 +33,13 @@ def find_broken_links(
     failures = [c for c in snapshot.checks if c.status == "failed" and c.vantage == "here" and c.id in _LINKS]
     failures.sort(key=lambda check: list(_LINKS).index(check.id))
     for state in states:
-        if state.state == "down":
+        if state.state == "down" or state.silent_programs:
             yield BrokenLink("program" if state.silent_programs else "pod", state, describe_failures([state]))
         elif stays_behind(snapshot, shape, state, states):
             yield BrokenLink("blocks", state, _describe_lag(snapshot, state, states))
+        elif is_catching_up(snapshot, shape, state, states):
+            clause = f"{state.node} is downloading the chain, and lacks {count_missing_blocks(state, states)} blocks"
+            yield BrokenLink("download", state, clause)
         elif failures and state.state != "absent":
             endpoints = list_client_endpoints(network, shape, state)
             tests = ((check, endpoint) for check in failures for endpoint in endpoints if _is_test_of(check, endpoint))

@@ -115,11 +115,12 @@ class ServiceJudge:
     def has_grown_rounds(self, service: Service) -> bool:
         """Whether a quorum of voters answers, sees each other and has the same blocks. Ask this about a chain that has stopped."""
         voters = [report for report in list_reports(self.list_states(service), "") if report.source.is_working]
-        connected = [report for report in voters if count_seen([report]) >= service.quorum.needed]
+        needed = service.quorum.needed + len(service.strangers)
+        connected = [report for report in voters if count_seen([report]) >= needed]
         return (
             self._shape.has_round_timers
             and not self._cuts
-            and service.quorum.is_met({report.source.node for report in connected})
+            and len(connected) >= needed
             and len({report.figures.height for report in connected}) == 1
             and bool(connected[0].figures.height)  # a chain without any block has never had a quorum
         )
@@ -159,10 +160,17 @@ class ServiceJudge:
             return YES
         stalled = {report.source.node for report in reports if report.is_settled}
         if ages and len(stalled) == len(reports):
-            return Verdict("no", f"its newest block is {_format_age(min(ages))} old")
+            return Verdict("no", f"its newest block is {_format_age(min(ages))} old{self._describe_strangers(service)}")
         if not ages and not service.quorum.is_met(self._possible - stalled):
-            return Verdict("no", f"{service.name} has no leader")
+            return Verdict("no", f"{service.name} has no leader{self._describe_strangers(service)}")
         return self._doubt(service, (report.source.node for report in reports), "its nodes have just started")
+
+    def _describe_strangers(self, service: Service) -> str:
+        """A further clause if the network's own voters are not enough."""
+        working = service.quorum.count_met(self._possible)
+        if not service.strangers or working >= service.quorum.needed + len(service.strangers):
+            return ""
+        return f", and its quorum needs voters that are not in the preset ({join_names(service.strangers)})"
 
     def _list_sure(self, own: Sequence[Report], reports: Sequence[Report], peers: list[LedgerNode]) -> set[LedgerNode]:
         """The servers that answer, and the peers of which an organization surely sees one for each of their organizations."""

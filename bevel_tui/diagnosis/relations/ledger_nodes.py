@@ -1,6 +1,6 @@
 """What a snapshot knows about each node of a ledger: whether its pod runs, whether its programs answer, and what it reports.
 
-A node works if it answers. One whose program is silent is ``down``, even if its pod is ready.
+A node works if it answers. One whose program is silent is ``down``, even if its pod is ready, unless only clients need that program.
 A node that could not be looked at is ``unseen``, which is neither ready nor down. Verdicts keep these three apart.
 """
 
@@ -133,7 +133,7 @@ def list_node_states(snapshot: Snapshot, network: NetworkFacts) -> list[NodeStat
             answers=tuple(answer for answer in own_answers if not answer.partner),
             relayed=tuple(answer for answer in own_answers if answer.partner),
         )
-        if state.silent_programs:
+        if set(state.silent_programs) - {program.name for program in state.programs if program.is_for_clients}:
             state = replace(state, state="down")
         cluster = snapshot.cluster(name)
         # a watch keeps the last answers from a cluster or a pod that is gone

@@ -135,8 +135,8 @@ def report_dead_gateways(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
                     kind,
                     workload,
                     f"The gateway {get_name(workload)} has no available pod.",
-                    "Check its pods.",
-                    command=kubectl(get_namespace(workload), "get pods"),
+                    "No connection enters this cluster until one is ready. The events of the pods say why they are not:",
+                    command=kubectl(get_namespace(workload), "describe pods"),
                     evidence=(available.get("message"),),
                 )
 

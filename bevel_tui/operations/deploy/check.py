@@ -46,7 +46,7 @@ async def check_network(run: Run) -> bool:
         here=run.options.vantage != "clusters",
         inside=run.options.vantage in ("clusters", "both"),
         transaction=run.options.transaction,
-        judge=lambda results: judge_ledger(run.network, run.plan, run.clusters, results, run.options.retry),
+        judge=lambda results: judge_ledger(run.proposal, run.clusters, results, run.options.retry),
     )
 
     async def perform(task: Task, hold: Hold) -> Result:

@@ -24,15 +24,16 @@ from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.partitions import count_missing_blocks
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.dns.addresses import locate_endpoints
+from bevel_tui.operations.deploy.probe.listed_voters import needs_listed_voters, read_listed_voters
 from bevel_tui.operations.deploy.probe.reachability import LiveReach
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
 from bevel_tui.operations.watch.check_answers import CheckAnswers
-from bevel_tui.operations.watch.planned_objects import read_past
 from bevel_tui.plan.decide.proposal import Planner
+from bevel_tui.plan.network_facts import read_past
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.snapshot import LedgerFigures, Snapshot
+from bevel_tui.records.snapshot import LedgerFigures, ListedVoters, NetworkFacts, Snapshot
 from bevel_tui.records.steps import AddressStep, CheckStep, Endpoint
 
 if TYPE_CHECKING:
@@ -97,6 +98,7 @@ class Watched(Protocol):
     checks: CheckAnswers
     ledgers: dict[str, tuple[LedgerFigures, ...]]
     nodes: dict[str, NodeAnswers]
+    voters: dict[str, tuple[ListedVoters, ...]]
     planner: Planner
 
     @property
@@ -111,6 +113,9 @@ class Watched(Protocol):
 
     def names(self, network: str) -> dict[str, str]:
         """Return the names of a network's clusters in the snapshot, by their names in the network."""
+
+    def describe(self, network: str) -> NetworkFacts:
+        """Return the facts of a network from its records, without the `voters` that the ledger has reported."""
 
     def cluster_of(self, network: str, cluster: str) -> Feed | None:
         """Return the observed cluster that a network calls `cluster`, or None."""
@@ -150,10 +155,38 @@ async def ask_nodes_once(watching: Watched, network: str) -> Health:
     snapshot = watching.now()
     feeds = (watching.cluster_of(network, cluster) for cluster in watching.names(network))
     clients = {feed.name: feed.client for feed in feeds if feed is not None and feed.client is not None}
-    facts = next(facts for facts in snapshot.networks if facts.name == network)
-    answers, figures = watching.nodes[network] = await ask_nodes(snapshot, facts, clients)
+    facts = watching.describe(network)
+    nodes = await ask_nodes(snapshot, facts, clients)
+    snapshot = replace(snapshot, checks=(), answers=nodes.answers, ledgers=nodes.figures)
+    if needs_listed_voters(judge_health(snapshot, facts)) and (voters := await _read_voters(watching, network)):
+        watching.voters[network] = voters
+        snapshot, facts = replace(snapshot), replace(facts, voters=voters)  # the copy has no cached verdict
+    else:
+        watching.voters.pop(network, None)
+    watching.nodes[network] = nodes
     watching.touch()
-    return judge_health(replace(snapshot, checks=(), answers=answers, ledgers=figures), facts)
+    return judge_health(snapshot, facts)
+
+
+async def _read_voters(watching: Watched, name: str) -> tuple[ListedVoters, ...]:
+    network = next((one for one in watching.running_networks() if one.name == name), None)
+    if network is None or (past := read_past(network, watching.founding(name))) is None:
+        return ()
+    try:
+        plan, clusters = watching.planner(network, past), await open_own_clusters(watching, network)
+    except (ApiError, BevelError):
+        return ()
+    return await read_listed_voters(network, plan, past, clusters)
+
+
+async def open_own_clusters(watching: Watched, network: Network) -> dict[str, ConnectedCluster]:
+    """Return the clusters of this operator that respond, over the connections of the watch. Raises ApiError."""
+    clusters = {}
+    for name in {organization.cluster for organization in network.organizations if organization.managed}:
+        feed = watching.cluster_of(network.name, name)
+        if feed is not None and feed.client is not None and feed.access.state == "ok":
+            clusters[name] = await _open_access(feed, name)
+    return clusters
 
 
 async def examine_once(watching: Watched, network: Network) -> bool:

@@ -7,12 +7,10 @@ from __future__ import annotations
 
 import asyncio
 
-from bevel_tui.clusters.connect_clusters import simulation_of
-from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.propose import check_state
-from bevel_tui.operations.watch.checks import Watched
+from bevel_tui.operations.watch.checks import Watched, open_own_clusters
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
 
@@ -23,16 +21,9 @@ STATE = "ledger-organizations"
 async def read_verdict(watching: Watched, network: Network, within: float) -> list[CheckResult]:
     """Return a failed check for each reason why a deployment would be refused, or a skipped one if that cannot be read."""
     names = watching.names(network.name)
-    clusters: dict[str, ConnectedCluster] = {}
     try:
         async with asyncio.timeout(within):
-            for name in {organization.cluster for organization in network.organizations if organization.managed}:
-                feed = watching.cluster_of(network.name, name)
-                if feed is not None and feed.client is not None and feed.access.state == "ok":
-                    # simulated nodes are only found through the sandbox's DNS
-                    clusters[name] = ConnectedCluster(
-                        name, feed.context, None, feed.client, await simulation_of(feed.client)
-                    )
+            clusters = await open_own_clusters(watching, network)
             results = await check_state(network, clusters, watching.planner) if clusters else []
     except (ApiError, BevelError, TimeoutError) as error:
         reason = f"no answer within {within:g} s" if isinstance(error, TimeoutError) else error.message

@@ -31,14 +31,14 @@ from bevel_tui.network.save import dump
 from bevel_tui.operations.watch.check_answers import CheckAnswers
 from bevel_tui.operations.watch.cluster_matching import ContextChoice, match_clusters, snapshot_names
 from bevel_tui.operations.watch.last_run import read_last_failure
-from bevel_tui.operations.watch.planned_objects import build_network_facts, rename_clusters
 from bevel_tui.operations.watch.watch_one_cluster import Connect, Feed
 from bevel_tui.operations.watch.watched_kinds import API_VERSION
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.proposal import Planner, remember_plans
+from bevel_tui.plan.network_facts import build_network_facts, rename_clusters
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import get_mutable
-from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, Snapshot
+from bevel_tui.records.snapshot import LedgerFigures, ListedVoters, NetworkFacts, Snapshot
 from bevel_tui.records.steps import ObjectRef
 
 #: seconds within which changes are combined; between two snapshots without a change; maximum age of a cluster's
@@ -88,6 +88,8 @@ class Watching:
         #: figures from the checks by network and cluster, and the answers of the nodes by network
         self.ledgers: dict[str, tuple[LedgerFigures, ...]] = {}
         self.nodes: dict[str, NodeAnswers] = {}
+        #: the ledger's own lists by network, while its consensus seems to have stopped
+        self.voters: dict[str, tuple[ListedVoters, ...]] = {}
         self._named = bool(wanted.networks or wanted.contexts)
         self._preset_names = frozenset(network.name for network in wanted.networks)
         self._documents: dict[str, Network] = {network.name: network for network in wanted.networks}
@@ -198,11 +200,14 @@ class Watching:
         """Return the current snapshot of all clusters."""
         self._update_feeds()
         clusters = tuple(feed.snapshot(aged=AGED) for feed in self._list_shown_feeds())
-        snapshot = Snapshot(time.time(), clusters, tuple(map(self._seen_facts, self._facts)))
+        recorded = map(self.describe, self._facts)
+        networks = (replace(one, voters=self.voters[one.name]) if one.name in self.voters else one for one in recorded)
+        snapshot = Snapshot(time.time(), clusters, tuple(networks))
         for network in snapshot.networks:
             if at_work(snapshot, network.name):
                 self.checks.at_work(network.name)
                 self.nodes.pop(network.name, None)  # they would be outdated when the run ends
+                self.voters.pop(network.name, None)
             elif is_stopped(snapshot, network):  # perhaps since its last checks
                 self.checks.forget(network.name)
                 self.ledgers = {
@@ -454,21 +459,21 @@ class Watching:
             for cluster in known_network.clusters
         }
 
-    def _seen_facts(self, name: str) -> NetworkFacts:
-        """Return the facts of a network with the names and contexts of the snapshot's clusters.
+    def describe(self, network: str) -> NetworkFacts:
+        """Return the recorded facts of a network, with the names and contexts of the snapshot's clusters.
 
         Without a change, it is the same object as before, because snapshots are compared.
         """
-        original, names = self._facts[name], self.names(name)
-        known_network = self._documents.get(name)
+        original, names = self._facts[network], self.names(network)
+        known_network = self._documents.get(network)
         contexts = (
             {cluster: feed.context for cluster, feed in self._match_feeds(known_network).items()}
             if known_network
             else {}
         )
-        last_facts = self._shown_facts.get(name)
+        last_facts = self._shown_facts.get(network)
         if last_facts is None or last_facts[:3] != (original, names, contexts):
-            last_facts = self._shown_facts[name] = (
+            last_facts = self._shown_facts[network] = (
                 original,
                 names,
                 contexts,

@@ -139,6 +139,11 @@ class Proposal:
         return self.former_record
 
     @property
+    def new_state(self) -> PermanentFacts | None:
+        """The permanent facts after a deployment."""
+        return self.new_record
+
+    @property
     def own_organizations(self) -> list[Organization]:
         """The organizations of this operator whose clusters are connected."""
         return [each for each in self.network.organizations if each.managed and each.cluster in self.running.clusters]

@@ -17,6 +17,7 @@ class Program:
     - `path`: of an HTTP request. None: the program is a gRPC server without TLS.
     - `container`: only pods with this container have the program.
     - `witness`: the name of the node's endpoint whose check also asks this program.
+    - `is_for_clients`: only clients need it. The node votes and follows the chain without it.
     """
 
     name: str
@@ -25,6 +26,7 @@ class Program:
     path: str | None = None
     container: str = ""
     witness: str = ""
+    is_for_clients: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,6 +62,8 @@ class NodeMetrics:
     """Seconds between the blocks of an idle chain. 0 if only transactions make blocks."""
     longest_pause: float = 0.0
     """The same while as many voters are down as the ledger tolerates."""
+    tolerated_lag: int | None = None
+    """A node that lacks more blocks refuses transactions until it has downloaded them. None if nodes never do that."""
     foreign_contracts: frozenset[str] = frozenset()
     """Contracts whose servers are not part of the network."""
     other_programs: tuple[Program, ...] = ()

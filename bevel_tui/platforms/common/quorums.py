@@ -61,6 +61,8 @@ class Service:
     - ``consensus``: the voters order transactions. Its quorum has only nodes.
     - ``endorsement``: organizations sign the calls of `contract`, or of any contract with the default policy.
     - ``access``: the applications of one organization have a node to connect to. Its quorum has only nodes.
+
+    `strangers` are further voters that the ledger lists. Nobody knows whether they work, and `quorum` assumes that they do.
     """
 
     kind: Literal["consensus", "endorsement", "access"]
@@ -68,6 +70,7 @@ class Service:
     quorum: NodeQuorum
     channel: str = ""
     contract: str = ""
+    strangers: tuple[str, ...] = ()
 
 
 def count_majority(total: int) -> int:

@@ -21,6 +21,9 @@ from bevel_tui.platforms.ethereum.signing import decode
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.network import Network
 
+#: seconds for the other nodes after one has answered
+_AFTER_FIRST = 1.0
+
 
 async def read_members(network: Network, access: ContractAccess) -> dict[str, dict[str, str]]:
     """See `MemberReader.read_members`. The node with the newest block counts.
@@ -31,11 +34,25 @@ async def read_members(network: Network, access: ContractAccess) -> dict[str, di
     public = [node for node in nodes if node.target is not None]
     forwarded = [replace(node, target=None) for node in nodes if node.endpoint.cluster in access.clusters]
     for group in (public, forwarded):
-        answers = await asyncio.gather(*(_ask_node(network, access, node) for node in group))
-        height, addresses = max(answers, default=(0, []))
+        height, addresses = max(await _ask_nodes(network, access, group), default=(0, []))
         if height:  # a node that has only the genesis knows no vote
             return {VALIDATORS: dict.fromkeys(addresses, "")}
     raise LedgerUnreadable("no node has reported the validators")
+
+
+async def _ask_nodes(network: Network, access: ContractAccess, nodes: list[NodeAccess]) -> list[tuple[int, list[str]]]:
+    """The answers that arrive soon after the first, so that a node that hangs costs no timeout."""
+    tasks = [asyncio.ensure_future(_ask_node(network, access, node)) for node in nodes]
+    try:
+        for first in asyncio.as_completed(tasks):
+            if (await first)[0]:
+                await asyncio.wait(tasks, timeout=_AFTER_FIRST)
+                break
+        return [task.result() for task in tasks if task.done()]
+    finally:
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
 
 
 async def _ask_node(network: Network, access: ContractAccess, node: NodeAccess) -> tuple[int, list[str]]:

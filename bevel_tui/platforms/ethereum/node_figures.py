@@ -9,28 +9,36 @@ import re
 from collections.abc import Mapping
 from dataclasses import replace
 
-from bevel_tui.platforms.common.node_metrics import NodeMetrics
+from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.block_agreement import AGE
 from bevel_tui.platforms.ethereum.consensus_limits import idle_period, longest_pause
+from bevel_tui.platforms.ethereum.rpc_interfaces import CONTAINER, TOKEN_PORT
 from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import LedgerFigures
 
 _HEIGHT, _PEERS, _TIME = "ethereum_blockchain_height", "ethereum_peer_count", "besu_blockchain_chain_head_timestamp"
 _LINE = re.compile(rf"^({_HEIGHT}|{_PEERS}|{_TIME}) (\d+(?:\.\d+)?(?:[eE]\+?\d\d?)?)\s*$", re.MULTILINE)
+#: Besu disables its transaction pool while it lacks more blocks [hyperledger/besu: Synchronizer.DEFAULT_IN_SYNC_TOLERANCE]
+_IN_SYNC_TOLERANCE = 5
+_ROLES = ("validator", "member")
 
 
 def describe_metrics(network: Network) -> NodeMetrics | None:
     """None for GoQuorum, whose metrics do not have the time of a block."""
     if not isinstance(network.platform, Besu):
         return None
+    # the proxy refuses a request without a token by itself, so this asks nothing of the node
+    proxies = [Program(CONTAINER, role, TOKEN_PORT, "/", CONTAINER, "rpc", is_for_clients=True) for role in _ROLES]
     return NodeMetrics(
         port=9545,
-        roles=frozenset({"validator", "member"}),
+        roles=frozenset(_ROLES),
         read_page=_read_page,
         read_facts=_read_facts,
         block_period=idle_period(network.platform),
         longest_pause=longest_pause(network),
+        tolerated_lag=_IN_SYNC_TOLERANCE,
+        other_programs=tuple(proxies) if network.exposure.rpc == "token" else (),
     )
 
 

@@ -43,7 +43,7 @@ class Judge:
         kinds = [routes[0].kind] if routes else fitting_kinds or kinds
         run = f"{self._kubectl} -n {planned.namespace} get {','.join(kinds).lower()}"
 
-        def fail(code: str, summary: str, remedy: str = _redeploy_remedy(endpoint)) -> CheckOutcome:
+        def fail(code: str, summary: str, remedy: str = _REDEPLOY) -> CheckOutcome:
             return _failed_verdict(code, summary, _route_lines(routes), remedy, run)
 
         if not routes:
@@ -83,7 +83,7 @@ class Judge:
                 return CheckOutcome("ok", f"{route.words} points to {planned}", _route_lines(routes), facts=facts)
         first = routes[0]
         summary = f"{first.words} points to {first.backend or 'nothing'}, but the plan specifies {planned}"
-        return _failed_verdict("route-elsewhere", summary, _route_lines(routes), _redeploy_remedy(endpoint), run)
+        return _failed_verdict("route-elsewhere", summary, _route_lines(routes), _REDEPLOY, run)
 
     def _is_planned_backend(self, route: Backend, planned: Backend) -> bool:
         if (route.namespace, route.service) != (planned.namespace, planned.service):
@@ -105,14 +105,12 @@ class Judge:
         service = self.edge.find("Service", planned.namespace, planned.service)
         run = f"{self._kubectl} -n {planned.namespace} describe service {planned.service}"
         if service is None:
-            return _failed_verdict(
-                "route-no-service", f"Service {service_name} does not exist", (), _redeploy_remedy(endpoint), run
-            )
+            return _failed_verdict("route-no-service", f"Service {service_name} does not exist", (), _REDEPLOY, run)
         ports = {port.get("port"): port.get("name") for port in get_spec(service).get("ports") or ()}
         if planned.port not in ports:
             had = ", ".join(str(port) for port in ports) or "none"
             summary = f"Service {service_name} has no port {planned.port}"
-            return _failed_verdict("route-no-port", summary, (f"its ports: {had}",), _redeploy_remedy(endpoint), run)
+            return _failed_verdict("route-no-port", summary, (f"its ports: {had}",), _REDEPLOY, run)
         ready, waiting = self._pods_behind(planned, ports[planned.port])
         if not ready:
             summary = f"no pod behind Service {service_name} is ready"
@@ -153,12 +151,10 @@ class Judge:
         secret_key = secret_of(host)
         if secret_key is None and str(get_spec(host).get("hostname") or "*") == "*":
             summary = f"{endpoint.host} has no Host resource: the gateway presents its own certificate through the catch-all {object_name(host)}"
-            return _failed_verdict(
-                "route-no-host", summary, (), _redeploy_remedy(endpoint), f"{self._kubectl} get host -A"
-            )
+            return _failed_verdict("route-no-host", summary, (), _REDEPLOY, f"{self._kubectl} get host -A")
         if secret_key is None:
             summary = f"{object_name(host)} has no certificate (tlsSecret)"
-            return _failed_verdict("route-no-secret", summary, (), _redeploy_remedy(endpoint), self._show_command(host))
+            return _failed_verdict("route-no-secret", summary, (), _REDEPLOY, self._show_command(host))
         if secret_key not in self.edge.certificates:
             return None
         pem = self.edge.certificates[secret_key]
@@ -166,20 +162,20 @@ class Judge:
         run = f"{self._kubectl} -n {secret_key[0]} get secret {secret_key[1]} -o yaml"
         if pem is None:
             summary = f"{object_name(host)} refers to Secret {secret}, which contains no certificate (tls.crt)"
-            return _failed_verdict("route-no-secret", summary, (), _redeploy_remedy(endpoint), run)
+            return _failed_verdict("route-no-secret", summary, (), _REDEPLOY, run)
         certificate = certificates.read_pem(pem)
         if certificate is None:
             return _failed_verdict(
                 "route-no-secret",
                 f"tls.crt in Secret {secret} is not a certificate",
                 (),
-                _redeploy_remedy(endpoint),
+                _REDEPLOY,
                 run,
             )
         allowed = (endpoint.host, *endpoint.certificate_names)
         if not any(covers_host(name, allowed_name) for name in certificate.names for allowed_name in allowed):
             summary = f"the certificate in Secret {secret} is not valid for {endpoint.host}: it was issued for {', '.join(certificate.names) or 'nobody'}"
-            return _failed_verdict("route-wrong-name", summary, certificate.evidence(), _redeploy_remedy(endpoint), run)
+            return _failed_verdict("route-wrong-name", summary, certificate.evidence(), _REDEPLOY, run)
         if certificate.expires is not None and certificate.expires < (now or datetime.now(UTC)):
             summary = f"the certificate in Secret {secret} expired on {certificate.expires:%Y-%m-%d}"
             remedy = "To renew the certificate, delete the Secret and deploy again, or store a new certificate in the Secret."
@@ -244,10 +240,6 @@ class Judge:
         )
 
 
-def _redeploy_remedy(endpoint: Endpoint) -> str:
-    return f"Release {endpoint.release} creates this resource: deploy again to create any missing resources."
-
-
 def _route_lines(routes: Sequence[Route]) -> tuple[str, ...]:
     return tuple(f"{r.words} -> {r.backend}{', TLS passed through' if r.passthrough else ''}" for r in routes)
 
@@ -256,6 +248,7 @@ def _failed_verdict(code: str, summary: str, evidence: tuple[str, ...], remedy: 
     return CheckOutcome("failed", summary, evidence, remedy, code=code, command=command)
 
 
+_REDEPLOY = "Deploy again. A deployment creates the objects that are missing."
 #: reads the present routes of a cluster; None: no access
 ReadEdge = Callable[[], Awaitable[Edge | None]]
 #: there is nothing to compare: the check passes without a result

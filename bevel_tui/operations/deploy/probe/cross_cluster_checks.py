@@ -205,7 +205,7 @@ async def _judge_ledger(ctx: RunContext, step: CheckStep) -> CheckResult | None:
     if total is None:
         return None
     results, retry = [*ctx.checks.results.list_told(), total], choose_retry_time(ctx.network)
-    return await judge_ledger(ctx.network, ctx.plan, ctx.clusters, results, retry, holds_lease=True) or total
+    return await judge_ledger(ctx.proposal, ctx.clusters, results, retry, holds_lease=True) or total
 
 
 async def _send_transactions(

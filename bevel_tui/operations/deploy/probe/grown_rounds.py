@@ -45,11 +45,11 @@ async def end_grown_rounds(ctx: RunContext, step: Step) -> None:
 
     async def is_decided() -> bool:
         nonlocal health
-        health = await read_health(ctx.network, ctx.plan, ctx.clusters)
+        health = await read_health(ctx.proposal, ctx.clusters)
         return health is None or health.answer != "unknown" or not _has_new_nodes(health)
 
     async def has_blocks() -> bool:
-        current = await read_health(ctx.network, ctx.plan, ctx.clusters)
+        current = await read_health(ctx.proposal, ctx.clusters)
         return current is not None and current.answer == "yes"
 
     await wait_until(ctx, is_decided, _PATIENCE)

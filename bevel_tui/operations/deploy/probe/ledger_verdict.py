@@ -13,21 +13,14 @@ from bevel_tui.clusters.nodes.node_answers import ask_nodes
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.model import Health
-from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump
-from bevel_tui.plan.graph import Plan
+from bevel_tui.operations.deploy.probe.listed_voters import needs_listed_voters, read_listed_voters
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.network_facts import describe_network
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network_record import HOME
 from bevel_tui.records.objects import Object
-from bevel_tui.records.snapshot import (
-    ClusterSnapshot,
-    NetworkFacts,
-    PlannedEndpoint,
-    Snapshot,
-    SnapshotStep,
-    object_key,
-)
-from bevel_tui.records.steps import AddressStep, ReleaseStep
+from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
 
 _API_VERSIONS = {"Pod": "v1", "StatefulSet": "apps/v1", "Deployment": "apps/v1", "Job": "batch/v1"}
 #: seconds between two attempts
@@ -36,8 +29,7 @@ _SEVERITY = {"warning": 1, "failed": 2}
 
 
 async def judge_ledger(
-    network: Network,
-    plan: Plan,
+    proposal: Proposal,
     clusters: Mapping[str, ConnectedCluster],
     results: Sequence[CheckResult],
     retry: float,
@@ -53,8 +45,8 @@ async def judge_ledger(
     """
     deadline, attempts = time.monotonic() + retry, 0
     worst_other = max((_SEVERITY.get(result.status, 0) for result in results), default=0)
-    is_shared = holds_lease and not all(organization.managed for organization in network.organizations)
-    while snapshot := await _read_snapshot(network, plan, clusters, results, holds_lease=holds_lease):
+    is_shared = holds_lease and not all(organization.managed for organization in proposal.network.organizations)
+    while snapshot := await _read_snapshot(proposal, clusters, results, holds_lease=holds_lease):
         (line,) = list_ledger_lines(snapshot)
         attempts += 1
         if _SEVERITY.get(line.status, 0) <= worst_other:
@@ -67,68 +59,34 @@ async def judge_ledger(
     return None
 
 
-async def read_health(network: Network, plan: Plan, clusters: Mapping[str, ConnectedCluster]) -> Health | None:
+async def read_health(proposal: Proposal, clusters: Mapping[str, ConnectedCluster]) -> Health | None:
     """The health of the nodes, for the run that holds the Lease. None if no cluster can forward ports."""
-    snapshot = await _read_snapshot(network, plan, clusters, (), holds_lease=True)
+    snapshot = await _read_snapshot(proposal, clusters, (), holds_lease=True)
     return None if snapshot is None else judge_health(snapshot, snapshot.networks[0])
 
 
 async def _read_snapshot(
-    network: Network,
-    plan: Plan,
-    clusters: Mapping[str, ConnectedCluster],
-    results: Sequence[CheckResult],
-    *,
-    holds_lease: bool,
+    proposal: Proposal, clusters: Mapping[str, ConnectedCluster], results: Sequence[CheckResult], *, holds_lease: bool
 ) -> Snapshot | None:
     clients = {name: access.client for name, access in clusters.items() if isinstance(access.client, KubeClient)}
     if not clients:
         return None
-    facts = _describe_network(network, plan)
+    network, plan, past = proposal.network, proposal.plan, proposal.new_state or proposal.former_state
+    facts = describe_network(network, dump(network), plan, past)
     reads = (_read_cluster(facts, clusters[name], client, holds_lease=holds_lease) for name, client in clients.items())
     snapshot = Snapshot(time.time(), tuple(await asyncio.gather(*reads)), (facts,), tuple(results))
     answers, figures = await ask_nodes(snapshot, facts, clients)
-    return replace(snapshot, answers=answers, ledgers=figures)
-
-
-def _describe_network(network: Network, plan: Plan) -> NetworkFacts:
-    releases = [step for step in plan.steps if isinstance(step, ReleaseStep)]
-    gateways = {
-        step.cluster: f"{step.service.namespace}/{step.service.name}"
-        for step in plan.steps
-        if isinstance(step, AddressStep)
-    }
-    return NetworkFacts(
-        network.name,
-        document=dump(network),
-        clusters={cluster.name: cluster.context for cluster in network.clusters},
-        steps=tuple(
-            SnapshotStep(
-                step.id,
-                step.kind,
-                step.cluster,
-                step.namespace,
-                step.organization,
-                step.release,
-                renders=tuple(object_key(item.ref.kind, item.ref.namespace, item.ref.name) for item in step.expects),
-                managed=step.managed,
-            )
-            for step in releases
-        ),
-        endpoints=tuple(
-            PlannedEndpoint(
-                e.id, e.cluster, e.organization, e.release, e.host, e.port, e.service, gateways.get(e.cluster, "")
-            )
-            for step in releases
-            for e in step.endpoints
-        ),
-    )
+    snapshot = replace(snapshot, answers=answers, ledgers=figures)
+    if past is None or not needs_listed_voters(judge_health(snapshot, facts)):
+        return snapshot
+    voters = await read_listed_voters(network, plan, past, clusters)
+    return replace(snapshot, networks=(replace(facts, voters=voters),))
 
 
 async def _read_cluster(
     network: NetworkFacts, access: ConnectedCluster, client: KubeClient, *, holds_lease: bool
 ) -> ClusterSnapshot:
-    steps = (step for step in network.steps if step.cluster == access.name and step.organization and step.managed)
+    steps = (s for s in network.steps if s.cluster == access.name and s.organization and s.release and s.managed)
     namespaces = sorted({str(step.namespace) for step in steps})
     requests = {kind: (version, namespaces) for kind, version in _API_VERSIONS.items()}
     requests["Node"] = ("v1", [""])

@@ -1,4 +1,8 @@
-"""Facts of a network's plan for diagnosis: the objects of each release, and the endpoints."""
+"""What `Health` and the diagnosis know about a running network: its plan's objects and endpoints, and its voters. Pure.
+
+`Running` holds keys, so it cannot be saved in a snapshot. These facts are its public part. Every command that prints the Ledger
+line gets them here.
+"""
 
 from __future__ import annotations
 
@@ -12,10 +16,11 @@ from bevel_tui.network.save import dump
 from bevel_tui.plan.build import build
 from bevel_tui.plan.corrections import list_missing_corrections
 from bevel_tui.plan.decide.proposal import Planner
+from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.running.stored_records import read_facts
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.snapshot import NetworkFacts, PlannedEndpoint, SnapshotStep, object_key
+from bevel_tui.records.snapshot import ListedVoters, NetworkFacts, PlannedEndpoint, SnapshotStep, object_key
 from bevel_tui.records.steps import (
     AddressStep,
     CheckStep,
@@ -38,16 +43,29 @@ def build_network_facts(
 
     If no plan can be built for the Network, the result only has its name, clusters and organizations.
     """
-    contexts = {cluster.name: cluster.context for cluster in network.clusters}
-    domains = {cluster.name: cluster.domain for cluster in network.clusters if cluster.domain}
-    organization_clusters = {org.name: org.cluster for org in network.organizations}
     try:
         past = read_past(network, founding)
         if network.defaults is None:  # a preset, whose document others read as a record
             document = dump(resolve_network(network, past))
         plan = planner(network, past)
     except BevelError:
-        return NetworkFacts(network.name, network.platform.type, document, contexts, organization_clusters, {}, domains)
+        return _describe_preset(network, document)
+    return describe_network(network, document, plan, past)
+
+
+def _describe_preset(network: Network, document: str) -> NetworkFacts:
+    return NetworkFacts(
+        network.name,
+        network.platform.type,
+        document,
+        clusters={cluster.name: cluster.context for cluster in network.clusters},
+        organizations={organization.name: organization.cluster for organization in network.organizations},
+        domains={cluster.name: cluster.domain for cluster in network.clusters if cluster.domain},
+    )
+
+
+def describe_network(network: Network, document: str, plan: Plan, past: PermanentFacts | None) -> NetworkFacts:
+    """Like `build_network_facts`, for a caller that has the plan."""
     gateways = {step.cluster: step.service for step in plan.steps if isinstance(step, AddressStep)}
     namespaces: dict[str, set[str]] = {}
     for step in plan.steps:
@@ -77,22 +95,33 @@ def build_network_facts(
         if isinstance(step, PasswordsStep) and step.protects_keys
     }
     steps = tuple(summary for step in plan.steps if (summary := _summarize_step(step, passwords)) is not None)
-    return NetworkFacts(
-        network.name,
-        network.platform.type,
-        document,
-        contexts,
-        organization_clusters,
-        {cluster: tuple(sorted(cluster_namespaces)) for cluster, cluster_namespaces in namespaces.items()},
-        domains,
-        steps,
-        endpoints,
-        needed_voters={
-            membership.role: membership.needed
-            for membership in (list_memberships(past) if past else ())
-            if membership.keeps_leavers and list_absent_members(membership, network)
-        },
+    return replace(
+        _describe_preset(network, document),
+        namespaces={cluster: tuple(sorted(cluster_namespaces)) for cluster, cluster_namespaces in namespaces.items()},
+        steps=steps,
+        endpoints=endpoints,
+        voters=list_voters(network, past) if past else (),
     )
+
+
+def list_voters(network: Network, past: PermanentFacts) -> tuple[ListedVoters, ...]:
+    """The lists that the ledger has reported (`past.listed`), and those in which the records keep voters that have left."""
+    lists = []
+    for membership in list_memberships(past):
+        if membership.is_interim or not membership.list_name:
+            continue
+        absent = list_absent_members(membership, network)
+        if membership.list_name in past.listed.members or (membership.keeps_leavers and absent):
+            members = (*membership.members, *membership.removed)
+            lists.append(
+                ListedVoters(
+                    channel=membership.subject,
+                    needed=membership.count_needed(len(members)) if membership.removed else membership.needed,
+                    nodes=tuple(member.node for member in members if member not in absent),
+                    strangers=tuple(member.release for member in members if not member.organization),
+                )
+            )
+    return tuple(lists)
 
 
 def rename_clusters(facts: NetworkFacts, names: Mapping[str, str], contexts: Mapping[str, str]) -> NetworkFacts:

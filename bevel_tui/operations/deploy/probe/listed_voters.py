@@ -1,0 +1,46 @@
+"""Observe the ledger's own lists of voters, for a verdict that would otherwise say that its consensus has stopped.
+
+A consensus that works needs no count. So a healthy network costs neither these requests nor the right to read Secrets.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping
+from dataclasses import replace
+from functools import partial
+
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.observe import evaluate
+from bevel_tui.clusters.read_answers import begin_observation
+from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.network.model import Network
+from bevel_tui.plan.graph import Plan
+from bevel_tui.plan.network_facts import list_voters
+from bevel_tui.plan.running.ledger_members import LedgerMembers, find_ledger_lists
+from bevel_tui.plan.running.running import Running
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.snapshot import ListedVoters
+
+
+def needs_listed_voters(health: Health) -> bool:
+    """Whether the lists can change the verdict, and a node can tell them."""
+    return health.lacks_consensus and any(state.figures for state in health.nodes)
+
+
+async def read_listed_voters(
+    network: Network, plan: Plan, past: PermanentFacts, clusters: Mapping[str, ConnectedCluster]
+) -> tuple[ListedVoters, ...]:
+    """The field `voters` of `NetworkFacts`. The records count if the ledger does not answer within one timeout."""
+    from bevel_tui.operations.deploy.ledger_access import read_ledger_members
+
+    def find_voters(running: Running) -> tuple[ListedVoters, ...]:
+        return list_voters(network, replace(past, listed=find_ledger_lists(running, past, plan)))
+
+    readers = {LedgerMembers: partial(read_ledger_members, clusters)}
+    try:
+        async with asyncio.timeout(network.probe.timeout):
+            return await evaluate(find_voters, begin_observation(network, clusters), clusters, readers)
+    except (BevelError, TimeoutError):
+        return list_voters(network, past)
