@@ -84,6 +84,8 @@ async def test_each_fault_of_besu_has_one_root_cause(tmp_path):
         async with strike(world, watching, "hung:*validator-[34]-0") as (health, roots):
             assert health.answer == "no"
             assert [root.code for root in roots] == ["POD-HUNG"] * 2
+            (listed,) = watching.now().networks[0].voters
+            assert (listed.needed, len(listed.nodes), listed.strangers) == (3, 4, ())
 
         # all validators of the preset are in one cluster
         async with strike(world, watching, "partition") as (health, (root,)):

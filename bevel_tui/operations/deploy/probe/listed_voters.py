@@ -12,7 +12,7 @@ from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.observe import evaluate
-from bevel_tui.clusters.read_answers import begin_observation
+from bevel_tui.clusters.read_answers import Readers, begin_observation
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.network.model import Network
 from bevel_tui.plan.graph import Plan
@@ -38,7 +38,7 @@ async def read_listed_voters(
     def find_voters(running: Running) -> tuple[ListedVoters, ...]:
         return list_voters(network, replace(past, listed=find_ledger_lists(running, past, plan)))
 
-    readers = {LedgerMembers: partial(read_ledger_members, clusters)}
+    readers: Readers = {LedgerMembers: partial(read_ledger_members, clusters)}
     try:
         async with asyncio.timeout(network.probe.timeout):
             return await evaluate(find_voters, begin_observation(network, clusters), clusters, readers)
