@@ -42,7 +42,7 @@ def find_exposures(network: Network, organization: Organization, objects: Namesp
     """See `Checks.find_exposures`."""
     passwords = list(dict.fromkeys((*_find_ca_passwords(objects), *_find_database_passwords(objects))))
     for code, summary in (
-        (_KNOWN, "strangers can guess its passwords"),
+        (_KNOWN, "anyone can guess its passwords"),
         (_PLAIN, "its passwords are stored outside Secrets"),
     ):
         if evidence := tuple(sentence for password_code, sentence in passwords if password_code == code):

@@ -107,7 +107,7 @@ def judge(network: Network, organization: Organization, answer: PodAnswer) -> Ch
     evidence = (
         *map(_describe_certificate, unknown),
         *(f"identity {name!a} is not in the preset" for name in identities),
-        f"certificates of {ca_admin} that name a Job of bevel-tui: {len(of_jobs)}; a stranger can use such a name, and revoking them does no harm",
+        f"certificates of {ca_admin} that name a Job of bevel-tui: {len(of_jobs)}; an intruder can use such a name, and revoking them does no harm",
     )
     update: dict[str, Any] = {"evidence": evidence}
     if without_key or identities:
