@@ -17,7 +17,7 @@ platform:
   node_allowlist: true
 
 gateway:
-  type: ambassador       # Emissary-ingress stays here for the networks that were deployed by this preset's name
+  type: ambassador       # running networks keep Emissary-ingress; in a copy for a new network, set haproxy
   p2p_ports: 15010-15050 # every node gets one of these ports at its cluster's load balancer: open them in firewalls
 
 clusters:
@@ -35,7 +35,7 @@ dns:
   mode: manual
 
 organizations:
-  - name: supplychain    # founds the network: the genesis has its validators, which vote the others in
+  - name: supplychain    # the first organization creates the genesis
     cluster: east
     besu:
       validators: 2

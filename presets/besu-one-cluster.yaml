@@ -10,22 +10,22 @@ name: besu-one-cluster
 
 platform:
   type: besu
-  consensus: qbft        # validators vote on every block; with four of them one may fail
+  consensus: qbft        # validators vote on every block; four validators tolerate one failure
   block_period: 2        # for new networks: seconds between blocks
   empty_block_period: 10 # for new networks: seconds between blocks without transactions
 
 gateway:
-  type: none             # everybody lives in one cluster, so nothing has to be reached from outside
+  type: none             # all nodes are in one cluster, so they need no gateway
 
 clusters:
   - name: east
-    context: bevel-east  # a context of your kubeconfig; that file is read, never written
-    # provider: aws      # aws, gcp, azure, minikube, kind, ...; left out, ledger volumes are provisioned the way
-                         # the cluster's default StorageClass does it
+    context: bevel-east  # a context in your kubeconfig; bevel-tui never writes that file
+    # provider: aws      # aws, gcp, azure, minikube, kind, ...; by default, the volumes use
+                         # the cluster's default StorageClass
 
 organizations:
-  - name: supplychain    # the first organization founds the network; it gets namespace supplychain-bes
+  - name: supplychain    # the first organization creates the network; its namespace is supplychain-bes
     cluster: east
     besu:
-      validators: 4      # make the blocks
-      members: 1         # what applications talk to
+      validators: 4      # create the blocks
+      members: 1         # applications connect to members

@@ -16,28 +16,28 @@ platform:
   empty_block_period: 10 # for new networks: seconds between blocks without transactions
 
 gateway:
-  type: ambassador       # Emissary-ingress stays here for the networks that were deployed by this preset's name
+  type: ambassador       # running networks keep Emissary-ingress; in a copy for a new network, set haproxy
   p2p_ports: 15010-15050 # every node gets one of these ports at its cluster's load balancer: open them in firewalls
 
 clusters:
   - name: east
     context: bevel-east
-    domain: east.example.test # names such as validator-1.east.example.test must lead to this cluster's gateway
+    domain: east.example.test # names such as validator-1.east.example.test must resolve to this cluster's gateway
   - name: west
     context: bevel-west
     domain: west.example.test # each cluster needs a domain of its own
 
-# Once the gateways have addresses the run shows the records to create and goes on by itself when they answer.
+# When the gateways have addresses, the deployment shows the DNS records to create, and continues when they resolve.
 dns:
   mode: manual
 
 organizations:
-  - name: supplychain    # founds the network
+  - name: supplychain    # the first organization creates the network
     cluster: east
     besu:
       validators: 4
       members: 1
-  - name: carrier        # joins with the genesis and the peers that the founder hands over
+  - name: carrier        # joins with the founder's genesis and node addresses
     cluster: west
     besu:
       members: 1

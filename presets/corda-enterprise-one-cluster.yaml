@@ -3,16 +3,16 @@
 # A Corda Enterprise network inside one Kubernetes cluster: an operator with the network manager (CENM), a notary and the
 # network map, and a manufacturer with a node. No gateway: everything stays inside the cluster.
 # Try it without any cluster:      bevel-tui deploy --preset corda-enterprise-one-cluster --sandbox
-# To make it yours, copy this file and change the context. R3's images need a licence: name the registry that has them.
+# To make it yours, copy this file and change the context. R3's images need a licence: set the registry that has them.
 apiVersion: bevel-tui/v1
 kind: Network
 name: corda-enterprise-one-cluster
 
 platform:
   type: corda-enterprise
-  images: corda          # registry and path in front of R3's images, such as registry.example.com/corda
+  images: corda          # registry and path of R3's images, such as registry.example.com/corda
 
-# registry:              # the login for that registry; every pod gets it
+# registry:              # the login for that registry; all pods use it
 #   server: registry.example.com
 #   username: {env: REGISTRY_USER}
 #   password: {env: REGISTRY_PASSWORD}
@@ -25,13 +25,13 @@ clusters:
     context: bevel-main  # a context in your kubeconfig: kubectl config get-contexts
 
 organizations:
-  - name: supplychain    # runs the network: who may join, who is there, and the notary
+  - name: supplychain    # runs the identity manager, the network map and the notary
     cluster: main
     corda:
-      notaries: 1        # registers first; the network map starts from what it says
+      notaries: 1        # registers first, because the network parameters must list it
       nodes: 1
   - name: manufacturer
     cluster: main
-    subject: O=Manufacturer,OU=Manufacturer,L=47.38/8.54/Zurich,C=CH # the legal name of its node: one in the network
+    subject: O=Manufacturer,OU=Manufacturer,L=47.38/8.54/Zurich,C=CH # the legal name of its node, unique in the network
     corda:
       nodes: 1

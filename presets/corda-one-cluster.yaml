@@ -21,14 +21,14 @@ clusters:
     context: bevel-main  # a context in your kubeconfig: kubectl config get-contexts
 
 organizations:
-  - name: supplychain    # runs doorman and network map: who may join, and who is there
+  - name: supplychain    # runs the doorman, which admits nodes, and the network map, which lists them
     cluster: main
     corda:
-      notaries: 1        # keeps the same thing from being spent twice
+      notaries: 1        # prevents double spending
       nodes: 0
   - name: manufacturer
     cluster: main
-    subject: O=Manufacturer,OU=Manufacturer,L=47.38/8.54/Zurich,C=CH # the legal name of its node: one in the network
+    subject: O=Manufacturer,OU=Manufacturer,L=47.38/8.54/Zurich,C=CH # the legal name of its node, unique in the network
     corda:
       nodes: 1
   - name: carrier

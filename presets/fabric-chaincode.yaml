@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../docs/preset.schema.json
 #
 # A Fabric network of two organizations in one Kubernetes cluster, with a chaincode that runs as a server of its own
-# ("external chaincode"): peers need no Docker, each organization runs the server's image beside its peers.
+# ("external chaincode"): each organization runs the server's image beside its peers, so the peers need no Docker.
 # Try it without any cluster:      bevel-tui deploy --preset fabric-chaincode --sandbox
 # To make it yours, copy this file and change context, organizations and the chaincode's image.
 apiVersion: bevel-tui/v1
@@ -15,14 +15,14 @@ platform:
       batch: {timeout: 500ms, max_messages: 500} # for new networks; Bevel cuts blocks after 2s or 10 transactions
   chaincodes:
     # Installed on every peer, approved by each organization, committed once, then initialized with one call.
-    # For new code raise version and sequence; bevel-tui then installs, approves and commits again.
+    # For new code, increase version and sequence; bevel-tui then installs, approves and commits again.
     - name: assettransfer
       version: "1"
       sequence: 1
       external:
         image: ghcr.io/hyperledger/bevel-samples-example:1.0
       init: [InitLedger]
-    # A chaincode that peers build themselves would have, instead of `external` (its peers need Docker on their nodes):
+    # To let the peers build the chaincode, replace `external` with this (the Kubernetes nodes then need Docker):
     #   repository:
     #     url: github.com/hyperledger/bevel-samples.git
     #     branch: main

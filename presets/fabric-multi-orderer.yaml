@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../docs/preset.schema.json
 #
-# A Fabric network over two Kubernetes clusters in which both organizations order: none of them can stop the ordering
-# service of the other alone, as long as a majority of all orderers runs.
+# A Fabric network over two Kubernetes clusters in which both organizations run orderers. The ordering service
+# works as long as a majority of all orderers is running.
 # Try it without any cluster:      bevel-tui deploy --preset fabric-multi-orderer --sandbox
 # To make it yours, copy this file and change the contexts and domains.
 apiVersion: bevel-tui/v1
@@ -28,19 +28,19 @@ clusters:
     context: bevel-west
     domain: west.example.test
 
-# Once the gateways have addresses the run shows the records to create and goes on by itself when they answer.
+# When the gateways have addresses, the deployment shows the DNS records to create, and continues when they resolve.
 dns:
   mode: manual
 
 organizations:
-  # All orderers are one raft cluster: 3 here and 2 there stand the loss of any two.
+  # All five orderers form one Raft cluster, which tolerates the loss of any two.
   - name: supplychain
     cluster: east
     fabric:
       orderers: 3
       peers: 1
-  # Its peers use its own orderers. Only the orderers' certificates and the organization's MSP cross, and the first
-  # block of each channel comes back; keys stay.
+  # Its peers use its own orderers. It sends its MSP and its orderers' certificates to the founder, and receives the
+  # first block of each channel. Private keys stay in their cluster.
   - name: carrier
     cluster: west
     fabric:

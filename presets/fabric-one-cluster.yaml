@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../docs/preset.schema.json
 #
-# A Fabric network in one Kubernetes cluster: one organization orders and has a peer, another has a peer; both join
-# one channel. HAProxy makes them reachable from outside; use `type: none` if nobody outside needs them.
+# A Fabric network in one Kubernetes cluster: two organizations with a peer each, three orderers and one
+# channel. HAProxy Ingress exposes the nodes; use `type: none` if no client outside the cluster needs them.
 # Try it without any cluster:      bevel-tui deploy --preset fabric-one-cluster --sandbox
 # To make it yours, copy this file and change `context` and `domain`.
 apiVersion: bevel-tui/v1
@@ -15,25 +15,25 @@ platform:
       batch: {timeout: 500ms, max_messages: 500} # for new networks; Bevel cuts blocks after 2s or 10 transactions
 
 gateway:
-  type: haproxy          # passes TLS through to peers and orderers, as Fabric needs it
+  type: haproxy          # passes TLS through to peers and orderers, as Fabric requires
 
 clusters:
   - name: east
     context: bevel-east
-    domain: east.example.test # names such as peer0.carrier-net.east.example.test must lead to the gateway
+    domain: east.example.test # names such as peer0.carrier-net.east.example.test must resolve to the gateway
 
 # This preset lets external-dns (https://kubernetes-sigs.github.io/external-dns) create the records: the gateway's
 # Service gets the annotation that it looks for. external-dns itself must be in the cluster already, and be allowed to
-# change the zone; the sandbox plays its part. Write `mode: manual` to create the records yourself.
+# change the zone. The sandbox simulates it. Write `mode: manual` to create the records yourself.
 dns:
   mode: external-dns
 
 organizations:
-  - name: supplychain    # the first organization founds the network and runs the orderers
+  - name: supplychain    # the first organization creates the network and runs the orderers
     cluster: east        # namespace supplychain-net
     subject: O=Supplychain,L=51.50/-0.13/London,C=GB
     fabric:
-      orderers: 3        # odd: three stand the loss of one
+      orderers: 3        # use an odd number; three orderers tolerate one failure
       peers: 1
   - name: carrier
     cluster: east

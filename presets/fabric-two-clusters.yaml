@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=../docs/preset.schema.json
 #
 # A Fabric network over two Kubernetes clusters: the founding organization with the orderers in one, a second
-# organization with its own CA and peer in the other. Each cluster has a HAProxy at its edge; TLS goes through it
-# untouched, by the server name that the client asks for.
+# organization with its own CA and peer in the other. Each cluster has HAProxy Ingress as its gateway, which passes
+# TLS through and routes by server name (SNI).
 # Try it without any cluster:      bevel-tui deploy --preset fabric-two-clusters --sandbox
 # To make it yours, copy this file and change the contexts and domains.
 apiVersion: bevel-tui/v1
@@ -27,7 +27,7 @@ clusters:
     context: bevel-west
     domain: west.example.test
 
-# Once the gateways have addresses the run shows the records to create and goes on by itself when they answer.
+# When the gateways have addresses, the deployment shows the DNS records to create, and continues when they resolve.
 dns:
   mode: manual
 
@@ -43,4 +43,4 @@ organizations:
     subject: O=Carrier,L=51.50/-0.13/London,C=GB
     fabric:
       peers: 1
-      # Only public material crosses: the orderers' CA certificate this way, this organization's MSP the other.
+      # The clusters exchange only public data: the orderers' CA certificate and this organization's MSP.

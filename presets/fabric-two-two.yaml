@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../docs/preset.schema.json
 #
-# A Fabric 2.2 network in one Kubernetes cluster. Fabric 2.2 begins with a system channel: the genesis Job makes its
-# block, the orderers start with that, and a peer's administrator creates the channel by a transaction.
+# A Fabric 2.2 network in one Kubernetes cluster. Fabric 2.2 begins with a system channel: the genesis Job creates its
+# first block, the orderers start from that block, and an administrator creates the channel with a transaction.
 # Try it without any cluster:      bevel-tui deploy --preset fabric-two-two --sandbox
-# To make it yours, copy this file and change context and organizations. For new networks take Fabric 2.5.
+# To make it yours, copy this file and change context and organizations. For a new network, use Fabric 2.5.
 apiVersion: bevel-tui/v1
 kind: Network
 name: fabric-two-two

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../docs/preset.schema.json
 #
-# An Indy network in one Kubernetes cluster: an authority that vouches, and an organization with four stewards who hold
-# the ledger and an endorser who may write to it. No gateway: stewards are reached at ports of the cluster's nodes.
+# An Indy network in one Kubernetes cluster: an authority with the trustee, and an organization with four stewards and
+# an endorser. It has no gateway: clients reach the stewards at node ports.
 # Try it without any cluster:      bevel-tui deploy --preset indy-one-cluster --sandbox
 # To make it yours, copy this file and change the context.
 apiVersion: bevel-tui/v1
@@ -12,24 +12,24 @@ platform:
   type: indy
 
 gateway:
-  type: none             # for trying things out; with several clusters prefer ambassador, see indy-two-clusters
-  p2p_ports: 30010-30050 # two of these node ports for every steward; Kubernetes has 30000-32767 for this
+  type: none             # for a trial; with several clusters, use ambassador, as in indy-two-clusters
+  p2p_ports: 30010-30050 # every steward gets two of these node ports; Kubernetes allows 30000-32767
 
 clusters:
   - name: east
     context: bevel-east
     provider: kind       # a cluster of one node on your own machine
-    # Indy writes the address of every steward into its genesis, for good. Without the next line it is the address of
+    # The genesis contains the address of every steward, which can never change. The default is the address of
     # one of the cluster's nodes.
     # public_ip: 192.0.2.10
 
 organizations:
-  - name: authority      # founds the network: its trustee vouches for the stewards and the endorser below
+  - name: authority      # creates the network; its trustee registers the stewards and the endorser below
     cluster: east
     indy:
       trustee: true
   - name: university
     cluster: east
     indy:
-      stewards: 4        # the least: they stand the loss of one
+      stewards: 4        # the minimum; four stewards tolerate one failure
       endorser: true

@@ -10,21 +10,21 @@ name: quorum-one-cluster
 
 platform:
   type: quorum
-  consensus: qbft        # validators vote on every block; with four of them one may fail
-  block_period: 10       # seconds between blocks; while nothing happens one a minute
+  consensus: qbft        # validators vote on every block; four validators tolerate one failure
+  block_period: 10       # seconds between blocks; without transactions, one block a minute
 
 gateway:
-  type: none             # everybody lives in one cluster, so nothing has to be reached from outside
+  type: none             # all nodes are in one cluster, so they need no gateway
 
 clusters:
   - name: east
-    context: bevel-east  # a context of your kubeconfig; that file is read, never written
-    # provider: aws      # aws, gcp, azure, minikube, kind, ...; left out, ledger volumes are provisioned the way
-                         # the cluster's default StorageClass does it
+    context: bevel-east  # a context in your kubeconfig; bevel-tui never writes that file
+    # provider: aws      # aws, gcp, azure, minikube, kind, ...; by default, the volumes use
+                         # the cluster's default StorageClass
 
 organizations:
-  - name: supplychain    # the first organization founds the network; it gets namespace supplychain-quo
+  - name: supplychain    # the first organization creates the network; its namespace is supplychain-quo
     cluster: east
     quorum:
-      validators: 4      # make the blocks: validator-0 to validator-3
-      members: 1         # what applications talk to
+      validators: 4      # create the blocks: validator-0 to validator-3
+      members: 1         # applications connect to members

@@ -14,19 +14,19 @@ platform:
   chain: inteli          # the chain's name; it is part of the genesis
 
 gateway:
-  type: none             # everybody lives in one cluster, so nothing has to be reached from outside
+  type: none             # all nodes are in one cluster, so they need no gateway
 
 clusters:
   - name: east
-    context: bevel-east  # a context of your kubeconfig; that file is read, never written
+    context: bevel-east  # a context in your kubeconfig; bevel-tui never writes that file
 
 organizations:
-  - name: oem            # the first organization founds the network; it gets namespace oem-subs
+  - name: oem            # the first organization creates the network; its namespace is oem-subs
     cluster: east
     substrate:
-      validators: 2      # make the blocks; the first one is the node that all others dial first
-      members: 1         # what applications talk to; validators need a member of their organization beside them
-      ipfs: 1            # keeps files; the first IPFS node is the one that all others dial
+      validators: 2      # create the blocks; all other nodes first connect to the first validator
+      members: 1         # applications connect to members; an organization with validators needs one
+      ipfs: 1            # stores files; all other IPFS nodes connect to the first one
   - name: tierone
     cluster: east
     substrate:
