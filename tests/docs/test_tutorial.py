@@ -63,4 +63,4 @@ def test_the_tutorial(tmp_path: Path) -> None:
             assert process.wait(60) == 0
     assert ran >= 7
     assert "members: 2" in (tmp_path / "my-network.yaml").read_text()
-    assert "26.10.99" not in (tmp_path / "my-network.yaml").read_text()
+    assert "26.11.99" not in (tmp_path / "my-network.yaml").read_text()
