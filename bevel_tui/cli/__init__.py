@@ -91,7 +91,7 @@ def cli(ctx: click.Context, /, preset: str | None, **options: Any) -> None:
     \b
     bevel-tui demo                     see it work, on simulated clusters
     bevel-tui                          open the wizard
-    bevel-tui deploy my-network.yaml   deploy a preset
+    bevel-tui deploy --preset FILE     deploy the network that FILE describes
     """
     if ctx.invoked_subcommand is not None:
         misplaced_options = [

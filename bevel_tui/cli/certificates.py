@@ -43,7 +43,7 @@ class Period(click.ParamType):  # type: ignore[type-arg]
     "--exit-code",
     "judge",
     is_flag=True,
-    help="Exit with code 7 if a certificate expires within this period. Default: 90d.",
+    help="Exit with code 7 if a certificate expires within the period of --within (default: 90d).",
 )
 @click.option(
     "--snapshot",

@@ -116,7 +116,8 @@ _call = options.options(
 def contract_deploy(**given: Any) -> None:
     """Deploy a chaincode's source folder, or a contract that solc, Foundry or Hardhat has compiled.
 
-    The arguments go to the constructor or the first call. A chaincode is added to the preset, and the preset is deployed. If the
+    The arguments are passed to a contract's constructor, or to a chaincode's first call. bevel-tui adds a chaincode to the
+    preset, and deploys the preset. If the
     contract is unchanged, the command changes nothing.
     """
     from bevel_tui.clusters.local_networks import find_local_network

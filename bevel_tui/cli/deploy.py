@@ -47,7 +47,7 @@ def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
 
     \b
     Examples:
-      bevel-tui deploy my-network.yaml              show the effects, ask
+      bevel-tui deploy my-network.yaml              show the effects, then ask
       bevel-tui deploy my-network.yaml --yes        no prompt
       bevel-tui deploy my-network                   resume a stopped network
       bevel-tui deploy besu-haproxy --sandbox       rehearse

@@ -41,7 +41,7 @@ if TYPE_CHECKING:
     type=click.Choice(["text", "json", "prompt"]),
     default="text",
     show_default=True,
-    help="prompt: the masked findings as a text to paste into your own assistant.",
+    help="prompt: the findings, with secrets masked, as text to paste into an AI assistant.",
 )
 @options.kubeconfig
 @options.color

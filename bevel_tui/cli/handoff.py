@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 @click.group(cls=help_format.ClickGroup)
 def command() -> None:
-    """Exchange public material with other operators, who deploy their own parts of the same preset.
+    """Exchange public data, such as a genesis or a CA certificate, with other operators who deploy their own parts of the same preset.
 
     \b
     Examples:
@@ -54,7 +54,7 @@ _bundle = click.argument("bundle", type=click.Path(path_type=Path))
 @options.kubeconfig
 @click.pass_context
 def handoff_export(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
-    """Write a bundle that contains the material currently available for other operators. The command does not change the clusters."""
+    """Write a bundle for other operators, with all public data that is available so far. The command does not change the clusters."""
     ctx.exit(export(options.require_preset(preset), **given))
 
 

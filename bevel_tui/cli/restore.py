@@ -67,7 +67,8 @@ def command(
     """Restore the keys, genesis and certificates from a backup to a cluster. Then deploy the network again.
 
     Bevel's charts use these keys, so the organization keeps its identity in the ledger. If
-    the cluster contains different keys for the organization, the command changes nothing. Newer network records are kept. The
+    the cluster contains different keys for the organization, the command changes nothing. If the cluster has a newer
+    record of the network than the backup, that record is kept. The
     command also recreates any volumes saved in the backup, so keep the backup files together in one folder.
 
     \b

@@ -90,7 +90,7 @@ def extract(step: HandoffStep, source: Mapping[str, Any], private: Iterable[str]
     if step.key is not None and missing:
         raise BevelError(
             Code.STEP_FAILED,
-            f"{source_name} has no key {step.key}, which {step.id} hands over.",
+            f"{source_name} has no key {step.key}, which {step.id} must copy.",
             remedy=f"Check the Job that created the object: kubectl --context CONTEXT -n {step.source.namespace} describe "
             f"{step.source.kind.lower()} {step.source.name}",
         )
@@ -148,7 +148,7 @@ def _reduce_source(step: HandoffStep, source: Mapping[str, Any]) -> tuple[Mappin
     if lacking:
         raise BevelError(
             Code.STEP_FAILED,
-            f"Key {key} of {source_name} is missing {' and '.join(lacking)}, which {step.id} hands over.",
+            f"Key {key} of {source_name} is missing {' and '.join(lacking)}, which {step.id} must copy.",
             remedy=f"Check the Job that created the object: kubectl --context CONTEXT -n {step.source.namespace} get jobs,pods",
         )
     reduced: dict[str, Any] = {}
@@ -185,7 +185,7 @@ def _extract_member(step: HandoffStep, source_name: str, content: bytes) -> byte
     if member is None:
         raise BevelError(
             Code.STEP_FAILED,
-            f"Key {step.key} of {source_name} has no member {step.member}, which {step.id} hands over.",
+            f"Key {step.key} of {source_name} has no member {step.member}, which {step.id} must copy.",
             remedy=f"Check the Job that created the object: kubectl --context CONTEXT -n {step.source.namespace} get jobs,pods",
         )
     private_kind = looks_private(str(member).encode())

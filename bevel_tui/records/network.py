@@ -413,8 +413,8 @@ class Organization(Model):
     subject: Subject | None = Field(None, description="X.509 subject of the organization's certificates.")
     exposure: Literal["closed", "open"] | None = Field(
         None,
-        description="`closed`: passwords are random, and the gateway publishes no administration. `open`: the defaults of "
-        "Bevel's charts, which let strangers in. Default: a new organization is closed, and a running one stays as it is "
+        description="`closed`: passwords are random, and the gateway exposes no administration APIs. `open`: the defaults of "
+        "Bevel's charts, which are insecure. Default: a new organization is closed, and a running one stays as it is "
         "until you run `bevel-tui close`. A closed organization cannot be opened.",
     )
 

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 Stage = Literal["answering", "deploying", "deployed", "broken", "found", "healed"]
 
 _GUIDE: Mapping[Stage, str] = {
-    "answering": "Demo 1/5: The answers are filled in. Ctrl+N goes on; Ctrl+R skips ahead.",
+    "answering": "Demo 1/5: The answers are filled in. Ctrl+N: next step. Ctrl+R: review.",
     "deploying": "Demo 2/5: bevel-tui deploys the network to two simulated clusters.",
     "deployed": "Demo 2/5: The network works. Ctrl+N breaks something.",
     "broken": "Demo 3/5: Something broke. Why? Press 1 for findings, Enter to open one.",
@@ -44,7 +44,7 @@ class DemoApp(BevelApp):
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("ctrl+n", "next", "Next", id="demo.next", tooltip="Go on with the demo", priority=True)
+        Binding("ctrl+n", "next", "Next", id="demo.next", tooltip="Continue the demo", priority=True)
     ]
     DEFAULT_CSS = "#guide { height: auto; padding: 0 1; background: $primary; color: $background; text-style: bold; }"
 

@@ -296,7 +296,10 @@ def list_check_problems(checks: Iterable[CheckResult]) -> list[Problem]:
         if others and all(check.summary == first.summary and check.category == "objects" for check in others):
             problem = replace(problem, places=())  # several ports of one object
         elif targets := _list_further_targets(first, others):
-            problem = replace(problem, details=(f"also affects {few(targets, 1)}",))
+            if problem.places:
+                problem = replace(problem, places=(*problem.places, *targets))
+            else:  # the cause itself names the first target
+                problem = replace(problem, details=(f"also affects {few(targets, 1)}",))
         problems.append(problem)
     return problems
 

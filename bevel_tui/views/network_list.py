@@ -69,7 +69,7 @@ def _summarize(facts: NetworkFacts, snapshot: Snapshot, diagnosis: Diagnosis) ->
     elif len(problems) > 1:
         attention = f"{plural(len(problems), 'problem')}: {attention}"
     if not attention and list_exposures(snapshot.checks):
-        attention = "open to strangers"
+        attention = "insecure settings"
     heights = [figures.height for figures in snapshot.ledgers if figures.height is not None]
     title = PLATFORMS[facts.platform].title if facts.platform in PLATFORMS else facts.platform
     ready = (

@@ -62,7 +62,7 @@ def after(
             steps += [NextStep("Delete the local clusters and the ledger", f"bevel-tui destroy {options} --purge-data")]
     if not options:
         return tuple(steps)
-    urgent = [NextStep("Close the network to strangers", f"bevel-tui close {options}")] if is_closable(checks) else []
+    urgent = [NextStep("Replace the insecure defaults", f"bevel-tui close {options}")] if is_closable(checks) else []
     if any(check.code in ("tls-expires-soon", "tls-expired") for check in checks):
         urgent.append(NextStep("Renew the certificates", f"bevel-tui renew {options}"))
     return (*urgent, *steps)

@@ -124,10 +124,13 @@ def test_planned_names_have_rows_before_their_first_result():
     assert [row.host for row in list_rows_by_origin(healthy(A), planned=planned)["here"]] == [A]
 
 
-@pytest.mark.parametrize(
-    ("other", "details"),
-    [(A, ()), (f"https://{A}", ()), (f"{A}:80", (f"also affects {A}:80",)), (B, (f"also affects {B}",))],
-)
-def test_a_problem_names_each_further_target_once(other, details):
+@pytest.mark.parametrize(("other", "further"), [(A, ()), (f"https://{A}", ()), (f"{A}:80", (f"{A}:80",)), (B, (B,))])
+def test_a_problem_names_each_further_target_once(other, further):
     checks = [check("protocol", target, "failed") for target in (f"{A}:443", other, other)]
-    assert [problem.details for problem in list_check_problems(checks)] == [details]
+    assert [problem.places for problem in list_check_problems(checks)] == [(f"{A}:443", *further)]
+
+
+def test_a_target_in_the_cause_is_not_repeated():
+    cause = {"summary": f"{A} is an alias of {B}"}
+    checks = [check("protocol", target, "failed").model_copy(update=cause) for target in (A, B, "c.test")]
+    assert [problem.details for problem in list_check_problems(checks)] == [("also affects c.test",)]

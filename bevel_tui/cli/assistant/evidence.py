@@ -247,7 +247,7 @@ class EvidenceReader:
             notes.insert(0, f"Not recorded: {gap}." if gap else "There are none.")
         elif len(bounded.lines) < len(selected) and not keeps_end:
             notes.insert(
-                0, f"The answer was cut. Narrow it with contains, or go on with skip={skip + len(bounded.lines)}."
+                0, f"The answer was cut. Narrow it with contains, or continue with skip={skip + len(bounded.lines)}."
             )
         elif is_cut:
             notes.insert(

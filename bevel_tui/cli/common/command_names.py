@@ -15,7 +15,7 @@ SECTIONS = {
         "doctor": "Check whether this machine is ready to deploy.",
     },
     "Change": {
-        "deploy": "Deploy the network in --preset FILE, or apply changes to it.",
+        "deploy": "Deploy a network, or apply the changes in its preset.",
         "plan": "Show what a deployment would do, or what it would change now.",
         "close": "Secure a network that bevel-tui 0.1 or 0.2 deployed.",
         "renew": "Renew a network's certificates, one node at a time.",
@@ -40,7 +40,7 @@ SECTIONS = {
         "connect": "Write addresses and a client program for applications.",
     },
     "Share": {
-        "handoff": "Exchange public material with the operators of other clusters.",
+        "handoff": "Exchange a genesis or certificates with other operators.",
         "import": "Convert a Bevel network.yaml to a preset.",
         "export": "Convert a preset to network.yaml, Flux, Argo CD or helmfile.",
     },

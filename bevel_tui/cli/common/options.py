@@ -196,7 +196,7 @@ timeout = click.option(
     envvar="BEVEL_TUI_TIMEOUT",
     help="Time limit for the whole run, such as 45m.",
 )
-yes = click.option("-y", "--yes", is_flag=True, help="Do not ask.")
+yes = click.option("-y", "--yes", is_flag=True, help="Do not ask for confirmation.")
 color = click.option(
     "--color",
     type=click.Choice(["auto", "always", "never"]),

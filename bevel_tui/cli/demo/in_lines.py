@@ -73,5 +73,7 @@ async def _wait_for(snapshots: AsyncIterator[Snapshot], is_reached: Callable[[Di
             while not is_reached(diagnosis := api.diagnose(await anext(snapshots))):
                 pass
     except TimeoutError:
-        raise BevelError(Code.TIMEOUT, "The diagnosis did not follow the simulated firewall.") from None
+        raise BevelError(
+            Code.TIMEOUT, "The diagnosis did not notice in time that the simulated firewall had changed."
+        ) from None
     return diagnosis

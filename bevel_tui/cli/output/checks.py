@@ -54,7 +54,7 @@ def text(
     else:
         print_reachability(printer, results)
     note = "; simulated clusters" if simulated and not wide else ""
-    printer.line(f"Checks: {counts_in_words(results)}{note}{'' if wide else '; -o wide lists each'}")
+    printer.line(f"Checks: {counts_in_words(results)}{note}{'' if wide else '; -o wide lists each check'}")
 
 
 def print_reachability(printer: TextStream, results: Sequence[CheckResult]) -> None:

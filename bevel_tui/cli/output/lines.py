@@ -170,7 +170,10 @@ class LineRenderer(Renderer):
             if last_reasons != step.waiting_for and now - last_printed >= WAITING_EVERY:
                 self._waiting_said[step.id] = (now, step.waiting_for)
                 self._line(
-                    now, step.cluster, ("waiting", style("waiting")), f"{self.view.name(step)}: {few(step.waiting_for)}"
+                    now,
+                    step.cluster,
+                    ("waiting", style("waiting")),
+                    f"{self.view.name(step)} waits for: {few(step.waiting_for)}",
                 )
 
     def _step_finished(self, event: StepFinished) -> None:
@@ -230,7 +233,9 @@ class LineRenderer(Renderer):
                 self._more(f"{server} answers: {answer}")
 
     def _dns_ready(self, event: DnsReady) -> None:
-        self._line(event.time, event.cluster, ("dns", "green"), f"{event.domain} leads to {' '.join(event.addresses)}")
+        self._line(
+            event.time, event.cluster, ("dns", "green"), f"{event.domain} resolves to {' '.join(event.addresses)}"
+        )
         for resolver, answer in event.behind.items():
             self._more(f"but {resolver} answers: {answer}")
 

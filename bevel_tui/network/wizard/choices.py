@@ -127,7 +127,7 @@ WAYS: dict[str, Way] = {
     "sandbox": Way(
         _NEW, "In simulated clusters", "Needs no cluster and no container",
         ("bevel-tui simulates two clusters on this machine.", _ANSWER, _WATCH, "Break something, and repair it in the dashboard."),
-        "nothing. The clusters end when you quit", "bevel-tui deploy --preset FILE --sandbox",
+        "nothing. The clusters stop when you quit", "bevel-tui deploy --preset FILE --sandbox",
     ),
     "local": Way(
         _NEW, "On this machine", "Real nodes in kind clusters",

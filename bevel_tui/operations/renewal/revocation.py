@@ -73,9 +73,7 @@ async def revoke(
     await _mark_users(org, staying, REPLACED)
     await reread_secrets(org)
     if unknown := ", ".join(f"{serial:x}" for serial in serials if serial not in revoked):
-        message = (
-            f"The CA of {org.organization.name} has issued no stranger a certificate with the serial number {unknown}."
-        )
+        message = f"The CA of {org.organization.name} has no certificate with the serial number {unknown} among those that `close` lists."
         raise BevelError(Code.USAGE, message, remedy=f"List the certificates: bevel-tui close {org.network.name}")
 
 

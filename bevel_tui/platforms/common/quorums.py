@@ -94,6 +94,6 @@ def list_access_services(nodes: Sequence[LedgerNode], role: str) -> list[Service
         if node.role == role:
             by_organization.setdefault(node.organization, []).append(node)
     return [
-        Service("access", f"the access of {organization} to the ledger", NodeQuorum(1, tuple(own_nodes)))
+        Service("access", f"{organization}'s access to the ledger", NodeQuorum(1, tuple(own_nodes)))
         for organization, own_nodes in by_organization.items()
     ]

@@ -14,4 +14,4 @@ def list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterator[Ser
         if node.role == "notary":
             yield Service("consensus", f"notarization by {node.release}", NodeQuorum(1, (node,)))
         elif node.role == "node":
-            yield Service("access", f"the access of {node.release} to the ledger", NodeQuorum(1, (node,)))
+            yield Service("access", f"{node.release}'s access to the ledger", NodeQuorum(1, (node,)))

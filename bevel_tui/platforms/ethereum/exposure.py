@@ -64,7 +64,7 @@ def find_exposures(network: Network, organization: Organization, objects: Namesp
     """See `Checks.find_exposures`."""
     routes = tuple(line for route in objects.routes for line in _describe_route(route, objects))
     if routes:
-        yield Problem("its routes lead to more than reading and sending", code="exposure-admin-port", evidence=routes)
+        yield Problem("its routes expose administration APIs", code="exposure-admin-port", evidence=routes)
     if read_settings(network).account_password is None and (databases := _list_databases(objects)):
         yield Problem(
             "Tessera's databases accept the password of Bevel's samples",

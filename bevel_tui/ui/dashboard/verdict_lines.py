@@ -49,7 +49,7 @@ def draw_verdicts(
         lines.append(_draw_verdict(headline, name, list(filter(None, figures)), width, is_explained=bool(roots)))
     if exposures := list_exposures(snapshot.checks):
         keys = "2 lists them" + (", C closes the network" if can_close and is_closable(exposures) else "")
-        warning = f"! Open to strangers: {plural(len(exposures), 'warning')}"
+        warning = f"! Insecure settings: {plural(len(exposures), 'warning')}"
         lines.append(Content.assemble((warning, "$warning"), (f" ({keys})", "$text-muted")))
     return lines
 

@@ -267,7 +267,7 @@ def help_text(field: Field) -> str:
     paragraphs = [field.help or field.label]
     if field.question:
         values = "\n".join(f"{field.describe(choice).title}: {choice}" for choice in field.choices)
-        paragraphs = ["Click an answer, or move to it and press Space. Enter goes on."]
+        paragraphs = ["Click an answer, or move to it and press Space. Enter continues."]
         paragraphs += [field.help, values] if field.path[0] != "~" else []
     if field.kind == "secret":
         paragraphs.append(

@@ -307,7 +307,7 @@ class NetworkActions:
             f"The nodes in {self._describe_places()} restart one at a time.\n\nAs a command: {self._write_command('close')}"
         )
         answers = (DialogButton("not", "Not now", "n"), DialogButton("close", "Close it", "c", danger=True))
-        self._app.push_screen(Dialog(f"Close {self._network.name} to strangers?", text, answers), answered)
+        self._app.push_screen(Dialog(f"Secure {self._network.name}?", text, answers), answered)
 
     def destroy(self) -> None:
         """Ask whether the data stays, let the user type the network's name, and remove the network."""

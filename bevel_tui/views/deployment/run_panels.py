@@ -180,7 +180,7 @@ def about_cluster(cluster: ClusterProgress, canvas: Canvas) -> list[Line]:
         lines += wrap(canvas, ("gateway: ", "dim"), f"{' '.join(cluster.addresses)} ({cluster.service})", hang=9)
     for name, domain in cluster.domains.items():
         state = "ok" if domain.ready is not None else "waiting"
-        domain_text = f"leads to {' '.join(domain.ready)}" if domain.ready is not None else "has no records yet"
+        domain_text = f"resolves to {' '.join(domain.ready)}" if domain.ready is not None else "has no records yet"
         lines += wrap(canvas, (f"{glyph(state, unicode=canvas.unicode)} ", style(state)), f"{name} {domain_text}")
     for step_state, count in cluster.counts().items():
         lines += wrap(canvas, (f"{count} {word(step_state)}", style(step_state)))

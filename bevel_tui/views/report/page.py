@@ -169,7 +169,9 @@ def _clusters_section(report: dict[str, Any]) -> str:
             rows.append(f"<dt>{escape_text(organization['name'] or 'gateway')}</dt><dd>{state_counts}</dd>")
         for domain in cluster["domains"]:
             ready = domain["ready"] is not None
-            domain_text = f"leads to {', '.join(domain['ready'])}" if ready else "does not resolve to the gateway yet"
+            domain_text = (
+                f"resolves to {', '.join(domain['ready'])}" if ready else "does not resolve to the gateway yet"
+            )
             rows.append(
                 f'<dt>{escape_text(domain["domain"])}</dt><dd class="{"ok" if ready else "warn"}">{escape_text(domain_text)}</dd>'
             )

@@ -57,7 +57,7 @@ def test_the_answer_comes_first_and_the_command_follows():
     lines = shown().splitlines()
     assert lines[0].startswith("✗ 1 of 1 host name cannot be reached from this machine")
     assert "  inspect: kubectl --context west get ingress -A" in lines
-    assert lines[-1] == "Checks: 3 ok, 2 failed, 2 skipped; -o wide lists each"
+    assert lines[-1] == "Checks: 3 ok, 2 failed, 2 skipped; -o wide lists each check"
 
 
 def test_wide_output_adds_categories_phases_and_evidence():

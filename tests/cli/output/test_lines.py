@@ -102,10 +102,10 @@ def test_waiting_lines_appear_at_most_every_ten_seconds():
     for time in range(1, 10):
         view.handle(waiting(time, f"{time}/9 ready"))
     assert [line for line in out.getvalue().splitlines() if "waiting" in line] == [
-        "00:00:01  east  waiting   a: 1/9 ready"
+        "00:00:01  east  waiting   a waits for: 1/9 ready"
     ]
     view.tick(11.5)
-    assert out.getvalue().splitlines()[-1] == "00:00:11  east  waiting   a: 9/9 ready"
+    assert out.getvalue().splitlines()[-1] == "00:00:11  east  waiting   a waits for: 9/9 ready"
     view.tick(30)
     assert len([line for line in out.getvalue().splitlines() if "waiting" in line]) == 2, "nothing new to say"
 
@@ -118,7 +118,7 @@ def test_dozens_of_waits_are_counted_not_listed():
             StepWaiting(time=1, step="a", cluster="east", waiting_for=many),
         ]
     )
-    assert text.splitlines()[-1].endswith("a: Secret s0, Secret s1, Secret s2, and 37 more")
+    assert text.splitlines()[-1].endswith("a waits for: Secret s0, Secret s1, Secret s2, and 37 more")
 
 
 def test_silence_is_broken_once_a_minute():
@@ -263,4 +263,4 @@ def test_warnings_of_one_kind_are_printed_once():
     assert len(said(events).splitlines()) == 1
     out = io.StringIO()
     write(TextStream(out), RunView.of([*events, RunFinished(outcome="ok", exit_code=0, duration=9)]))
-    assert out.getvalue().count("subject peer") == 1 and "and 9 more" in out.getvalue()
+    assert out.getvalue().count("subject peer") == 1 and "peer5, and 4 more" in out.getvalue()

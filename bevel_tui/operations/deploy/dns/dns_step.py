@@ -44,7 +44,7 @@ async def perform(ctx: RunContext, step: DnsStep) -> Result:
     if has_address_names(ctx, step):
         return await _check_address_names(ctx, step, addresses)
     if step.mode in ("rfc2136", "external-dns") and (reason := describe_unpublishable(addresses)):
-        text = f"No DNS record can lead to cluster {step.cluster}: {reason}."
+        text = f"No DNS record can point to cluster {step.cluster}: {reason}."
         return Result("failed", problem=Problem(text, UNPUBLISHABLE_REMEDY, code=str(Code.GATEWAY_ADDRESS)))
     former = await gateway_move.find_former_gateway(ctx, step)
     if former is not None and (stopped := await gateway_move.wait_for_new_gateway(ctx, step, former)):

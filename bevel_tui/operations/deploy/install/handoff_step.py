@@ -136,7 +136,7 @@ async def _from_log(ctx: RunContext, step: HandoffStep, log: ContainerLog) -> tu
     if logged_value is None:
         raise BevelError(
             Code.STEP_FAILED,
-            f"Container {log.container} of pod {namespace}/{pod} has not written the value that {step.id} hands over"
+            f"Container {log.container} of pod {namespace}/{pod} has not written the value that {step.id} must copy"
             + ("." if lines else ": its log is empty or was deleted."),
             remedy=f"Read the log: {kubectl(access.context, namespace)} logs {pod} "
             f"-c {log.container}. To write the value again, delete the pod.",

@@ -165,5 +165,7 @@ async def _report(
         if report.kind == "waits":
             reasons.append(report.text)
             if step_id is not None:
-                ctx.emit(StepWaiting(step=step_id, cluster=node.cluster, waiting_for=("the ledger to spare its node",)))
+                ctx.emit(
+                    StepWaiting(step=step_id, cluster=node.cluster, waiting_for=("enough other nodes to be ready",))
+                )
     return True

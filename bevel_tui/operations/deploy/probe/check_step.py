@@ -77,7 +77,9 @@ async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunConte
         awaited_releases = needs if endpoint is None else [each.id for each in releases if _serves(each, endpoint)]
         if missing := ctx.progress.find_unfinished(awaited_releases):
             ctx.emit(
-                StepWaiting(step=step.id, cluster=step.cluster, waiting_for=tuple(f"{name} to end" for name in missing))
+                StepWaiting(
+                    step=step.id, cluster=step.cluster, waiting_for=tuple(f"{name} to finish" for name in missing)
+                )
             )
             await ctx.progress.wait_for_success(awaited_releases)
 
