@@ -39,6 +39,8 @@ from bevel_tui.records.snapshot import PlannedEndpoint
 CLIENT, SILENCE = 45.0, 60.0
 #: codes that only repeat a complaint, and are never the right cause
 COMPLAINTS = {"POD-LOG", "POD-CONNECT", "LEDGER-HEIGHT", "LEDGER-OUTAGE"}
+#: iptables' match for the packets that a path with a small MTU loses
+LARGE = "-m length --length 1000:65535"
 
 
 class NotRunError(Exception):
@@ -255,6 +257,13 @@ def patch_service(target: Target, path: str, value: Any) -> AbstractContextManag
     return patch(target, target.entry, "service", target.find_endpoint(target.entry).service_name, path, value)
 
 
+def set_wrong_target_port(target: Target) -> AbstractContextManager[tuple[str, ...]]:
+    endpoint = target.find_endpoint(target.entry)
+    service = target.read(endpoint.cluster, endpoint.service_namespace, "service", endpoint.service_name)
+    ports = [str(port["port"]) for port in service["spec"]["ports"]]
+    return patch_service(target, f"/spec/ports/{ports.index(endpoint.service.rpartition(':')[2])}/targetPort", 1)
+
+
 def swap_certificate(target: Target) -> AbstractContextManager[tuple[str, ...]]:
     return swap_peer_certificate(target) if target.entry.node.role == "peer" else swap_gateway_certificate(target)
 
@@ -352,11 +361,12 @@ def block_client_port(target: Target) -> Iterator[tuple[str, ...]]:
 #: written after the diagnosis was finished, and therefore counted apart
 LATER: dict[str, Fault] = {
     "wrong-selector": lambda t: patch_service(t, "/spec/selector", {"app": "nothing"}),
-    "wrong-target-port": lambda t: patch_service(t, "/spec/ports/0/targetPort", 1),
+    "wrong-target-port": set_wrong_target_port,
     "deleted-balancer": lambda t: delete_gateway(t, "services"),
     "wrong-tls-secret": swap_certificate,
     "full-volume": fill_volume,
-    "large-packets": lambda t: drop_packets(t, (t.entry, t.other), match="-m length --length 1000:65535"),
+    "large-packets": lambda t: drop_packets(t, (t.entry, t.other), match=LARGE),
+    "large-packets-both": lambda t: drop_packets(t, (t.entry, t.other), (t.other, t.entry), match=LARGE),
     "hung-gateway": hang_gateway,
     "api-server-down": hang_api_server,
     "scaled-to-zero": lambda t: patch(

@@ -15,11 +15,16 @@ def can_renew(one: Certificate, *, vault: bool) -> bool:
 
 def renewal_remedy(one: Certificate, *, vault: bool) -> str:
     """The remedy for an expiring certificate. `vault`: the network's keys are in Vault, too."""
-    record = PLATFORMS.get(one.platform)
+    return describe_renewal(one.platform, one.place.rpartition("/")[2], one.key, authority=one.authority, vault=vault)
+
+
+def describe_renewal(platform: str, secret: str, key: str, *, authority: bool, vault: bool) -> str:
+    """How to replace the certificate in this entry of a Secret."""
+    record = PLATFORMS.get(platform)
     certificate_rules = record.certificates() if record is not None else None
     if certificate_rules is None:
         return _OTHER
-    return certificate_rules.renewal(one.place.rpartition("/")[2], one.key, authority=one.authority, vault=vault)
+    return certificate_rules.renewal(secret, key, authority=authority, vault=vault)
 
 
 def is_unused(platform: str, key: str) -> bool:

@@ -37,6 +37,8 @@ class Facts:
     is_image_changed: bool = False
     #: the class of an Ingress, if the problem is that of all Ingresses of this class
     ingress_class: str = ""
+    #: the Secret with a route's certificate, if the problem is that of all routes that use it
+    tls_secret: str = ""
     #: a failed check: its code, its target, and the HTTP status of the response if there was one
     check_code: str = ""
     check_target: str = ""

@@ -10,12 +10,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
+from bevel_tui.diagnosis.causes.log_relevance import is_about_lost_backend
+from bevel_tui.diagnosis.causes.shared_causes import has_silent_gateway
 from bevel_tui.diagnosis.command_effects import find_effect
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import BrokenLink, Health
 from bevel_tui.diagnosis.logs.log_lines import find_age, is_error, is_failure
 from bevel_tui.diagnosis.rules.dependencies import Dependency, Needs, locate_finding, parse_key
-from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS
+from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, report_unreached_pod
 from bevel_tui.diagnosis.rules.reachability import choose_finding_code
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
@@ -72,6 +74,9 @@ def link_by_health(needs: Needs, findings: Mapping[str, Finding], outages: Itera
         _link_hang(linked, hang)
     for network in needs.snapshot.networks:
         health = judge_health(needs.snapshot, network)
+        for broken in health.broken_links:
+            if broken.link == "Service" and broken.check is not None and broken.check.id == "protocol":
+                _link_unreached_pod(needs.snapshot, linked, network, broken)
         own_outages = {outage.code: outage for outage in outages if outage.name == network.name}
         cause = _link_outages(needs, linked, network, health, own_outages)
         is_outage = cause is not None
@@ -114,6 +119,21 @@ def _link_hang(linked: dict[str, Finding], hang: Finding) -> None:
     for finding in others:
         if finding.code in _SIGNS_OF_HANG and finding.caused_by is None:
             _set_cause(linked, finding, hang)
+
+
+def _link_unreached_pod(
+    snapshot: Snapshot, linked: dict[str, Finding], network: NetworkFacts, broken: BrokenLink
+) -> None:
+    """A gateway that logs the loss of a node which answers is a witness. If it has lost all nodes, it is the suspect."""
+    hosts = {e.host for e in network.list_endpoints(broken.state.node.organization, broken.state.node.release)}
+    failures = [f for f in linked.values() if f.kind == "Host" and f.name.partition(":")[0] in hosts]
+    roots = [_find_root(linked, failure) for failure in failures]
+    if not roots or any(has_silent_gateway(snapshot, failure) for failure in failures):
+        return
+    if all(root in failures or is_about_lost_backend(root) for root in roots):
+        cause = _add(linked, report_unreached_pod(broken), None)
+        for finding in (*roots, *failures):
+            _set_cause(linked, finding, cause)
 
 
 def _link_outages(

@@ -81,8 +81,13 @@ def _is_contradicted(needs: Needs, log: Finding, failure: Finding) -> bool:
         topic = _EXPLAINING_LOGS[failure.facts.check_code]
         return topic is None or not any(map(topic.search, log.evidence))
     if failure.kind == "Ledger":
-        return _LOST_BACKEND.search(find_main_error(log.evidence)) is not None
+        return is_about_lost_backend(log)
     return failure.code == "NET-CLOSED" and needs.is_ledger_pod(locate_finding(log))
+
+
+def is_about_lost_backend(finding: Finding) -> bool:
+    """Whether a finding quotes a gateway which reports that a backend does not answer."""
+    return finding.code == "POD-LOG" and _LOST_BACKEND.search(find_main_error(finding.evidence)) is not None
 
 
 def add_other_logs(needs: Needs, findings: Sequence[Finding], unreported_logs: Iterable[Finding]) -> Iterator[Finding]:

@@ -109,23 +109,29 @@ def _join_hosts(snapshot: Snapshot, roots: list[Finding]) -> Iterator[SharedCaus
 
 
 def _join_routes(roots: list[Finding]) -> Iterator[SharedCause]:
-    """Yield a finding for each IngressClass that several Ingresses use in vain."""
-    groups: dict[tuple[str, str, str], list[Finding]] = {}
+    """Yield a finding for each IngressClass or TLS Secret because of which several routes fail."""
+    groups: dict[tuple[str, str, str | None, str, str], list[Finding]] = {}
     for finding in roots:
         if finding.facts.ingress_class:
-            groups.setdefault((finding.cluster, finding.facts.ingress_class, finding.code), []).append(finding)
-    for (cluster_name, class_name, _), members in groups.items():
+            key = (finding.cluster, "IngressClass", None, finding.facts.ingress_class, finding.code)
+            groups.setdefault(key, []).append(finding)
+        elif finding.facts.tls_secret:
+            secret_key = (finding.cluster, "Secret", finding.namespace, finding.facts.tls_secret, finding.code)
+            groups.setdefault(secret_key, []).append(finding)
+    for (cluster_name, kind, namespace, name, _), members in groups.items():
         if len(members) < 2:
             continue
         first = members[0]
+        effect = f"routes fail because of Secret {name}" if namespace else f"Ingresses of class {name} are not served"
         yield SharedCause(
             make_finding(
                 CODE,
                 cluster_name,
-                "IngressClass",
-                class_name,
-                f"{len(members)} Ingresses of class {class_name} are not served. {first.cause}",
+                kind,
+                name,
+                f"{len(members)} {effect}. {first.cause}",
                 get_advice(first),
+                where=namespace,
                 command=first.command,
                 evidence=first.evidence,
                 severity=_find_severity(members),

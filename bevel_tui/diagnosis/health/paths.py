@@ -45,13 +45,18 @@ def find_broken_links(
             tests = ((check, endpoint) for check in failures for endpoint in endpoints if _is_test_of(check, endpoint))
             if test := next(tests, None):
                 check, endpoint = test
-                link = _LINKS[check.id]
-                clause = (
-                    f"{state.node} gives no answer through its gateway"
-                    if link == "gateway"
-                    else f"the {link} of {state.node} fails"
-                )
-                yield BrokenLink(link, state, f"{clause} ({check.summary.rstrip('.')})", endpoint.host, check)
+                yield _describe_failed_check(state, check, endpoint.host)
+
+
+def _describe_failed_check(state: NodeState, check: CheckResult, host: str) -> BrokenLink:
+    if check.code == "protocol-backend" and state.is_working and state.answers:
+        # the gateway has answered, and so has the program
+        return BrokenLink("Service", state, f"{state.node} answers, but its gateway cannot connect to it", host, check)
+    link = _LINKS[check.id]
+    clause = f"the {link} of {state.node} fails"
+    if link == "gateway":
+        clause = f"{state.node} cannot be reached through its gateway"
+    return BrokenLink(link, state, f"{clause} ({check.summary.rstrip('.')})", host, check)
 
 
 def list_other_ledgers(snapshot: Snapshot) -> list[CheckResult]:

@@ -590,7 +590,7 @@ _PAIRS = re.compile(r'(?:^|\s)(?:msg|err|error|reason)=(?:"((?:[^"\\]|\\.)*)"|(\
 #: an entry of klog after its header, if it has no fields that name objects
 _STRUCTURED = re.compile(r'"(?P<message>[^"]+)" err="(?P<error>(?:[^"\\]|\\.)+)"(?: logger="[^"]*")?$')
 #: time, level and source at the beginning of entries: klog; geth; Besu; Fabric; Corda; MySQL; Emissary; Calico; CouchDB; Tessera;
-#: zap; Indy; Envoy; others begin with the time
+#: zap; Indy; Envoy; HAProxy; others begin with the time
 _HEADERS = re.compile(
     r"[IEWF]\d{4} [\d:.]+\s+\d+ [\w.-]+:\d+\] "
     r"|(?:DEBUG|INFO|ERROR|WARN|FATAL|CRIT) ?\[[\d|:.-]+\] "
@@ -606,6 +606,7 @@ _HEADERS = re.compile(
     r"|\S+\t[A-Z]+\t(?:[\w./:-]+\t){0,2}(?!\{)"
     r"|[\d-]+ [\d:,]+ ?\| ?[A-Z]+ *\| ?\w+\.py[^|]*\| ?"
     r"|\[[\d :.-]+\]\[\d+\]\[\w+\]\[\w+\] \[\S+:\d+\] "
+    r"|\[(?:ALERT|WARNING|NOTICE)\] +(?:\d+/\d+ )?\(\d+\) : "
     r"|\d{4}[-/]\d\d[-/]\d\d[T ][\d:.,]+(?:Z|[+-]\d\d:?\d\d)? +(?:UTC \[\d+\] )?(?:[CEWI] \| )?"
 )
 #: identifiers that client-go, Corda and Karpenter add to a message. They would displace it in a quotation

@@ -11,11 +11,11 @@ from bevel_tui.diagnosis.knowledge.advice import UNKNOWN_EVENT
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy, is_known_error
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message
 from bevel_tui.diagnosis.object_fields import age, last_seen
-from bevel_tui.diagnosis.renewal_instructions import can_renew, renewal_remedy
+from bevel_tui.diagnosis.renewal_instructions import can_renew, describe_renewal, renewal_remedy
 from bevel_tui.records.certificate import Certificate
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import Object, get_name, get_namespace, get_spec
-from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
+from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, NetworkFacts, Snapshot
 
 #: seconds for which a route's Secret may be missing
 _ROUTE = 120.0
@@ -68,10 +68,9 @@ def _certificate_finding(
     )
 
 
-def report_route_certificates(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report TLS-MISSING and TLS-NAMES for the certificates of routes."""
-    facts = {(fact.namespace, fact.name): fact for fact in snapshot.certificates if fact.key in _SERVED}
-    for kind, route, secret, hosts in _list_tls_secrets(snapshot):
+def report_missing_certificates(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+    """Report TLS-MISSING for the certificates of routes."""
+    for kind, route, secret, _ in _list_tls_secrets(snapshot):
         route_namespace = get_namespace(route) or ""
         if snapshot.knows("Secret") and snapshot.find("Secret", route_namespace, secret) is None:
             old = age(snapshot, route["metadata"].get("creationTimestamp"))
@@ -90,23 +89,38 @@ def report_route_certificates(snapshot: ClusterSnapshot, pending: Pending) -> It
                     ),
                     evidence=(refused,),
                     blames=(f"Secret/{route_namespace}/{secret}",),
+                    facts=Facts(tls_secret=secret),
                 )
-            continue
-        fact = facts.get((route_namespace, secret))
-        if fact is None or not fact.names:
-            continue
-        bad = [host for host in hosts if host and not any(covers_host(pattern, host) for pattern in fact.names)]
-        if bad:
-            yield make_finding(
-                "TLS-NAMES",
-                snapshot,
-                kind,
-                route,
-                f"{kind} {get_name(route)} serves {bad[0]} with a certificate for {', '.join(fact.names[:3])}.",
-                "Renew the certificate for the cluster's current domain. bevel-tui renew keeps the key.",
-                command=kubectl(route_namespace, f"get secret {secret}"),
-                evidence=(f"Secret {secret}, key {fact.key}",),
-            )
+
+
+def report_wrong_names(snapshot: Snapshot) -> Iterator[Finding]:
+    """Report TLS-NAMES for each route whose certificate lacks one of its hosts."""
+    for cluster in snapshot.clusters:
+        facts = {(fact.namespace, fact.name): fact for fact in cluster.certificates if fact.key in _SERVED}
+        for kind, route, secret, hosts in _list_tls_secrets(cluster) if facts else ():
+            fact = facts.get((get_namespace(route) or "", secret))
+            if fact is None or not fact.names:
+                continue
+            if missing := [host for host in hosts if host and not any(covers_host(one, host) for one in fact.names)]:
+                yield make_finding(
+                    "TLS-NAMES",
+                    cluster,
+                    kind,
+                    route,
+                    f"{kind} {get_name(route)} serves {missing[0]} with the certificate in Secret {secret}, "
+                    f"which is for {', '.join(fact.names[:3])}.",
+                    _describe_replacement(snapshot, cluster.cluster, fact),
+                    command=kubectl(fact.namespace, f"get secret {secret}"),
+                    evidence=(f"Secret {secret}, key {fact.key}",),
+                    facts=Facts(tls_secret=secret),
+                )
+
+
+def _describe_replacement(snapshot: Snapshot, cluster: str, fact: CertificateFacts) -> str:
+    owners = (network for network in snapshot.networks if fact.namespace in network.namespaces.get(cluster, ()))
+    network = next(owners, NetworkFacts(""))
+    vault = _VAULT.search(network.document) is not None
+    return describe_renewal(network.platform, fact.name, fact.key, authority=False, vault=vault)
 
 
 #: objects that cert-manager creates for a certificate; a Certificate has the name of its Secret, and the names of the

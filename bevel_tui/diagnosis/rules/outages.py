@@ -61,6 +61,22 @@ def _report_hang(snapshot: Snapshot, network: NetworkFacts, state: NodeState) ->
         )
 
 
+def report_unreached_pod(broken: BrokenLink) -> Finding:
+    """The finding for a node that answers, but not to its gateway. It only counts if no object explains that."""
+    state = broken.state
+    return make_finding(
+        "NET-ANSWER",
+        state.cluster,
+        "Pod",
+        state.pod,
+        f"Node {broken.reason}.",
+        "Check what can drop packets between the gateway's pods and this pod: policies of the network plugin, the firewalls of "
+        "the Kubernetes nodes, and a service mesh. Also check the ports of the route and of the Service.",
+        where=state.node.namespace,
+        evidence=[f"{broken.check.target}: {broken.check.summary}"] if broken.check else (),
+    )
+
+
 def _report_lagging_node(network: NetworkFacts, health: Health, broken: BrokenLink) -> Finding:
     state = broken.state
     return make_finding(

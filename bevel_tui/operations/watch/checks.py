@@ -198,25 +198,29 @@ async def examine_once(watching: Watched, network: Network) -> bool:
     checking = None
     try:
         await asyncio.wait([asking], timeout=1.0)
-        is_quick = asking.done() and _has_current_nodes(asking.result())
+        is_quick = asking.done() and _needs_no_block(asking.result())
         checking = asyncio.ensure_future(probe_once(watching, network, is_quick=is_quick))
         limit = asyncio.get_running_loop().time() + network.probe.timeout + 2.0
         health = await asking
-        is_current = _has_current_nodes(health)
-        if (
-            is_current and not is_quick and checking.cancel()
-        ):  # the answers were late, but they save the wait for a block
+        # the answers were late, but they save the wait for a block
+        if _needs_no_block(health) and not is_quick and checking.cancel():
             await asyncio.wait([checking])
             checking = asyncio.ensure_future(probe_once(watching, network, is_quick=True))
         # without a quorum no block will come, and the checks would wait for one
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout_at(limit if health.culprits else None):
                 await checking
-        return is_current and all(result.status != "failed" for result in watching.now().checks)
+        return _has_current_nodes(health) and all(result.status != "failed" for result in watching.now().checks)
     finally:
         for task in filter(None, (asking, checking)):
             task.cancel()
             await asyncio.gather(task, return_exceptions=True)
+
+
+def _needs_no_block(health: Health) -> bool:
+    """Whether the nodes have told what a wait for a block would show. New checks of a hung node would cost another timeout."""
+    has_hung_node = any(state.silent_programs for state in health.nodes)
+    return _has_current_nodes(health) or (bool(health.culprits) and not has_hung_node)
 
 
 def _has_current_nodes(health: Health) -> bool:
