@@ -27,8 +27,8 @@ from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.execute_plan import BEGUN, needs_and_parts
-from bevel_tui.operations.deploy.run.task_scheduler import Hold, Result, Task, execute
-from bevel_tui.operations.export.releases import Work
+from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, TaskHold, execute
+from bevel_tui.operations.export.releases import ExportPlan
 from bevel_tui.plan.graph import Plan
 from bevel_tui.records.steps import CheckStep, ReleaseStep, Step, StepNeed
 from bevel_tui.sandbox.process import start
@@ -96,7 +96,7 @@ def ours(plan: Plan, pods: Mapping[str, Moments]) -> tuple[list[Task], dict[str,
     tasks = [Task(step.id, needs[step.id], parts=parts.get(step.id, {})) for step in plan.steps]
     ended = {step.id: asyncio.Event() for step in plan.steps}
 
-    async def perform(task: Task, hold: Hold) -> Result:
+    async def perform(task: Task, hold: TaskHold) -> Result:
         step = steps[task.id]
         hold.reached(BEGUN)
         for part in wanted[task.id]:
@@ -120,7 +120,7 @@ def ours(plan: Plan, pods: Mapping[str, Moments]) -> tuple[list[Task], dict[str,
 
 def helmfile(network: Network, plan: Plan, pods: Mapping[str, Moments]) -> float:
     """Seconds of `helmfile sync`: releases whose needs are of earlier levels run together, then come the next ones."""
-    work = Work(network, plan)
+    work = ExportPlan(network, plan)
     level: dict[str, int] = {}
     for step in work.releases:
         level[step.id] = 1 + max((level[other.id] for other in work.before(step)), default=-1)

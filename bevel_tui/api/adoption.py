@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from bevel_tui.clusters.kube.contexts import Hidden
+    from bevel_tui.clusters.kube.contexts import ShadowedContext
     from bevel_tui.operations.adopt.read_releases import ContextSource
     from bevel_tui.operations.adopt.releases_to_networks import Adopted, RunningNetwork
     from bevel_tui.records.survey import SurveyRow
@@ -74,7 +74,7 @@ async def _answering(kubeconfig: str | None) -> tuple[tuple[str, ...], dict[str,
     sources: dict[str, ContextSource] = {}
     hidden = read(kubeconfig).hidden
 
-    async def last_row(context: Hidden) -> SurveyRow:
+    async def last_row(context: ShadowedContext) -> SurveyRow:
         return [row async for row in look(str(context.file), [context.name])][-1]
 
     for context, row in zip(hidden, await asyncio.gather(*map(last_row, hidden)), strict=True):

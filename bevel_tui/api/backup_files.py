@@ -201,7 +201,7 @@ async def restore_files(backup: Backup, options: RestoreOptions, *, tell: Tell, 
             backup, context, folder, options.identities, kubeconfig=kubeconfig, storage_class=storage_class, tell=warn
         )
         tell(f"{filled} of {len(backup.volumes)} volumes were created and populated.")
-    _tell_gaps(backup, warn)
+    _warn_of_gaps(backup, warn)
 
 
 def choose_kubeconfig(backup: Backup, context: str, kubeconfig: str | None) -> str | None:
@@ -221,7 +221,7 @@ def find_backed_up_network(backup: Backup) -> Network | None:
         return None
 
 
-def _tell_gaps(backup: Backup, warn: Tell) -> None:
+def _warn_of_gaps(backup: Backup, warn: Tell) -> None:
     """Report what the nodes need and the backup does not contain."""
     from bevel_tui.operations.backup.decide.completeness import (
         describe_gaps,

@@ -138,9 +138,9 @@ def write_alert_rules(network: Network, output: Path, *, force: bool) -> int:
     """Write the alert rules, a file for each cluster."""
     from bevel_tui.operations.export.files import write_export
     from bevel_tui.operations.export.prometheus_files import render_rule_files
-    from bevel_tui.operations.export.releases import Work
+    from bevel_tui.operations.export.releases import ExportPlan
 
-    rules = render_rule_files(Work(network, api.plan(network)))
+    rules = render_rule_files(ExportPlan(network, api.plan(network)))
     write_export(output, rules, {}, force=force)
     click.echo(
         f"Wrote rules for {', '.join(rules)} to {output}. Add each file to `rule_files` in that cluster's Prometheus configuration."
@@ -155,13 +155,13 @@ def write_engine_folder(
     """Write a folder for a GitOps engine, with the charts."""
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.operations.export import files
-    from bevel_tui.operations.export.releases import Work, release_folder
+    from bevel_tui.operations.export.releases import ExportPlan, release_folder
 
     plan = api.plan(network)
     target = files.ExportTarget(name, repository or files.REPOSITORY, branch, store)
     sources = RunOptions(charts=charts, gateway_charts=gateway_charts)
     trees = asyncio.run(api.private_charts(network, sources, progress=lambda text: click.echo(text, err=True)))
-    places = {f"charts/{release_folder(step)}": trees[step.id] for step in Work(network, plan).releases}
+    places = {f"charts/{release_folder(step)}": trees[step.id] for step in ExportPlan(network, plan).releases}
     count = files.write_export(output, files.render_texts(network, plan, target), places, force=force)
     for line in files.list_manual_steps(network, plan, target):
         click.echo(f"to do: {line}", err=True)

@@ -12,16 +12,16 @@ from pathlib import Path
 from typing import Any, Literal, Protocol
 
 from bevel_tui.clusters.kube.exec_streams import ExecStream
-from bevel_tui.records.located_chart import Located
+from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
-__all__ = ["ChartProvider", "ClusterClient", "Located"]
+__all__ = ["ChartProvider", "ClusterClient", "LocatedChart"]
 
 
 class ChartProvider(Protocol):
     """Source of charts for one run."""
 
-    async def locate(self, step: ReleaseStep) -> Located:
+    async def locate(self, step: ReleaseStep) -> LocatedChart:
         """Find the chart of a release. Raises BevelError (CHART_MISSING and others)."""
         ...
 

@@ -10,7 +10,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.gateways.registry import load_route_writer
 from bevel_tui.network.model import Network
-from bevel_tui.reachability.routes.objects import BACKENDS, Edge, secret_of
+from bevel_tui.reachability.routes.objects import BACKENDS, RouteObjects, secret_of
 from bevel_tui.records.gateways.facts import AMBASSADOR_API, GATEWAYS
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import AddressStep, CheckStep, ObjectRef
@@ -38,9 +38,9 @@ class Routes:
             namespaces.add(str(gateway.service.namespace))
         self._namespaces = sorted(namespaces)
         self._reading = asyncio.Lock()
-        self._known: tuple[float, Edge | None] | None = None
+        self._known: tuple[float, RouteObjects | None] | None = None
 
-    async def read(self) -> Edge | None:
+    async def read(self) -> RouteObjects | None:
         """The current objects, cached for a moment. Kinds that cannot be read are left out. Raises ApiError."""
         if not self._kinds:
             return None
@@ -49,7 +49,7 @@ class Routes:
                 self._known = (time.monotonic(), await self._read_objects())
             return self._known[1]
 
-    async def _read_objects(self) -> Edge | None:
+    async def _read_objects(self) -> RouteObjects | None:
         kinds = (*self._kinds, *BACKENDS)
         object_lists = await asyncio.gather(*(self._list_objects(version, kind) for version, kind in kinds))
         objects = {kind: items for (_, kind), items in zip(kinds, object_lists, strict=True) if items is not None}
@@ -66,7 +66,7 @@ class Routes:
             for secret_place, (is_readable, pem) in zip(secret_places, certificate_results, strict=True)
             if is_readable
         }
-        return Edge(self._type, objects, certificates, self._name)
+        return RouteObjects(self._type, objects, certificates, self._name)
 
     async def _list_objects(self, api_version: str, kind: str) -> tuple[Object, ...] | None:
         """All objects of a kind in the namespaces. None if they cannot be read, empty if the cluster does not have

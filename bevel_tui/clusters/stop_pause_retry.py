@@ -77,7 +77,7 @@ class Cancellation:
 
 
 @dataclass(frozen=True, slots=True)
-class Order:
+class ControlCommand:
     """One command of the user. `seconds` is set for ``extend`` only."""
 
     what: Literal["pause", "resume", "retry", "extend", "finish"]
@@ -99,33 +99,33 @@ class RunControl:
         self.watched: str | None = None
         #: set when there are new commands
         self.ordered = asyncio.Event()
-        self._orders: list[Order] = []
+        self._orders: list[ControlCommand] = []
 
     def pause(self) -> None:
         """Start no further steps. Running steps continue."""
         if not self.paused:
             self.paused = True
-            self._add_order(Order("pause"))
+            self._add_order(ControlCommand("pause"))
 
     def resume(self) -> None:
         """Continue after a pause."""
         if self.paused:
             self.paused = False
-            self._add_order(Order("resume"))
+            self._add_order(ControlCommand("resume"))
 
     def retry(self, step: str) -> None:
         """Run a failed step again, and then the steps that were skipped because of it."""
-        self._add_order(Order("retry", step))
+        self._add_order(ControlCommand("retry", step))
 
     def extend(self, step: str | None, seconds: float) -> None:
         """Extend the timeout of a running step; None: of the whole run. Raises ValueError unless `seconds` is positive."""
         if seconds <= 0:
             raise ValueError("a budget must be extended by more than 0 seconds")
-        self._add_order(Order("extend", step, seconds))
+        self._add_order(ControlCommand("extend", step, seconds))
 
     def finish(self) -> None:
         """End a held run as failed, without a retry."""
-        self._add_order(Order("finish"))
+        self._add_order(ControlCommand("finish"))
 
     def stop(self, *, rollback: bool = False) -> int:
         """Stop the run like `Cancellation.request`. Return the stage (1 or 2).
@@ -137,19 +137,19 @@ class RunControl:
             self.rollback = rollback
         return self.cancel.request()
 
-    def taken(self) -> tuple[Order, ...]:
+    def taken(self) -> tuple[ControlCommand, ...]:
         """Return the commands since the last call. Only the run calls this method."""
         orders = tuple(self._orders)
         self._orders.clear()
         self.ordered.clear()
         return orders
 
-    def _add_order(self, order: Order) -> None:
+    def _add_order(self, order: ControlCommand) -> None:
         self._orders.append(order)
         self.ordered.set()
 
 
-class Budget:
+class TimeBudget:
     """Timeout of a whole run. It can be extended, and does not count while the run is paused or held."""
 
     def __init__(self, seconds: float | None, expire: Callable[[], None]) -> None:
@@ -158,16 +158,16 @@ class Budget:
         self._left = seconds
         self._began = self._loop.time()
         self._handle: asyncio.TimerHandle | None = None
-        self.go()
+        self.resume()
 
-    def go(self) -> None:
+    def resume(self) -> None:
         """Start or continue the countdown."""
         if self._handle is None and self._left is not None:
             self._began = self._loop.time()
             self._handle = self._loop.call_later(self._left, self._expire)
 
-    def stand(self) -> None:
-        """Interrupt the countdown until `go`."""
+    def pause(self) -> None:
+        """Interrupt the countdown until `resume`."""
         if self._handle is not None and self._left is not None:
             self._handle.cancel()
             self._handle = None
@@ -178,8 +178,8 @@ class Budget:
         if self._left is None:
             return False
         was_paused = self._handle is None
-        self.stand()
+        self.pause()
         self._left += seconds
         if not was_paused:
-            self.go()
+            self.resume()
         return True

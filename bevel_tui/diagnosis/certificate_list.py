@@ -22,7 +22,7 @@ SOON = 90 * 86400.0
 #: keys of Secrets in which Bevel's charts keep copies of a CA's or an administrator's certificate
 _COPIES = frozenset({"cacrt", "cacerts", "tlscacerts", "admincerts", "ca.crt", "cacert", "rootca", "truststore.jks"})
 #: lines about a certificate in the evidence of a TLS check
-_SAID = re.compile(r"certificate (subject|issuer|expires|SHA-256): (.+)")
+_CERTIFICATE_LINE = re.compile(r"certificate (subject|issuer|expires|SHA-256): (.+)")
 
 
 @dataclass(frozen=True, slots=True)
@@ -137,7 +137,7 @@ def _served_certificates(snapshot: Snapshot) -> Iterator[Certificate]:
 
 
 def _read_facts(check: CheckResult) -> dict[str, str]:
-    return {match[1]: match[2] for line in check.evidence if (match := _SAID.fullmatch(line))}
+    return {match[1]: match[2] for line in check.evidence if (match := _CERTIFICATE_LINE.fullmatch(line))}
 
 
 def _owner_of_namespace(snapshot: Snapshot, cluster: str, namespace: str) -> tuple[str, str, str]:

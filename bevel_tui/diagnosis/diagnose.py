@@ -18,7 +18,7 @@ from bevel_tui.diagnosis.finding import mask_finding
 from bevel_tui.diagnosis.relations.rollouts import calm_findings, is_passing
 from bevel_tui.diagnosis.remedies.remedies_from_objects import derive_remedies
 from bevel_tui.diagnosis.rules.all_rules import apply_wide_rules, collect_findings, report_unnamed_problems
-from bevel_tui.diagnosis.rules.dependencies import Needs
+from bevel_tui.diagnosis.rules.dependencies import DependencyGraph
 from bevel_tui.diagnosis.rules.not_yet_created import find_pending_objects
 from bevel_tui.records.findings import Diagnosis, Finding, insert_context
 from bevel_tui.records.snapshot import Snapshot
@@ -70,7 +70,9 @@ def diagnose(snapshot: Snapshot, kubeconfig: str | None = None) -> Diagnosis:
         for member in members:
             findings_by_id[member] = findings_by_id[member].model_copy(update={"caused_by": finding.id})
     has_shared_causes = len(findings_by_id) > len(diagnosis.findings)
-    findings = tuple(order_findings(Needs(snapshot), findings_by_id)) if has_shared_causes else diagnosis.findings
+    findings = (
+        tuple(order_findings(DependencyGraph(snapshot), findings_by_id)) if has_shared_causes else diagnosis.findings
+    )
     return Diagnosis(findings=tuple(map(mask_finding, add_evidence(snapshot, findings))))
 
 

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from bevel_tui.diagnosis.causes.involved_pods import find_involved_pods, find_pods_behind
 from bevel_tui.diagnosis.diagnose import diagnose
-from bevel_tui.diagnosis.rules.dependencies import Dependency, Needs
+from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, DependencyNode
 from bevel_tui.diagnosis.rules.reachability import find_lagging_nodes
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Object
@@ -29,9 +29,9 @@ def find_suspects(snapshot: Snapshot) -> dict[str, Suspects]:
     """Return the problems of each cluster that has any."""
     findings: dict[str, list[Finding]] = {}
     namespaces: dict[str, set[str]] = {}
-    pods: dict[str, dict[Dependency, Object]] = {}
+    pods: dict[str, dict[DependencyNode, Object]] = {}
     endpoints = [endpoint for network in snapshot.networks for endpoint in network.endpoints]
-    needs = Needs(snapshot)
+    needs = DependencyGraph(snapshot)
     for finding in diagnose(snapshot).findings:
         if finding.code == "EXPOSED":  # nothing has failed
             continue

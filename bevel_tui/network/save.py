@@ -20,7 +20,7 @@ HEADER = "# A network for bevel-tui. To validate this file in your editor, run: 
 _ADVICE = "# Omitted fields have their defaults. After a change, see its effects: bevel-tui plan FILE --diff"
 
 
-class _Dumper(yaml.SafeDumper):
+class _PresetDumper(yaml.SafeDumper):
     """Indents lists below their key, uses no aliases, and quotes strings that one of the YAML versions would read
     differently."""
 
@@ -31,13 +31,13 @@ class _Dumper(yaml.SafeDumper):
         super().increase_indent(flow, False)
 
 
-def _represent_text(dumper: _Dumper, value: str) -> yaml.ScalarNode:
+def _represent_text(dumper: _PresetDumper, value: str) -> yaml.ScalarNode:
     # PyYAML reads U+0085 and similar characters as line breaks unless they are escaped, which needs double quotes
     style = '"' if not value.isprintable() else None if isinstance(scalar(value), str) else "'"
     return dumper.represent_scalar("tag:yaml.org,2002:str", value, style=style)
 
 
-_Dumper.add_representer(str, _represent_text)
+_PresetDumper.add_representer(str, _represent_text)
 
 
 def to_tree(network: Network) -> dict[str, Any]:
@@ -59,7 +59,7 @@ def dump(network: Network, *, schema: str | None = None) -> str:
     tree = to_tree(network)
     body = yaml.dump(
         {name: tree[name] for name in _list_fields(network) if name in tree},
-        Dumper=_Dumper,
+        Dumper=_PresetDumper,
         sort_keys=False,
         allow_unicode=True,
         width=1 << 16,

@@ -89,7 +89,7 @@ async def check_cluster(
     - `others`: gateways of other clusters, address -> cluster, to recognize a name that leads to the wrong one.
     """
     remedies = Remedies(domain, tuple(addresses), ttl, service, context)
-    run = _Run(
+    run = _ClusterChecks(
         cluster=cluster,
         domain=domain,
         addresses=tuple(addresses),
@@ -124,7 +124,7 @@ async def check_cluster(
 
 
 @dataclass(slots=True)
-class _Run:
+class _ClusterChecks:
     cluster: str
     domain: str | None
     addresses: tuple[str, ...]
@@ -344,7 +344,9 @@ class _Run:
     ) -> CheckOutcome:
         if skipped is not None:
             verdict = CheckOutcome("skipped", skipped)
-            self._tell(check, target, replace(verdict, words=f"not checked: {skipped}" if skipped else "not checked"))
+            self._report_verdict(
+                check, target, replace(verdict, words=f"not checked: {skipped}" if skipped else "not checked")
+            )
             return verdict
         loop = asyncio.get_running_loop()
         began, tries, pause = loop.time(), 0, 0.5
@@ -368,10 +370,10 @@ class _Run:
         if tries > 1 and not verdict.passed:
             retries = f"tried {tries} times in {loop.time() - began:.0f} s"
             verdict = replace(verdict, evidence=(*verdict.evidence, retries))
-        self._tell(check, target, verdict)
+        self._report_verdict(check, target, verdict)
         return verdict
 
-    def _tell(self, check: str, target: str, verdict: CheckOutcome) -> None:
+    def _report_verdict(self, check: str, target: str, verdict: CheckOutcome) -> None:
         if verdict.status == "ok" and not verdict.words:  # nothing to compare
             return
         self.results.put_nowait(

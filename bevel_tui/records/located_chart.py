@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 
 @dataclass(frozen=True, slots=True)
-class Located:
+class LocatedChart:
     """Source of a release's chart. `digest` covers its content without handed-off files."""
 
     digest: str

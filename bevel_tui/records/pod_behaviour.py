@@ -64,7 +64,7 @@ class Behaviour:
 
     Kubernetes starts a pod only when its ServiceAccount, mounted ConfigMaps, Secrets and claims exist, so these are
     not repeated here. `workload` and `container` are regular expressions for complete names; the simulation can use
-    the groups of `workload`. `player` is the name of a function in the platform's `simulated.programs`. It reads the
+    the groups of `workload`. `program` is the name of a function in the platform's `simulated.programs`. It reads the
     rendered pod spec and the cluster, writes the same objects as the real container, and fails with the real
     container's message if an input is missing. None: the container only runs.
     """
@@ -72,7 +72,7 @@ class Behaviour:
     kind: WorkloadKind
     workload: str
     container: str
-    player: str | None = None
+    program: str | None = None
     #: nominal seconds until the end (Jobs) or until it is ready (servers), at speed 1
     seconds: float = 1.0
     serves: tuple[ServedPort, ...] = ()
@@ -104,16 +104,16 @@ def describe_pods(version: str, *pods: Behaviour) -> ChartBehaviour:
     return ChartBehaviour(version, pods)
 
 
-def job_container(workload: str, container: str, seconds: float, player: str | None = None) -> Behaviour:
+def job_container(workload: str, container: str, seconds: float, program: str | None = None) -> Behaviour:
     """A container of a Job. ``{release}`` in `workload` stands for the release's name, here and below."""
-    return Behaviour("Job", _pattern(workload), container, player, seconds)
+    return Behaviour("Job", _pattern(workload), container, program, seconds)
 
 
 def init_container(
     workload: str,
     container: str,
     seconds: float,
-    player: str | None = None,
+    program: str | None = None,
     *,
     kind: WorkloadKind = "StatefulSet",
     waits_for: tuple[str, ...] = (),
@@ -121,7 +121,7 @@ def init_container(
 ) -> Behaviour:
     """A container that ends before the other ones start."""
     return Behaviour(
-        kind, _pattern(workload), container, player, seconds, waits_for=waits_for, patience=patience, init=True
+        kind, _pattern(workload), container, program, seconds, waits_for=waits_for, patience=patience, init=True
     )
 
 
@@ -130,14 +130,14 @@ def server_container(
     container: str,
     seconds: float,
     *serves: ServedPort,
-    player: str | None = None,
+    program: str | None = None,
     consensus: Consensus | None = None,
     endorser_line: str = "",
     kind: WorkloadKind = "StatefulSet",
 ) -> Behaviour:
     """A container that keeps running."""
     return Behaviour(
-        kind, _pattern(workload), container, player, seconds, serves, consensus=consensus, endorser_line=endorser_line
+        kind, _pattern(workload), container, program, seconds, serves, consensus=consensus, endorser_line=endorser_line
     )
 
 

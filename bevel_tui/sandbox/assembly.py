@@ -17,7 +17,7 @@ from collections.abc import Mapping, Sequence
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.records.simulation import CONFIGMAP_KEY, CONFIGMAP_NAME, CONFIGMAP_NAMESPACE, Simulation
 from bevel_tui.records.text import address_names
-from bevel_tui.sandbox.apiserver.command_result import Ended
+from bevel_tui.sandbox.apiserver.command_result import CommandResult
 from bevel_tui.sandbox.clock import Clock
 from bevel_tui.sandbox.fake_dns_admin import DnsAdministrator
 from bevel_tui.sandbox.fake_external_dns import FakeExternalDns
@@ -68,7 +68,7 @@ class Descriptions:
             speed=self.world.clock.speed,
             dns=self.world.names.address,
             dial=dict(self.world.dial),
-            external_dns=not self.world.troubles.unannounced(site.name),
+            external_dns=not self.world.active_faults.unannounced(site.name),
         )
         data = {CONFIGMAP_KEY: simulation.model_dump_json(indent=1)}
         config_map = site.view.get("ConfigMap", CONFIGMAP_NAMESPACE, CONFIGMAP_NAME)
@@ -89,7 +89,7 @@ class Descriptions:
         return created_config_map is not None
 
 
-class Conductor:
+class SandboxRuntime:
     """All simulated parts except the API servers. Call `start`, then `stop`."""
 
     def __init__(self, *, speed: float = 1.0, catalogue: Catalogue | None = None, controllers: bool = True) -> None:
@@ -103,7 +103,7 @@ class Conductor:
         self.gateways = Gateways(self.world, self.descriptions.changed)
         self.person = DnsAdministrator(self.world)
         self.external_dns = FakeExternalDns(self.world)
-        self.world.troubles.listeners += [self.descriptions.changed, self.external_dns.changed]
+        self.world.active_faults.listeners += [self.descriptions.changed, self.external_dns.changed]
         self._simulators: list[Simulator] = []
         self._tasks: list[asyncio.Task[None]] = []
 
@@ -135,7 +135,9 @@ class Conductor:
         await asyncio.gather(*(self.descriptions.write(s.site) for s in self._simulators))
         self._tasks = [asyncio.create_task(self.gateways.run()), asyncio.create_task(self.descriptions.run())]
 
-    async def command(self, cluster: str, namespace: str, pod: str, container: str, command: Sequence[str]) -> Ended:
+    async def command(
+        self, cluster: str, namespace: str, pod: str, container: str, command: Sequence[str]
+    ) -> CommandResult:
         """Run a command in a container of a cluster."""
         return await commands.run_command(self.world, cluster, namespace, pod, container, command)
 

@@ -115,7 +115,7 @@ class DnsAdministrator:
 
     async def _type_records(self, domain: str, gateway_addresses: tuple[str, ...], ttl: int) -> None:
         await self.world.clock.sleep(TYPING_SECONDS)
-        while (trouble := self.world.troubles.typing(domain)) is not None:
+        while (trouble := self.world.active_faults.typing(domain)) is not None:
             for name in (domain, f"*.{domain}") if trouble.address else ():
                 self.world.names.set(name, "A", (trouble.address,), ttl=ttl)
             await self.world.clock.sleep(TYPING_SECONDS)

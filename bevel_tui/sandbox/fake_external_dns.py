@@ -91,7 +91,8 @@ class FakeExternalDns:
                 name: service
                 for service in site.view.all("Service")
                 for name in _announced_names(controller, service)
-                if controller.looks_after(name.removeprefix("*.")) and not controller.overlooks(_service_key(service))
+                if controller.manages_domain(name.removeprefix("*."))
+                and not controller.overlooks(_service_key(service))
             }
             created_names = self._made.setdefault(controller.owner, set())
             removes = "sync" in (controller.option("policy") or ("sync",)) and not controller.blind
@@ -107,7 +108,7 @@ class FakeExternalDns:
         if site.name in self._installed or _has_its_own(site):
             controllers = find_controllers(site.view.all("Deployment"))
             return [controller for controller in controllers if controller.ready]
-        if self.world.troubles.unannounced(site.name):
+        if self.world.active_faults.unannounced(site.name):
             return []
         return [
             ExternalDnsController(
@@ -123,7 +124,7 @@ class FakeExternalDns:
         if (names.values(name, "A") and name not in created_names) or owners - {controller.owner, None}:
             return False
         ttl = _record_ttl(service)
-        trouble = self.world.troubles.typing(name.removeprefix("*."))
+        trouble = self.world.active_faults.typing(name.removeprefix("*."))
         if trouble is not None:
             if trouble.address:
                 names.set(name, "A", (trouble.address,), ttl=ttl)

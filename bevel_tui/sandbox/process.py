@@ -40,10 +40,10 @@ class ClusterSpec:
 
 @dataclass(frozen=True, slots=True)
 class RunningSandbox:
-    """A sandbox that runs in this process. Tests use `conductor` to cause faults."""
+    """A sandbox that runs in this process. Tests use `runtime` to cause faults."""
 
     kubeconfig: Path
-    conductor: object = field(repr=False)
+    runtime: object = field(repr=False)
     clusters: dict[str, object] = field(repr=False, default_factory=dict)
 
 
@@ -84,7 +84,7 @@ async def serve(
     """
     from bevel_tui.clusters.kube.client import KubeClient
     from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
-    from bevel_tui.sandbox.assembly import Conductor
+    from bevel_tui.sandbox.assembly import SandboxRuntime
 
     async with AsyncExitStack() as stack:
         try:
@@ -101,21 +101,21 @@ async def serve(
                 clients[name] = await KubeClient.connect(name, str(inner), verify=False)
                 stack.push_async_callback(clients[name].close)
             inner.unlink()
-            conductor = Conductor(speed=speed)
-            conductor.world.certificate_age = certificate_age
-            stack.push_async_callback(conductor.stop)
-            await conductor.start(clients, domains=tuple(domains))
+            runtime = SandboxRuntime(speed=speed)
+            runtime.world.certificate_age = certificate_age
+            stack.push_async_callback(runtime.stop)
+            await runtime.start(clients, domains=tuple(domains))
             for name, server in servers.items():
-                server.commands = partial(conductor.command, name)
-                server.connect_pod = partial(conductor.gateways.connect_pod, name)
+                server.commands = partial(runtime.command, name)
+                server.connect_pod = partial(runtime.gateways.connect_pod, name)
             from bevel_tui.sandbox.faults.inject import activate_fault
 
             for fault in faults:
-                await activate_fault(conductor.world, servers, fault)
+                await activate_fault(runtime.world, servers, fault)
             kubeconfig = write_kubeconfig(servers.values(), folder / "kubeconfig")
         except OSError as error:
             raise BevelError(Code.SANDBOX, f"The sandbox cannot start: {error}") from error
-        yield RunningSandbox(kubeconfig, conductor, dict(servers))
+        yield RunningSandbox(kubeconfig, runtime, dict(servers))
 
 
 async def run_foreground(

@@ -32,10 +32,10 @@ def changes(before: Snapshot, after: Snapshot, was: Diagnosis, now: Diagnosis) -
     return tuple(ChangeEntry(after.taken, cluster, state, text) for cluster, state, text in found)
 
 
-_Told = tuple[str, str, str]
+_ReportedChange = tuple[str, str, str]
 
 
-def _clusters(before: Snapshot, after: Snapshot) -> Iterator[_Told]:
+def _clusters(before: Snapshot, after: Snapshot) -> Iterator[_ReportedChange]:
     for cluster in after.clusters:
         old = before.cluster(cluster.cluster)
         if old is None or old is cluster:
@@ -48,7 +48,7 @@ def _clusters(before: Snapshot, after: Snapshot) -> Iterator[_Told]:
             yield from _objects(old, cluster)
 
 
-def _releases(old: ClusterSnapshot, new: ClusterSnapshot) -> Iterator[_Told]:
+def _releases(old: ClusterSnapshot, new: ClusterSnapshot) -> Iterator[_ReportedChange]:
     was = {(r.namespace, r.name): (r.status, r.revision) for r in old.releases}
     now = {(r.namespace, r.name): (r.status, r.revision) for r in new.releases}
     for key in dict.fromkeys((*was, *now)):
@@ -63,7 +63,7 @@ def _releases(old: ClusterSnapshot, new: ClusterSnapshot) -> Iterator[_Told]:
             yield new.cluster, state, f"{name}: {status}, revision {revision}"
 
 
-def _objects(old: ClusterSnapshot, new: ClusterSnapshot) -> Iterator[_Told]:
+def _objects(old: ClusterSnapshot, new: ClusterSnapshot) -> Iterator[_ReportedChange]:
     for kind in _WATCHED:
         if old.of(kind) is new.of(kind):
             continue
@@ -94,7 +94,7 @@ def _restarts(cluster: ClusterSnapshot) -> dict[str, int]:
     }
 
 
-def _findings(taken: float, was: Diagnosis, now: Diagnosis) -> Iterator[_Told]:
+def _findings(taken: float, was: Diagnosis, now: Diagnosis) -> Iterator[_ReportedChange]:
     before, after = {f.id: f for f in was.roots}, {f.id: f for f in now.roots}
     for key, finding in after.items():
         if key not in before:
@@ -104,7 +104,7 @@ def _findings(taken: float, was: Diagnosis, now: Diagnosis) -> Iterator[_Told]:
             yield finding.cluster, "ok", f"{finding.code} of {finding.kind} {finding.name} is resolved"
 
 
-def _checks(before: Snapshot, after: Snapshot) -> Iterator[_Told]:
+def _checks(before: Snapshot, after: Snapshot) -> Iterator[_ReportedChange]:
     if before.checks is after.checks:
         return
     was = {(c.id, c.cluster, c.target, c.vantage): c.status for c in before.checks}

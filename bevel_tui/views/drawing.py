@@ -97,7 +97,7 @@ class Drawing:
     fills_width: bool = False
 
 
-class Picture(NamedTuple):
+class RenderedDrawing(NamedTuple):
     """The lines of a drawing, and the place of each part as (lines, columns). A cluster comes before its organizations."""
 
     lines: list[Line]
@@ -140,10 +140,10 @@ def name_role(release: str, organization: str) -> str:
     return "CA" if roles[-1] == "ca" else roles[-1]
 
 
-def draw(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None = None) -> Picture:
+def draw(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None = None) -> RenderedDrawing:
     """Lay out the drawing in the middle of the canvas. If even the smallest boxes do not fit, each cluster is one word."""
     if not drawing.clusters:
-        return Picture([], {})
+        return RenderedDrawing([], {})
     if drawing.topics:
         return _draw_topics(drawing, canvas, selected)
     for detail in _Detail:
@@ -154,7 +154,7 @@ def draw(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None = None) 
     return _draw_words(drawing, canvas, selected)
 
 
-def _draw_topics(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> Picture:
+def _draw_topics(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> RenderedDrawing:
     """Boxes if they fit side by side, else a table."""
     if canvas.unicode and len(drawing.clusters) * (_TOPIC_BOX + 1) <= canvas.width:
         picture = _draw_boxes(drawing, canvas.width, _Detail.TOTALS, selected)
@@ -163,7 +163,7 @@ def _draw_topics(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None)
     return _draw_table(drawing, canvas, selected)
 
 
-def _draw_table(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> Picture:
+def _draw_table(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> RenderedDrawing:
     """A row for each cluster and a column for each topic. If rows are left out, the most urgent ones stay."""
 
     def sign(state: str) -> str:
@@ -181,7 +181,7 @@ def _draw_table(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) 
     gap = " " * max(1, min(4, (canvas.width - name_width - 2 - sum(widths.values())) // len(widths)))
     titles = "".join(gap + title.ljust(width) for title, width in widths.items())
     has_names = canvas.width - name_width - 2 - len(titles) >= 18
-    picture = Picture(
+    picture = RenderedDrawing(
         [canvas.fit((" " * (name_width + 2) + titles + (f"{gap}Organizations" if has_names else ""), "dim"))], {}
     )
     for cluster, row in zip(clusters, cells, strict=True):
@@ -204,7 +204,7 @@ def _draw_table(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) 
     return picture
 
 
-def _draw_boxes(drawing: Drawing, width: int, detail: _Detail, selected: DrawingPart | None) -> Picture:
+def _draw_boxes(drawing: Drawing, width: int, detail: _Detail, selected: DrawingPart | None) -> RenderedDrawing:
     clusters = drawing.clusters
     is_pair = len(clusters) == 2 and width >= 2 * _NARROWEST + _ARROWS and not drawing.topics
     gap = _ARROWS if is_pair else 1
@@ -216,7 +216,7 @@ def _draw_boxes(drawing: Drawing, width: int, detail: _Detail, selected: Drawing
     left = max(0, (width - per_row * box_width - gap * (per_row - 1)) // 2)
     rows = [clusters[start : start + per_row] for start in range(0, len(clusters), per_row)]
 
-    picture = Picture([], {})
+    picture = RenderedDrawing([], {})
     for row in rows:
         inner = Canvas(box_width - 4)
         contents = [
@@ -364,9 +364,9 @@ def _list_captions(drawing: Drawing, canvas: Canvas) -> list[Line]:
     return [((" " * ((canvas.width - measure(line)) // 2), ""), *line) for line in captions]
 
 
-def _draw_words(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> Picture:
+def _draw_words(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> RenderedDrawing:
     """Each cluster as its name and nodes, in columns, on as few lines as hold them."""
-    picture, clusters = Picture([], {}), drawing.clusters
+    picture, clusters = RenderedDrawing([], {}), drawing.clusters
     nodes_of = [[node for box in cluster.organizations for node in box.nodes] for cluster in clusters]
     needed = max(cell_len(c.name) + 3 + min(len(nodes), 8) for c, nodes in zip(clusters, nodes_of, strict=True)) + _GAP
     line_count = min(max(1, canvas.height), -(-len(clusters) // max(1, (canvas.width + _GAP) // needed)))

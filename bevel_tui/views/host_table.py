@@ -255,9 +255,9 @@ def explain_row(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
         steps = [words for words, state in zip(done, row.stages, strict=False) if state == "ok"]
         return [*wrap(canvas, sign, (row.host, "bold")), *wrap(canvas, f"  A pod in {origin} {join_words(steps)}.")]
     answers = [check for check in row.checks if check.id == "protocol"]
-    told = [check.summary for check in row.checks if check.id == "tls-handshake" or check.category == "ledger"]
+    summaries = [check.summary for check in row.checks if check.id == "tls-handshake" or check.category == "ledger"]
     sentences = [f"The name resolves to {' '.join(row.addresses)}"] if row.addresses else []
-    sentences += sorted(told, key=lambda summary: summary not in (check.summary for check in answers))
+    sentences += sorted(summaries, key=lambda summary: summary not in (check.summary for check in answers))
     address = answers[0].target if answers else row.host
     text = " ".join(f"{sentence[:1].upper()}{sentence[1:]}." for sentence in sentences)
     return [*wrap(canvas, sign, (address, "bold")), *wrap(canvas, "  ", text)]

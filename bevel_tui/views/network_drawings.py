@@ -31,7 +31,8 @@ def describe_draft(draft: Draft) -> Drawing:
     def judge(*path: str | int) -> str:
         # a missing answer is no error before its question was asked
         is_wrong = any(
-            p.severity == "error" and draft.said(p.path) is not None and len(p.path) > 2 for p in judgement.at(path)
+            p.severity == "error" and draft.find_answer(p.path) is not None and len(p.path) > 2
+            for p in judgement.at(path)
         )
         return "failed" if is_wrong else "planned"
 

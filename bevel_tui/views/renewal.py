@@ -14,7 +14,7 @@ from bevel_tui.views.state_labels import Line
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
 
-_SAID = {
+_SENTENCES = {
     "due": ("due", "", "its certificates expire on {day}"),
     "left": ("not renewed", "yellow", "its certificate expires on {day}"),
     "enrolled": ("enrolled", "", "its Secrets contain new certificates; the node is restarting"),
@@ -34,7 +34,7 @@ _ISSUED = {
 def describe_renewal(one: Renewal) -> Line:
     """The state of one identity, its place, and what the state means."""
     state_text, style, explanation = (
-        _ISSUED.get(one.role, _SAID["enrolled"]) if one.state == "enrolled" else _SAID[one.state]
+        _ISSUED.get(one.role, _SENTENCES["enrolled"]) if one.state == "enrolled" else _SENTENCES[one.state]
     )
     more = f": {one.text}" if one.text else ""
     certificate_place = f"{one.cluster}, {one.organization}: {_ROLES.get(one.role, one.role)} {one.name}"

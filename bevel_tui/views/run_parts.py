@@ -148,8 +148,8 @@ class StepView:
         """One of its objects has another state."""
         key = (event.kind, event.namespace, event.name)
         self.resources[key] = ResourceView(*key, state=event.state, message=event.message, since=event.time)
-        said = f": {event.message}" if event.message else ""
-        self.history.append((event.time, f"{event.kind} {event.name} {event.state}{said}"))
+        suffix = f": {event.message}" if event.message else ""
+        self.history.append((event.time, f"{event.kind} {event.name} {event.state}{suffix}"))
 
     def is_found(self, event: FindingRaised) -> None:
         """Add a finding. It replaces an earlier one about the same object."""

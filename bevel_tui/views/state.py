@@ -319,13 +319,13 @@ class RunView:
 
     def _handoff(self, event: HandoffMoved) -> None:
         held_back = f"; held back: {', '.join(event.stripped)}" if event.stripped else ""
-        said = f"{event.bytes} bytes from {event.source} to {event.target}{held_back}"
-        self._step(event.step, "handoff", event.cluster).history.append((event.time, said))
+        summary = f"{event.bytes} bytes from {event.source} to {event.target}{held_back}"
+        self._step(event.step, "handoff", event.cluster).history.append((event.time, summary))
         self.handoffs.append(event)
 
     def _address(self, event: AddressKnown) -> None:
-        said = f"{event.service} has {', '.join(event.addresses)}"
-        self._step(event.step, "address", event.cluster).history.append((event.time, said))
+        summary = f"{event.service} has {', '.join(event.addresses)}"
+        self._step(event.step, "address", event.cluster).history.append((event.time, summary))
         cluster = self._cluster(event.cluster)
         cluster.addresses, cluster.service = event.addresses, event.service
 

@@ -23,7 +23,7 @@ from pathlib import Path
 
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.garbage_collection import reduce_garbage_collection
-from bevel_tui.sandbox.assembly import Conductor
+from bevel_tui.sandbox.assembly import SandboxRuntime
 from bevel_tui.sandbox.process import save_memory
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 from tests.control_plane.vault_scripts import run_vault_script
@@ -48,12 +48,15 @@ async def play(
         for context in contexts:
             clients[context] = await KubeClient.connect(context, str(kubeconfig))
             stack.push_async_callback(clients[context].close)
-        conductor = Conductor(speed=speed, controllers=False)
+        conductor = SandboxRuntime(speed=speed, controllers=False)
         if vault is not None:
             conductor.world.vault_program = partial(run_vault_script, vault)
         stack.push_async_callback(conductor.stop)
         await conductor.start(clients, domains=tuple(domains))
-        troubles, late = conductor.world.troubles, FaultEffect("pull", "ErrImagePull", "the registry does not answer")
+        troubles, late = (
+            conductor.world.active_faults,
+            FaultEffect("pull", "ErrImagePull", "the registry does not answer"),
+        )
         loop.add_signal_handler(signal.SIGUSR1, troubles.strike, "late-image", late, "*validator-1*")
         loop.add_signal_handler(signal.SIGUSR2, troubles.heal, "late-image")
         print("playing", flush=True)

@@ -31,7 +31,7 @@ from tests.tools import binaries
 
 if TYPE_CHECKING:
     from bevel_tui.sandbox.apiserver import SimulatedCluster
-    from bevel_tui.sandbox.assembly import Conductor
+    from bevel_tui.sandbox.assembly import SandboxRuntime
 
 PRESET, CONTEXT = "fabric-one-cluster", "bevel-east"
 #: seconds until a fault is told, and until nothing is told after its remedy; between two looks
@@ -476,14 +476,14 @@ class Person:
 
         if self.running is None:
             return nothing
-        world = cast("Conductor", self.running.conductor).world
+        world = cast("SandboxRuntime", self.running.runtime).world
         if fault.fault:
             return await activate_fault(world, cast("dict[str, SimulatedCluster]", self.running.clusters), fault.fault)
         if fault.outside:
-            world.troubles.strike(fault.name, *fault.outside)
+            world.active_faults.strike(fault.name, *fault.outside)
 
         async def heal() -> None:
-            world.troubles.heal(fault.name)
+            world.active_faults.heal(fault.name)
 
         return heal
 

@@ -9,7 +9,7 @@ import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.relations.network_presence import may_be_deployed
-from bevel_tui.diagnosis.rules.dependencies import Dependency, Needs
+from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, DependencyNode
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.network_record import CREATED, HOME, founding_name, inventory_name
@@ -112,9 +112,11 @@ def test_deleted_key_explains_the_nodes_of_a_later_release() -> None:
     pod = obj("node-0", "alpha-bes") | {"spec": {}}
     pod["metadata"]["ownerReferences"] = [{"kind": "StatefulSet", "name": "node", "controller": True}]
     cluster = replace(seen.clusters[0], objects={**seen.clusters[0].objects, "Pod": (pod,)})
-    needs = Needs(replace(seen, clusters=(cluster,), networks=(replace(seen.networks[0], steps=(keys, node)),)))
-    assert Dependency("east", "Secret", "alpha-bes", "node-keys") in set(
-        needs.of(Dependency("east", "Pod", "alpha-bes", "node-0"))
+    needs = DependencyGraph(
+        replace(seen, clusters=(cluster,), networks=(replace(seen.networks[0], steps=(keys, node)),))
+    )
+    assert DependencyNode("east", "Secret", "alpha-bes", "node-keys") in set(
+        needs.of(DependencyNode("east", "Pod", "alpha-bes", "node-0"))
     )
 
 

@@ -61,7 +61,7 @@ async def cloud(tmp_path: Path, bevel: Run) -> AsyncIterator[Cloud]:  # noqa: F8
         await KubeClient.connect("MY-EAST", str(running.kubeconfig)) as east,
         await KubeClient.connect("MY-WEST", str(running.kubeconfig)) as west,
     ):
-        running.conductor.world.names.add_address_zone(BALANCER_ZONE)
+        running.runtime.world.names.add_address_zone(BALANCER_ZONE)
         yield Cloud((east, west), running.kubeconfig, bevel)
 
 

@@ -24,7 +24,7 @@ class Scene:
         self.servers: dict[str, SimulatedCluster] = {
             cluster.name: running.clusters[cluster.context] for cluster in network.clusters
         }
-        self.world = running.conductor.world
+        self.world = running.runtime.world
         self.names = self.world.names
         self.ledger = self.world.ledger(Ledger)
 

@@ -14,8 +14,8 @@ from bevel_tui.plan.decide.shared_gateways import merge_ports_and_names
 from bevel_tui.plan.route_chart import list_needs
 from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.ethereum.exposure import find_exposures
-from bevel_tui.reachability.routes.broken_routes import Judge
-from bevel_tui.reachability.routes.objects import Edge
+from bevel_tui.reachability.routes.broken_routes import RouteChecker
+from bevel_tui.reachability.routes.objects import RouteObjects
 from bevel_tui.records.gateways.facts import GATEWAYS, ROUTE_KINDS
 from bevel_tui.records.gateways.listeners import list_missing_listeners, list_refused_listeners
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -40,11 +40,13 @@ def read_edge(network, reason="Accepted"):
             metadata = {**obj["metadata"], "creationTimestamp": "1970-01-01T00:00:01Z"}
             status = {"parents": [{"conditions": [condition]}]}
             objects.setdefault(obj["kind"], []).append({**obj, "metadata": metadata, "status": status})
-    return Edge(network.gateway.type, objects, name="haproxy" if network.gateway.type == "haproxy" else "edge/public")
+    return RouteObjects(
+        network.gateway.type, objects, name="haproxy" if network.gateway.type == "haproxy" else "edge/public"
+    )
 
 
 def judge_routes(network, edge):
-    return [Judge(edge).route(endpoint) for step in list_releases(network) for endpoint in step.endpoints]
+    return [RouteChecker(edge).route(endpoint) for step in list_releases(network) for endpoint in step.endpoints]
 
 
 @pytest.mark.parametrize("gateway", ["haproxy", "gateway-api"])

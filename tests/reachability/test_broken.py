@@ -27,7 +27,7 @@ from bevel_tui.reachability.checks import check_cluster
 from bevel_tui.reachability.dns.answers import Server
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.protocols.dialer import Dialer
-from bevel_tui.reachability.routes.objects import Edge
+from bevel_tui.reachability.routes.objects import RouteObjects
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.gateways.facts import AMBASSADOR_API
 from bevel_tui.records.steps import Endpoint, ObjectRef
@@ -148,9 +148,9 @@ class World:
     async def check(
         self, endpoints: tuple[Endpoint, ...], patience: float = 5.0, retry: float = 0.0
     ) -> list[CheckResult]:
-        async def read() -> Edge:
+        async def read() -> RouteObjects:
             objects = {kind: tuple(items) for kind, items in self.objects.items()}
-            return Edge(self.kind, objects, self.certificates)  # type: ignore[arg-type]
+            return RouteObjects(self.kind, objects, self.certificates)  # type: ignore[arg-type]
 
         resolver = Resolver(self.dialer, authorities=(Server.parse(self.dns.where),), timeout=5.0)
         trust = {e.id: self.pem for e in endpoints if e.trust} if self.trust is None else self.trust

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from bevel_tui.reachability.dns.answers import Server
-from bevel_tui.reachability.dns.query import Wire
-from bevel_tui.reachability.dns.updates import Key, Mark, UpdateError, Updater
+from bevel_tui.reachability.dns.query import DnsClient
+from bevel_tui.reachability.dns.updates import OwnerMark, TsigKey, UpdateError, Updater
 from bevel_tui.reachability.dns_records import records
 from bevel_tui.reachability.protocols.dialer import Dialer
 
@@ -29,12 +29,14 @@ def server(request, real_dns):
 @pytest.fixture
 def updater(server, real_dns):
     return Updater(
-        Dialer({"ns1.example.test:53": server.where}), "ns1.example.test", Key("updater", "hmac-sha256", real_dns.key)
+        Dialer({"ns1.example.test:53": server.where}),
+        "ns1.example.test",
+        TsigKey("updater", "hmac-sha256", real_dns.key),
     )
 
 
 async def answers(server, name: str) -> set[str]:
-    answer = await Wire(Dialer(), 2.0).ask(Server("127.0.0.1", server.port), name)
+    answer = await DnsClient(Dialer(), 2.0).ask(Server("127.0.0.1", server.port), name)
     return {*answer.addresses, *answer.chain}
 
 
@@ -106,7 +108,7 @@ async def test_what_a_person_changed_is_left(server, updater, real_dns):
 
 async def test_a_record_without_our_mark_is_somebodys(real_dns):
     server = real_dns.bind({"example.test": ZONE + "*.east IN A 198.51.100.7\neast IN A 198.51.100.8\n"})
-    updater = Updater(Dialer(), server.where, Key("updater", "hmac-sha256", real_dns.key))
+    updater = Updater(Dialer(), server.where, TsigKey("updater", "hmac-sha256", real_dns.key))
     with pytest.raises(UpdateError) as refused:
         await updater.publish(DOMAIN, FIRST, "n1")
     assert refused.value.problem.code == "update-record-taken"
@@ -115,7 +117,7 @@ async def test_a_record_without_our_mark_is_somebodys(real_dns):
 
 async def test_the_domains_own_name_stays_where_somebody_has_it(real_dns):
     server = real_dns.bind({"example.test": ZONE + "east IN A 198.51.100.8\n"})
-    updater = Updater(Dialer(), server.where, Key("updater", "hmac-sha256", real_dns.key))
+    updater = Updater(Dialer(), server.where, TsigKey("updater", "hmac-sha256", real_dns.key))
     assert (await updater.publish(DOMAIN, FIRST, "n1")).outcome == "created"
     assert await answers(server, DOMAIN) == {"198.51.100.8"}
     assert (await updater.withdraw(DOMAIN, "n1")).outcome == "removed"
@@ -128,7 +130,7 @@ async def test_an_alias_leaves_a_name_that_holds_other_records(real_dns, kind):
     server = getattr(real_dns, kind)(
         {"example.test": ZONE + 'east IN TXT "v=spf1 -all"\neast IN CAA 0 issue "ca.test"\n'}
     )
-    updater = Updater(Dialer(), server.where, Key("updater", "hmac-sha256", real_dns.key))
+    updater = Updater(Dialer(), server.where, TsigKey("updater", "hmac-sha256", real_dns.key))
     assert (await updater.publish(DOMAIN, FIRST, "n1")).outcome == "created"
     assert await answers(server, DOMAIN) == {"203.0.113.10", "2001:db8::10"}
     assert (await updater.publish(DOMAIN, ALIAS, "n1")).outcome == "replaced"
@@ -141,7 +143,7 @@ async def test_an_alias_leaves_a_name_that_holds_other_records(real_dns, kind):
 
 async def test_zone_name_gets_no_cname(real_dns):
     server = real_dns.bind({DOMAIN: ZONE})
-    updater = Updater(Dialer(), server.where, Key("updater", "hmac-sha256", real_dns.key))
+    updater = Updater(Dialer(), server.where, TsigKey("updater", "hmac-sha256", real_dns.key))
     assert (await updater.publish(DOMAIN, ALIAS, "n1")).zone == DOMAIN
     assert await answers(server, f"rpc.{DOMAIN}") == {"lb-1.cloud.test"}
     assert await answers(server, DOMAIN) == set()
@@ -150,9 +152,9 @@ async def test_zone_name_gets_no_cname(real_dns):
 @pytest.mark.parametrize(
     ("key", "code"),
     [
-        (Key("stranger", "hmac-sha256", "c3RyYW5nZXI="), "update-key-unknown"),
-        (Key("updater", "hmac-sha256", "b3RoZXIgc2VjcmV0"), "update-key-wrong"),
-        (Key("updater", "hmac-sha256", "not base64!"), "update-key-invalid"),
+        (TsigKey("stranger", "hmac-sha256", "c3RyYW5nZXI="), "update-key-unknown"),
+        (TsigKey("updater", "hmac-sha256", "b3RoZXIgc2VjcmV0"), "update-key-wrong"),
+        (TsigKey("updater", "hmac-sha256", "not base64!"), "update-key-invalid"),
         (None, "update-refused"),
     ],
     ids=lambda value: value if isinstance(value, str) else "",
@@ -167,7 +169,7 @@ async def test_keys_that_do_not_serve(real_dns, key, code):
 
 
 async def test_servers_that_do_not_serve(real_dns):
-    key = Key("updater", "hmac-sha256", real_dns.key)
+    key = TsigKey("updater", "hmac-sha256", real_dns.key)
     server = real_dns.bind({"elsewhere.test": ZONE})
     for where, code in ((server.where, "update-not-authoritative"), ("127.0.0.1:1", "update-server-silent")):
         with pytest.raises(UpdateError) as refused:
@@ -176,7 +178,7 @@ async def test_servers_that_do_not_serve(real_dns):
 
 
 def test_a_mark_reads_what_it_wrote_and_nothing_else():
-    mark = Mark("n1", "0123456789abcdef", True)
-    assert Mark.parse(f'"{mark.text}"') == mark
-    assert Mark.parse('"heritage=external-dns,external-dns/owner=default"') is None
-    assert Mark.parse('"v=spf1 -all"') is None
+    mark = OwnerMark("n1", "0123456789abcdef", True)
+    assert OwnerMark.parse(f'"{mark.text}"') == mark
+    assert OwnerMark.parse('"heritage=external-dns,external-dns/owner=default"') is None
+    assert OwnerMark.parse('"v=spf1 -all"') is None

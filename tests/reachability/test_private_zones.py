@@ -12,7 +12,7 @@ from bevel_tui.reachability.checks import check_cluster
 from bevel_tui.reachability.dns.answers import Server
 from bevel_tui.reachability.dns.private_zones import PodNames
 from bevel_tui.reachability.dns.resolver import Resolver
-from bevel_tui.reachability.dns.updates import Key, Updater
+from bevel_tui.reachability.dns.updates import TsigKey, Updater
 from bevel_tui.reachability.dns.wait import gate
 from bevel_tui.reachability.dns.zone_changes import read_changes
 from bevel_tui.reachability.dns_records import records
@@ -137,7 +137,9 @@ async def test_the_wait_caches_no_missing_host(cloud):
     wanted = records(domain, [GATEWAY], 300)
     changes = await read_changes(cloud.resolver(), wanted, [GATEWAY])
     assert {(change.zone, change.is_private, change.present) for change in changes} == {(domain, True, ())}
-    await Updater(Dialer(), cloud.private.where, Key("updater", "hmac-sha256", cloud.key)).publish(domain, wanted, "n")
+    await Updater(Dialer(), cloud.private.where, TsigKey("updater", "hmac-sha256", cloud.key)).publish(
+        domain, wanted, "n"
+    )
     assert (await check_domain(cloud.resolver(), domain)).ready
 
 

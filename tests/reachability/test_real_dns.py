@@ -25,7 +25,7 @@ from bevel_tui.reachability.checks import check_cluster
 from bevel_tui.reachability.dns.answers import Server
 from bevel_tui.reachability.dns.explain_wrong_answers import resolver_fault
 from bevel_tui.reachability.dns.resolver import Resolver
-from bevel_tui.reachability.dns.updates import Key, Updater
+from bevel_tui.reachability.dns.updates import TsigKey, Updater
 from bevel_tui.reachability.dns.wait import gate
 from bevel_tui.reachability.dns_records import records
 from bevel_tui.reachability.protocols.dialer import Dialer
@@ -406,7 +406,7 @@ async def test_gate_waits_until_the_secondary_server_is_updated(net, primary):
     name = f"from-{primary}.test"
     domain = f"east.{name}"
     labels = {net.bind: f"a.servers.test ({ONE})", net.knot: f"b.servers.test ({TWO})"}
-    key = Key("updater", "hmac-sha256", net.key)
+    key = TsigKey("updater", "hmac-sha256", net.key)
     resolver = net.resolver()
     seen = []
     async for state in gate(domain, (f"rpc.{domain}",), (GATEWAY,), resolver=resolver, first=0.05, longest=0.05):
@@ -435,7 +435,7 @@ async def test_the_search_for_a_private_zone_hides_no_signed_record(net):
     name, resolver = host("signed", "rpc.west"), net.resolver()
     assert (await resolver.lookup(name)).outcome == "nxdomain"
     assert await resolver.wire.has_signed_gaps(Server(TWO), name)
-    updater = Updater(Dialer(), net.knot.where, Key("updater", "hmac-sha256", net.key))
+    updater = Updater(Dialer(), net.knot.where, TsigKey("updater", "hmac-sha256", net.key))
     await updater.publish("west.signed.test", records("west.signed.test", [GATEWAY], 300), "n1")
     assert net.near.ask(name, "A", recursion=True).answer
 
@@ -443,7 +443,7 @@ async def test_the_search_for_a_private_zone_hides_no_signed_record(net):
 async def publish(net: Internet, domain: str) -> None:
     """The domain's records at both servers."""
     for server in (net.bind, net.knot):
-        updater = Updater(Dialer(), server.where, Key("updater", "hmac-sha256", net.key))
+        updater = Updater(Dialer(), server.where, TsigKey("updater", "hmac-sha256", net.key))
         await updater.publish(domain, records(domain, [GATEWAY], 300), "n1")
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from bevel_tui.reachability.routes.objects import Edge
+from bevel_tui.reachability.routes.objects import RouteObjects
 
 
 @pytest.mark.parametrize(
@@ -24,5 +24,5 @@ def test_an_asterisk_of_an_ingress_stands_for_one_label(pattern: str, host: str,
         "metadata": {"name": "i", "namespace": "n"},
         "spec": {"rules": [{"host": pattern, "http": {"paths": [{"backend": backend}]}}]},
     }
-    edge = Edge("haproxy", {"Ingress": (ingress,)})
+    edge = RouteObjects("haproxy", {"Ingress": (ingress,)})
     assert [route.words for route in edge.routes if route.serves(host)] == (["Ingress n/i"] if found else [])

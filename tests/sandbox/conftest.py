@@ -18,7 +18,7 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.labels import NETWORK
 from bevel_tui.records.steps import ObjectRef, PasswordsStep
 from bevel_tui.sandbox.apiserver import SimulatedCluster
-from bevel_tui.sandbox.assembly import Conductor
+from bevel_tui.sandbox.assembly import SandboxRuntime
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from bevel_tui.sandbox.workloads.service_backends import endpoint_pods
@@ -33,12 +33,12 @@ class Box:
 
     def __init__(
         self,
-        conductor: Conductor,
+        conductor: SandboxRuntime,
         clients: dict[str, KubeClient],
         servers: dict[str, SimulatedCluster],
         kubeconfig: Path,
     ) -> None:
-        self.conductor = conductor
+        self.runtime = conductor
         self.world = conductor.world
         self.clients = clients
         self.servers = servers
@@ -99,7 +99,7 @@ async def running(tmp_path: Path, *names: str, speed: float = SPEED) -> AsyncIte
             stack.push_async_callback(clients[name].close)
             await clients[name].create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "test"}})
         yield Box(
-            cast("Conductor", run.conductor),
+            cast("SandboxRuntime", run.runtime),
             clients,
             cast("dict[str, SimulatedCluster]", run.clusters),
             run.kubeconfig,

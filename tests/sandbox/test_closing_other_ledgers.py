@@ -55,7 +55,7 @@ async def test_closed_corda_keeps_its_stores_and_admits_notaries(tmp_path: Path)
         assert (kept["notary-org0-1-keystore"], kept["org0-database"]) == (b"newpass", b"newdbnm")
         assert min(map(len, (kept["network-admin"], kept["rpc"], *new.values()))) > 30
         assert "network-admin" not in new
-        assert len(running.conductor.world.ledger(Zones).of("east", "org0-ns").notaries) == 2  # type: ignore[attr-defined]
+        assert len(running.runtime.world.ledger(Zones).of("east", "org0-ns").notaries) == 2  # type: ignore[attr-defined]
 
 
 async def test_closed_substrate_still_reports_its_sudo_phrase(tmp_path: Path) -> None:

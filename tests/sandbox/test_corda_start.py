@@ -20,7 +20,7 @@ async def test_slow_nodes_are_neither_killed_nor_checked_early(tmp_path):
     founder = {"name": "org0", "cluster": "east", "corda": {"notaries": 1, "nodes": 1}}
     wanted = network({"type": "corda"}, "ambassador", [founder], clusters=CLUSTERS, probe={"retry": 1})
     async with serve([ClusterSpec("east")], speed=100, state_dir=tmp_path, domains=["east.example.test"]) as running:
-        running.conductor.world.ledger(Zones).start_seconds = 180
+        running.runtime.world.ledger(Zones).start_seconds = 180
         options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False, vantage="here", timeout=120)
         events = [event async for event in api.deploy(wanted, options)]
     results = [event.result for event in events if isinstance(event, CheckDone)]

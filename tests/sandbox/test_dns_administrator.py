@@ -50,7 +50,7 @@ async def test_domains_lead_to_the_gateways_of_their_networks(tmp_path: Path) ->
     gateways = {"fabric-one-cluster": "haproxy", "besu-two-clusters": "ambassador"}
     images = {"haproxy": "quay.io/jcmoraisjr/haproxy-ingress:1", "ambassador": "docker.io/emissaryingress/emissary:4"}
     async with serve([ClusterSpec("bevel-east")], speed=50, state_dir=tmp_path) as running:
-        names = running.conductor.world.names  # type: ignore[attr-defined]
+        names = running.runtime.world.names  # type: ignore[attr-defined]
         async with await KubeClient.connect("bevel-east", str(running.kubeconfig)) as client:
             await client.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE}})
             for gateway, image in images.items():

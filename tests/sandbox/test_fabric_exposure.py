@@ -60,7 +60,7 @@ async def test_closing_removes_all_that_the_checks_report(tmp_path: Path) -> Non
             "ledger-missing-peers",
         }
         ca = await read_secret(kubeconfig, CA_SECRET)
-        database = find_database(running.conductor.world, ca["tls.crt"])  # type: ignore[attr-defined]
+        database = find_database(running.runtime.world, ca["tls.crt"])  # type: ignore[attr-defined]
         assert database.accepts("Admin@port-net", "Admin@port-net-pw")
         strangers, _ = issue_certificate(make_subject("", "Admin@port-net", "admin"), [], ca["tls.crt"], ca["tls.key"])
         database.issued.append(strangers)
@@ -78,7 +78,7 @@ async def test_closing_removes_all_that_the_checks_report(tmp_path: Path) -> Non
         passwords = await read_secret(kubeconfig, "fabric-passwords")
         assert database.accepts("peer2.port-net", passwords["node.peer2"].decode())
 
-        running.conductor.world.clock.speed = 8  # type: ignore[attr-defined]  # an ended Job stays for 60 s of this clock
+        running.runtime.world.clock.speed = 8  # type: ignore[attr-defined]  # an ended Job stays for 60 s of this clock
         issued_count = len(database.issued)
         renewals = [one async for one in api.renew(make_network(peers=3), 400 * 86400.0, kubeconfig=kubeconfig)]
         assert renewals[-1].state == "renewed"

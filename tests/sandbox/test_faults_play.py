@@ -25,7 +25,7 @@ from bevel_tui.diagnosis.rules.failing_containers import FRESH
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.sandbox.assembly import Conductor
+from bevel_tui.sandbox.assembly import SandboxRuntime
 from bevel_tui.sandbox.faults.catalogue import FAULTS
 from bevel_tui.sandbox.faults.cluster_faults import SCRIPTS
 from bevel_tui.sandbox.faults.inject import activate_fault
@@ -357,7 +357,7 @@ async def play_objects(tmp_path: Path, placed: list[Fault], keep: Keep = lambda 
     """Play faults of objects, a namespace each."""
     async with sandbox(tmp_path, "east") as (running, clients):
         client = clients["east"]
-        world = cast("Conductor", running.conductor).world
+        world = cast("SandboxRuntime", running.runtime).world
         servers = cast("Any", running.clusters)
         healers = {fault.name: await activate_fault(world, servers, f"{fault.name}:{fault.name}") for fault in placed}
         spaces = ("well", *(fault.name for fault in placed))
@@ -395,7 +395,7 @@ async def play_clusters(tmp_path: Path, keep: Keep = lambda *_: None) -> None:
     """Play faults of whole clusters, a cluster each."""
     names = [fault.name for fault in CLUSTERS]
     async with sandbox(tmp_path, "well", *names) as (running, clients):
-        world = cast("Conductor", running.conductor).world
+        world = cast("SandboxRuntime", running.runtime).world
         kubeconfig = str(running.kubeconfig)
         servers = cast("Any", running.clusters)
         healers = {name: await activate_fault(world, servers, f"{name}:{name}") for name in sorted(AT_FIRST)}

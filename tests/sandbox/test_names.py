@@ -131,14 +131,14 @@ async def test_real_control_planes_keep_their_controllers(tmp_path: Any) -> None
 
     from bevel_tui.clusters.kube.client import KubeClient
     from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
-    from bevel_tui.sandbox.assembly import Conductor
+    from bevel_tui.sandbox.assembly import SandboxRuntime
 
     async with AsyncExitStack() as stack:
         server = await stack.enter_async_context(SimulatedCluster("real"))
         path = write_kubeconfig([server], tmp_path / "kubeconfig")
         client = await KubeClient.connect("real", str(path))
         stack.push_async_callback(client.close)
-        conductor = Conductor(speed=50, controllers=False)
+        conductor = SandboxRuntime(speed=50, controllers=False)
         await conductor.start({"real": client})
         stack.push_async_callback(conductor.stop)
         spec = {"containers": [{"name": "main", "image": "x"}]}

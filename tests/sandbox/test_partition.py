@@ -29,7 +29,7 @@ async def deploy_and_watch(network, tmp_path):
             await watching.probe()
             assert api.diagnose(watching.now()).findings == ()
             assert all(figures.height is not None and figures.peers for figures in watching.now().ledgers)
-            yield running.conductor.world, watching, options
+            yield running.runtime.world, watching, options
 
 
 def find_line(events):

@@ -14,7 +14,7 @@ from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import read
 from bevel_tui.sandbox.ledgers.substrate.chain import PERIOD
 from bevel_tui.sandbox.ledgers.substrate.programs import is_peer_id, peer_id, public_of, ss58
-from bevel_tui.sandbox.workloads.fake_probe_pod import play
+from bevel_tui.sandbox.workloads.fake_probe_pod import simulate
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
 
 PRESET = "substrate-one-cluster"
@@ -51,7 +51,7 @@ async def look(run: Any, endpoints: list[Any]) -> PodReport:
     """What the simulated probe's log says of the nodes."""
     log: list[str] = []
     arguments = [question.argument for question in health.questions(endpoints)]
-    await play(run.box.world, run.box.world.sites[run.contexts[EAST]], {"args": arguments}, log.append)
+    await simulate(run.box.world, run.box.world.sites[run.contexts[EAST]], {"args": arguments}, log.append)
     return PodReport(EAST, read(log))
 
 

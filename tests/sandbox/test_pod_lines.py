@@ -36,9 +36,9 @@ async def test_lines_arrive_while_the_pod_runs_and_its_job_goes(box: Any) -> Non
     may_go_on = asyncio.Event()
 
     async def count(context: Any) -> None:
-        await context.tell("first\nsecond")
+        await context.log_and_flush("first\nsecond")
         await may_go_on.wait()
-        await context.tell("third")
+        await context.log_and_flush("third")
         await asyncio.Event().wait()
 
     seen = []

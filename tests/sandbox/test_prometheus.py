@@ -82,7 +82,7 @@ def describe_endpoints(site: Any) -> list[dict[str, Any]]:
 @contextlib.asynccontextmanager
 async def pods_on_loopback(sandbox: RunningSandbox, context: str) -> AsyncIterator[int]:
     """Serve the list of endpoints at ``/endpoints``, and the pods at ``/<address of the pod>:<port>/<path>``."""
-    world = sandbox.conductor.world  # type: ignore[attr-defined]
+    world = sandbox.runtime.world  # type: ignore[attr-defined]
     site = world.sites[context]
 
     async def list_endpoints(request: web.Request) -> web.Response:

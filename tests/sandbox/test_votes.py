@@ -35,7 +35,7 @@ def chain() -> Any:
         ledgers={},
         rpc=None,
         tcp_route=None,
-        troubles=SimpleNamespace(listeners=[]),
+        active_faults=SimpleNamespace(listeners=[]),
     )
     nodes = [SimulatedNode(None, {}, key, genesis, ()) for key in keys]  # type: ignore[arg-type]
     return Ledger(world), nodes

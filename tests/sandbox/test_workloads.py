@@ -422,7 +422,7 @@ async def test_services_get_endpoints_and_load_balancers_addresses(box: Box) -> 
 
 
 async def test_a_simulator_that_starts_anew_takes_up_what_runs(box: Box) -> None:
-    from bevel_tui.sandbox.assembly import Conductor
+    from bevel_tui.sandbox.assembly import SandboxRuntime
 
     await box.apply("east", stateful_set(replicas=1))
     await box.until(
@@ -431,8 +431,8 @@ async def test_a_simulator_that_starts_anew_takes_up_what_runs(box: Box) -> None
         lambda: box.state("east", "StatefulSet", "db").get("status", {}).get("readyReplicas") == 1,
     )
     before = box.state("east", "Pod", "db-0")
-    await box.conductor.stop()
-    again = Conductor(speed=50)
+    await box.runtime.stop()
+    again = SandboxRuntime(speed=50)
     await again.start({"east": box.clients["east"]})
     try:
         ref = ObjectRef("apps/v1", "StatefulSet", "db", "test")

@@ -154,4 +154,4 @@ async def at_work(platform: str, clusters: int, loop: VirtualLoop) -> AsyncItera
     async with served as running:
         session = environment(KUBECONFIG=str(running.kubeconfig), KUBECACHEDIR=str(Path("kube-cache").absolute()))
         with session:
-            yield Operator(Shell(loop), running.conductor.world, running.clusters, platform, clusters)  # type: ignore[attr-defined]
+            yield Operator(Shell(loop), running.runtime.world, running.clusters, platform, clusters)  # type: ignore[attr-defined]

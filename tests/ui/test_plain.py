@@ -33,7 +33,7 @@ class Person:
                 return answer
         return default
 
-    def say(self, text: str = "") -> None:
+    def write_line(self, text: str = "") -> None:
         self.heard.append(text)
 
     def choice(self, question: str, choices: Sequence[plain.Choice], default: str) -> str:

@@ -15,7 +15,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.sandbox.assembly import Conductor
+from bevel_tui.sandbox.assembly import SandboxRuntime
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.ui.app import BevelApp
@@ -112,7 +112,7 @@ async def test_what_breaks_is_mended_tried_again_and_reached(tmp_path: Path) -> 
     contexts = [ClusterSpec("bevel-east"), ClusterSpec("bevel-west")]
     domains = ["east.example.test", "west.example.test"]
     async with serve(contexts, speed=SPEED, state_dir=tmp_path, domains=domains) as clusters, person() as ann:
-        world, servers = cast("Conductor", clusters.conductor).world, cast("Any", clusters.clusters)
+        world, servers = cast("SandboxRuntime", clusters.runtime).world, cast("Any", clusters.clusters)
         pull = await activate_fault(world, servers, "image-missing:alpha-bes")
         records = await activate_fault(world, servers, "record-missing")
         run = await ann.deploys("small.yaml", clusters.kubeconfig)
@@ -159,7 +159,7 @@ async def test_what_breaks_is_mended_tried_again_and_reached(tmp_path: Path) -> 
 async def test_cancelling_keeps_or_removes_the_objects_of_the_run(tmp_path: Path) -> None:
     validator = "east/alpha-bes/validator-1"
     async with serve([ClusterSpec("bevel-east")], speed=SPEED, state_dir=tmp_path) as clusters, person() as ann:
-        world, servers = cast("Conductor", clusters.conductor).world, cast("Any", clusters.clusters)
+        world, servers = cast("SandboxRuntime", clusters.runtime).world, cast("Any", clusters.clusters)
         cpu = await activate_fault(world, servers, "no-cpu:*validator-1*")
         first = await ann.deploys("tiny.yaml", clusters.kubeconfig)
         await ann.sees("POD-SCHED-CPU")

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from bevel_tui.clusters.local_networks import find_by_context
-from bevel_tui.clusters.state.find_networks import FoundNetwork, Search, find_networks
+from bevel_tui.clusters.state.find_networks import FoundNetwork, NetworkSearch, find_networks
 from bevel_tui.network import shipped
 from bevel_tui.network.context_option import use_contexts
 from bevel_tui.network.model import Network
@@ -73,7 +73,7 @@ def refuse_mistyped_name(name: str, contexts: Sequence[str], kubeconfig: str | N
         )
 
 
-def _describe_no_network(search: Search, name: str | None) -> NotDeployedError:
+def _describe_no_network(search: NetworkSearch, name: str | None) -> NotDeployedError:
     """Return the error for a search without a result."""
     details = tuple(f"{context}: {reason}" for context, reason in search.failures.items())
     stopped = next(filter(None, map(find_by_context, search.failures)), None)

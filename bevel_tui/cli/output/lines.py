@@ -60,12 +60,12 @@ class LineRenderer(Renderer):
         self.view = RunView()
         self._width = 0
         self._spoken = 0.0
-        self._waiting_said: dict[str, tuple[float, tuple[str, ...]]] = {}
-        self._findings_said: set[tuple[str | None, str, str]] = set()
-        self._warnings_said: set[tuple[str, str, str | None]] = set()
-        self._records_said: dict[tuple[str, str], object] = {}
-        self._servers_said: dict[tuple[str, str], tuple[float, dict[str, str]]] = {}
-        self._say: dict[type, Callable[..., None]] = {
+        self._printed_waits: dict[str, tuple[float, tuple[str, ...]]] = {}
+        self._printed_findings: set[tuple[str | None, str, str]] = set()
+        self._printed_warnings: set[tuple[str, str, str | None]] = set()
+        self._printed_records: dict[tuple[str, str], object] = {}
+        self._printed_servers: dict[tuple[str, str], tuple[float, dict[str, str]]] = {}
+        self._printers: dict[type, Callable[..., None]] = {
             RunStarted: self._run_started,
             StepStarted: self._step_started,
             StepWaiting: lambda event: self._waiting(event.time),
@@ -99,7 +99,7 @@ class LineRenderer(Renderer):
     def handle(self, event: AnyEvent) -> None:
         """Print the event, if it matters."""
         self.view.apply(event)
-        self._say[type(event)](event)
+        self._printers[type(event)](event)
 
     def tick(self, now: float) -> None:
         """Print delayed lines, and that the run continues."""
@@ -166,9 +166,9 @@ class LineRenderer(Renderer):
         for step in self.view.steps.values():
             if step.state != "running" or not step.waiting_for:
                 continue
-            last_printed, last_reasons = self._waiting_said.get(step.id, (float("-inf"), ()))
+            last_printed, last_reasons = self._printed_waits.get(step.id, (float("-inf"), ()))
             if last_reasons != step.waiting_for and now - last_printed >= WAITING_EVERY:
-                self._waiting_said[step.id] = (now, step.waiting_for)
+                self._printed_waits[step.id] = (now, step.waiting_for)
                 self._line(
                     now,
                     step.cluster,
@@ -216,8 +216,8 @@ class LineRenderer(Renderer):
 
     def _dns_waiting(self, event: DnsWaiting) -> None:
         key = (event.cluster, event.domain)
-        if self._records_said.get(key) != event.records:
-            self._records_said[key] = event.records
+        if self._printed_records.get(key) != event.records:
+            self._printed_records[key] = event.records
             self._line(
                 event.time, event.cluster, ("dns", "yellow"), _who_creates(event, event.cluster in self.view.simulated)
             )
@@ -226,9 +226,9 @@ class LineRenderer(Renderer):
             if event.mode == "manual" and event.cluster not in self.view.simulated:
                 forms = ", ".join(form for form in api.dns_forms() if form != "table")
                 self._more(f"for other formats, run in another terminal: bevel-tui dns --preset FILE -o {{{forms}}}")
-        last_printed, last_answers = self._servers_said.get(key, (float("-inf"), {}))
+        last_printed, last_answers = self._printed_servers.get(key, (float("-inf"), {}))
         if last_answers != event.servers and event.time - last_printed >= WAITING_EVERY:
-            self._servers_said[key] = (event.time, event.servers)
+            self._printed_servers[key] = (event.time, event.servers)
             for server, answer in event.servers.items():
                 self._more(f"{server} answers: {answer}")
 
@@ -242,8 +242,8 @@ class LineRenderer(Renderer):
     def _check(self, event: CheckDone) -> None:
         result = event.result
         if result.status == "warning":  # the summary has the remedy and the other targets
-            if (result.cluster, result.id, result.code) not in self._warnings_said:
-                self._warnings_said.add((result.cluster, result.id, result.code))
+            if (result.cluster, result.id, result.code) not in self._printed_warnings:
+                self._printed_warnings.add((result.cluster, result.id, result.code))
                 self._line(event.time, result.cluster, self._state("warning"), f"check {result.id}: {about(result)}")
         elif result.status == "failed":
             self._line(event.time, result.cluster, self._state("failed"), f"check {result.id}: {about(result)}")
@@ -256,16 +256,16 @@ class LineRenderer(Renderer):
 
     def _requeued(self, event: StepRequeued) -> None:
         """Forget earlier problems of a step that is retried, so that they are printed again."""
-        self._findings_said = {
-            printed_finding for printed_finding in self._findings_said if printed_finding[0] != event.step
+        self._printed_findings = {
+            printed_finding for printed_finding in self._printed_findings if printed_finding[0] != event.step
         }
 
     def _finding(self, event: FindingRaised) -> None:
         finding = event.finding
         finding_key = (event.step, finding.severity, finding.cause)
-        if finding_key in self._findings_said:
+        if finding_key in self._printed_findings:
             return
-        self._findings_said.add(finding_key)
+        self._printed_findings.add(finding_key)
         namespace_prefix = f"{finding.namespace}/" if finding.namespace else ""
         text = f"{finding.kind} {namespace_prefix}{finding.name}: {finding.cause} [{finding.code}]"
         self._line(event.time, finding.cluster, self._state(finding.severity), text)

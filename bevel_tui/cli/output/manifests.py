@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from bevel_tui.records.objects import Object
 
 
-class _Dumper(yaml.SafeDumper):
+class _ManifestDumper(yaml.SafeDumper):
     def ignore_aliases(self, data: Any) -> bool:
         return True
 
@@ -33,7 +33,7 @@ def format_manifests(manifests: Sequence[Object]) -> str:
     """YAML documents, each after ``---``."""
     return str(
         yaml.dump_all(
-            manifests, Dumper=_Dumper, sort_keys=False, allow_unicode=True, explicit_start=True, width=1 << 16
+            manifests, Dumper=_ManifestDumper, sort_keys=False, allow_unicode=True, explicit_start=True, width=1 << 16
         )
     )
 

@@ -36,7 +36,7 @@ class Pin:
 
 
 @dataclass(frozen=True, slots=True)
-class Release:
+class BevelRelease:
     """A release of Bevel. `addresses` are URLs of its source archive, in the order to try them."""
 
     tag: str
@@ -45,11 +45,11 @@ class Release:
 
 
 @cache
-def load_release() -> Release:
+def load_release() -> BevelRelease:
     """Return the release that this version of bevel-tui installs."""
     document = json.loads(PINS_FILE.read_bytes())
     charts = {name: Pin(**fields) for name, fields in document["charts"].items()}
-    return Release(document["tag"], document["addresses"], charts)
+    return BevelRelease(document["tag"], document["addresses"], charts)
 
 
 class BevelSource:

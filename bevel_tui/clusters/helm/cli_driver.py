@@ -20,7 +20,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from bevel_tui.clusters.helm.child_process import child_environment, run_child, scratch_prefix, write_private
-from bevel_tui.clusters.helm.driver import Operation, Outcome
+from bevel_tui.clusters.helm.driver import HelmOperation, HelmOutcome
 from bevel_tui.clusters.helm.error_messages import one_line, reason_of, split_stderr
 from bevel_tui.clusters.helm.temporary_kubeconfig import private_kubeconfig
 from bevel_tui.records.errors import BevelError, Code
@@ -89,11 +89,11 @@ class HelmCli:
         environ = os.environ if environ is None else environ
         return cls(binary, await version_of(binary, environ), environ)
 
-    async def run(self, operation: Operation, *, cancel: asyncio.Event | None = None) -> Outcome:
+    async def run(self, operation: HelmOperation, *, cancel: asyncio.Event | None = None) -> HelmOutcome:
         """Carry out one operation; see `HelmDriver`."""
         began = time.monotonic()
         if cancel is not None and cancel.is_set():
-            return Outcome(ok=False, error="cancelled before it started", reason="cancelled")
+            return HelmOutcome(ok=False, error="cancelled before it started", reason="cancelled")
         with tempfile.TemporaryDirectory(prefix=scratch_prefix()) as name:
             folder = Path(name)
             with private_kubeconfig(operation, folder) as kubeconfig:
@@ -101,7 +101,7 @@ class HelmCli:
                 revision = outcome.revision
                 if outcome.ok and operation.verb == "rollback":
                     revision = await self._newest_revision(operation, folder, kubeconfig)
-        return Outcome(
+        return HelmOutcome(
             ok=outcome.ok,
             revision=revision,
             error=outcome.error,
@@ -110,7 +110,7 @@ class HelmCli:
             seconds=time.monotonic() - began,
         )
 
-    async def render(self, operation: Operation) -> str:
+    async def render(self, operation: HelmOperation) -> str:
         """Return the manifests that an install would apply, hooks included. Raises BevelError(CHART_RENDER)."""
         with tempfile.TemporaryDirectory(prefix=scratch_prefix()) as name:
             folder = Path(name)
@@ -130,8 +130,8 @@ class HelmCli:
     # ------------------------------------------------------------ how
 
     async def _carry_out(
-        self, operation: Operation, folder: Path, kubeconfig: Path, cancel: asyncio.Event | None
-    ) -> Outcome:
+        self, operation: HelmOperation, folder: Path, kubeconfig: Path, cancel: asyncio.Event | None
+    ) -> HelmOutcome:
         stopped = asyncio.Event()
         code, out, err = await run_child(
             [str(self.binary), *self._build_arguments(operation, folder, kubeconfig)],
@@ -142,17 +142,17 @@ class HelmCli:
         error, warnings = split_stderr(err)
         if code == 0:
             revision = _REVISION.search(out)
-            return Outcome(ok=True, revision=int(revision[1]) if revision else None, warnings=warnings)
+            return HelmOutcome(ok=True, revision=int(revision[1]) if revision else None, warnings=warnings)
         if stopped.is_set():
-            return Outcome(ok=False, error=error or "cancelled", reason="cancelled", warnings=warnings)
+            return HelmOutcome(ok=False, error=error or "cancelled", reason="cancelled", warnings=warnings)
         if code < 0:
-            return Outcome(
+            return HelmOutcome(
                 ok=False, error=error or f"helm was stopped by signal {-code}", reason="killed", warnings=warnings
             )
         error = error or "; ".join(warnings) or f"helm exited with code {code}"
-        return Outcome(ok=False, error=error, reason=reason_of(error), warnings=warnings)
+        return HelmOutcome(ok=False, error=error, reason=reason_of(error), warnings=warnings)
 
-    def _build_arguments(self, operation: Operation, folder: Path, kubeconfig: Path) -> list[str]:
+    def _build_arguments(self, operation: HelmOperation, folder: Path, kubeconfig: Path) -> list[str]:
         """Return the arguments after the binary. Secrets are only in the values file."""
         verb = operation.verb
         arguments: list[str] = [verb, operation.release]
@@ -174,15 +174,15 @@ class HelmCli:
             arguments.append("--wait=hookOnly")
         return arguments
 
-    def _cluster_arguments(self, operation: Operation, kubeconfig: Path) -> list[str]:
+    def _cluster_arguments(self, operation: HelmOperation, kubeconfig: Path) -> list[str]:
         cluster_options = ["--kubeconfig", str(kubeconfig), "--kube-context", operation.context]
         return [*cluster_options, "--namespace", operation.namespace]
 
-    def _values_arguments(self, operation: Operation, folder: Path) -> list[str]:
+    def _values_arguments(self, operation: HelmOperation, folder: Path) -> list[str]:
         # JSON is valid YAML and needs no quoting rules.
         return ["--values", str(write_private(folder / "values.json", json.dumps(operation.values).encode()))]
 
-    async def _newest_revision(self, operation: Operation, folder: Path, kubeconfig: Path) -> int | None:
+    async def _newest_revision(self, operation: HelmOperation, folder: Path, kubeconfig: Path) -> int | None:
         """Return the revision that a rollback created. `helm rollback` does not print it."""
         arguments = [
             "history",

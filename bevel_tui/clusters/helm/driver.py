@@ -18,7 +18,7 @@ Verb = Literal["install", "upgrade", "uninstall", "rollback"]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Operation:
+class HelmOperation:
     """One Helm operation on one release in one cluster.
 
     `kubeconfig` is the file that has the context; None means the merged files of $KUBECONFIG. `chart` is a prepared
@@ -41,7 +41,7 @@ class Operation:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Outcome:
+class HelmOutcome:
     """Result of an operation. `error` is Helm's message in one line, `reason` its classification:
 
     - render: the chart or its values are wrong
@@ -69,11 +69,11 @@ class HelmDriver(Protocol):
     #: shown to the user, e.g. ``helm 4.3.1 (/usr/local/bin/helm)`` or ``helm-python-sdk 0.2.2 (Helm 4.2.3)``
     name: str
 
-    async def run(self, operation: Operation, *, cancel: asyncio.Event | None = None) -> Outcome:
+    async def run(self, operation: HelmOperation, *, cancel: asyncio.Event | None = None) -> HelmOutcome:
         """Carry out one operation. Setting `cancel` stops it; no object is applied after this method has returned."""
         ...
 
-    async def render(self, operation: Operation) -> str:
+    async def render(self, operation: HelmOperation) -> str:
         """Return the manifests that an install would apply, hooks included. Helm renders them without the cluster.
 
         Raises BevelError(CHART_RENDER).

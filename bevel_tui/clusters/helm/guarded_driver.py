@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 
-from bevel_tui.clusters.helm.driver import HelmDriver, Operation, Outcome
+from bevel_tui.clusters.helm.driver import HelmDriver, HelmOperation, HelmOutcome
 from bevel_tui.records.kubernetes.permit import require_permit
 
 
@@ -18,17 +18,17 @@ class GuardedDriver:
         self._driver = driver
         self.name = driver.name
 
-    async def run(self, operation: Operation, *, cancel: asyncio.Event | None = None) -> Outcome:
+    async def run(self, operation: HelmOperation, *, cancel: asyncio.Event | None = None) -> HelmOutcome:
         """Carry out one operation; see `HelmDriver`. Raises BevelError(DESTRUCTIVE) without a permit."""
         require_permits(operation)
         return await self._driver.run(operation, cancel=cancel)
 
-    async def render(self, operation: Operation) -> str:
+    async def render(self, operation: HelmOperation) -> str:
         """Return the manifests that an install would apply; see `HelmDriver`."""
         return await self._driver.render(operation)
 
 
-def require_permits(operation: Operation) -> None:
+def require_permits(operation: HelmOperation) -> None:
     """Raises BevelError(DESTRUCTIVE) unless the permit in use allows all that an operation may do."""
     subject, place = f"release {operation.release}", (operation.context, operation.namespace)
     if operation.verb in {"install", "upgrade", "rollback"}:

@@ -19,7 +19,7 @@ from bevel_tui.clusters.helm.source_chart import SourceChart
 from bevel_tui.network.model import Charts, ChartSource
 from bevel_tui.records.chart_files import digest
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.located_chart import Located
+from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ReleaseStep
 
@@ -96,10 +96,10 @@ class ReleaseCharts:
             )
         return chart_of(step.chart, step.chart_version, self._manifests(step))
 
-    async def locate(self, step: ReleaseStep) -> Located:
+    async def locate(self, step: ReleaseStep) -> LocatedChart:
         """Find the chart of a release. Raises the same errors as `chart`."""
         chart = await self.chart(step)
-        return Located(chart.digest, chart.source, chart.version, chart.is_placeholder)
+        return LocatedChart(chart.digest, chart.source, chart.version, chart.is_placeholder)
 
     async def prepare(self, step: ReleaseStep, folder: Path, files: Mapping[str, bytes]) -> Path:
         """Write a private archive into `folder` (mode 0700), patched and with `files` in place. Return its path.

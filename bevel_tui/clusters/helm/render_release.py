@@ -8,7 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from bevel_tui.clusters.helm.driver import HelmDriver, Operation
+from bevel_tui.clusters.helm.driver import HelmDriver, HelmOperation
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
 from bevel_tui.plan.running.release_records import objects
 from bevel_tui.records.objects import Object
@@ -25,7 +25,7 @@ async def render_release(step: ReleaseStep, charts: ReleaseCharts, driver: HelmD
     """
     step = replace(step, values=_fill_references(step.values))
     with tempfile.TemporaryDirectory() as folder:
-        operation = Operation(
+        operation = HelmOperation(
             verb="install",
             release=step.release,
             namespace=str(step.namespace),

@@ -22,7 +22,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from bevel_tui.clusters.helm.driver import Operation, Outcome, Reason
+from bevel_tui.clusters.helm.driver import HelmOperation, HelmOutcome, Reason
 from bevel_tui.clusters.helm.error_messages import one_line, reason_of, split_stderr
 from bevel_tui.clusters.helm.sdk_process import SdkProcess, SdkProcesses
 from bevel_tui.clusters.helm.temporary_kubeconfig import private_kubeconfig
@@ -50,11 +50,11 @@ class HelmWorker:
         helm = _HELM.get(version)
         self.name = f"{_PACKAGE} {version}" + (f" (Helm {helm})" if helm else "")
 
-    async def run(self, operation: Operation, *, cancel: asyncio.Event | None = None) -> Outcome:
+    async def run(self, operation: HelmOperation, *, cancel: asyncio.Event | None = None) -> HelmOutcome:
         """Carry out one operation; see `HelmDriver`. Raises BevelError(HELM_MISSING) if the SDK cannot be loaded."""
         began = time.monotonic()
         if cancel is not None and cancel.is_set():
-            return Outcome(ok=False, error="cancelled before it started", reason="cancelled")
+            return HelmOutcome(ok=False, error="cancelled before it started", reason="cancelled")
         request = {
             "verb": operation.verb,
             "release": operation.release,
@@ -83,14 +83,14 @@ class HelmWorker:
                 else "the Helm process exited unexpectedly"
             )
             reason: Reason = "cancelled" if is_cancelled and killed else "killed"
-            return Outcome(ok=False, error=error, reason=reason, warnings=warnings, seconds=seconds)
+            return HelmOutcome(ok=False, error=error, reason=reason, warnings=warnings, seconds=seconds)
         if reply["ok"]:
-            return Outcome(ok=True, revision=reply["revision"], warnings=warnings, seconds=seconds)
+            return HelmOutcome(ok=True, revision=reply["revision"], warnings=warnings, seconds=seconds)
         error = one_line(reply["error"])
         reason = "cancelled" if reply.get("cancelled") else _reason_of(reply, error)
-        return Outcome(ok=False, error=error, reason=reason, warnings=warnings, seconds=seconds)
+        return HelmOutcome(ok=False, error=error, reason=reason, warnings=warnings, seconds=seconds)
 
-    async def render(self, operation: Operation) -> str:
+    async def render(self, operation: HelmOperation) -> str:
         """Return the manifests that an install would apply, hooks included. Raises BevelError(CHART_RENDER)."""
         request = {
             "verb": "render",

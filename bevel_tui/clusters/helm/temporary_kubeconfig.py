@@ -7,14 +7,14 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from bevel_tui.clusters.helm.child_process import write_private
-from bevel_tui.clusters.helm.driver import Operation
+from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.clusters.kube import single_context
 from bevel_tui.clusters.kube.contexts import kubeconfig_paths, read
 from bevel_tui.records.errors import BevelError
 
 
 @contextlib.contextmanager
-def private_kubeconfig(operation: Operation, folder: Path) -> Iterator[Path]:
+def private_kubeconfig(operation: HelmOperation, folder: Path) -> Iterator[Path]:
     """Write the kubeconfig for one operation into a private `folder` and yield its path.
 
     The content comes from the user's current files. If they cannot be read, for example while another program writes

@@ -78,7 +78,7 @@ class Context:
 
 
 @dataclass(frozen=True, slots=True)
-class Hidden:
+class ShadowedContext:
     """A context that merging changes or breaks.
 
     `winner`, an earlier file, has an entry of the same name in `section` (``contexts``, ``clusters``, ``users``), so
@@ -117,7 +117,7 @@ class Kubeconfig:
     #: each entry by section and name
     entries: Mapping[tuple[str, str], dict[str, Any]] = field(default_factory=dict, repr=False)
     #: contexts that merging changes
-    hidden: tuple[Hidden, ...] = ()
+    hidden: tuple[ShadowedContext, ...] = ()
 
     def context(self, name: str) -> Context:
         """Return the context of that name. Raises BevelError(CONTEXT_UNKNOWN) that lists the known contexts."""
@@ -181,7 +181,7 @@ def read(explicit: str | None = None) -> Kubeconfig:
     merged: dict[str, Any] = {"apiVersion": "v1", "kind": "Config", "clusters": [], "users": [], "contexts": []}
     sources: dict[tuple[str, str], Path] = {}
     first_entries: dict[tuple[str, str], dict[str, Any]] = {}
-    hidden: list[Hidden] = []
+    hidden: list[ShadowedContext] = []
     files: list[Path] = []
     current: str | None = None
     for path in kubeconfig_paths(explicit):
@@ -222,14 +222,14 @@ def _find_hidden_contexts(
     first_entries: Mapping[tuple[str, str], dict[str, Any]],
     sources: Mapping[tuple[str, str], Path],
     path: Path,
-) -> Iterator[Hidden]:
+) -> Iterator[ShadowedContext]:
     for (section, name), entry in file_entries.items():
         if section != "contexts":
             continue
         body = entry["context"]
         for key in ((section, name), ("clusters", body.get("cluster") or ""), ("users", body.get("user") or "")):
             if key in file_entries and file_entries[key] != first_entries[key]:
-                yield Hidden(name, path, *key, sources[key])
+                yield ShadowedContext(name, path, *key, sources[key])
                 break
 
 

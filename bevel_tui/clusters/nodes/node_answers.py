@@ -34,7 +34,7 @@ _HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes.fromhex("0000000400
 _AGAIN = 0.5
 
 
-class Reply(NamedTuple):
+class ProgramReply(NamedTuple):
     """The outcome of one request. `page` is the body of a successful HTTP response, and `seconds` the time until the answer."""
 
     state: ProgramState
@@ -50,7 +50,7 @@ class NodeAnswers(NamedTuple):
     figures: tuple[LedgerFigures, ...] = ()
 
 
-async def ask_program(client: KubeClient, namespace: str, pod: str, program: Program, seconds: float) -> Reply:
+async def ask_program(client: KubeClient, namespace: str, pod: str, program: Program, seconds: float) -> ProgramReply:
     """Send one request to a program. It is only ``silent`` if the cluster has forwarded its port and no byte came in `seconds`."""
     async with AsyncExitStack() as stack:
         try:
@@ -58,21 +58,21 @@ async def ask_program(client: KubeClient, namespace: str, pod: str, program: Pro
                 local_port = await stack.enter_async_context(forward_port(client, namespace, pod, program.port))
         except ApiError as error:
             is_denied = error.status == 403
-            return Reply(
+            return ProgramReply(
                 "unasked",
                 f"you lack the right pods/portforward in namespace {namespace}" if is_denied else error.message,
             )
         except (TimeoutError, OSError):
-            return Reply("unasked", f"the cluster did not forward a port within {seconds:g} s")
+            return ProgramReply("unasked", f"the cluster did not forward a port within {seconds:g} s")
         started = _read_waiting_time()
         try:
             page = await _send_request(Target("localhost", local_port, "127.0.0.1", Dialer(), seconds), program)
         except (ProbeError, OSError) as error:
             if isinstance(error, TimeoutError) or (isinstance(error, ProbeError) and error.kind == "timeout"):
-                return Reply("silent", f"no answer on port {program.port} within {seconds:g} s")
+                return ProgramReply("silent", f"no answer on port {program.port} within {seconds:g} s")
             # sandboxed runtimes such as gVisor refuse forwarded ports of programs that work
-            return Reply("unasked", f"the forwarded port {program.port} was closed")
-        return Reply("answers", page=page, seconds=_read_waiting_time() - started)
+            return ProgramReply("unasked", f"the forwarded port {program.port} was closed")
+        return ProgramReply("answers", page=page, seconds=_read_waiting_time() - started)
 
 
 def _read_waiting_time() -> float:
@@ -148,7 +148,7 @@ class _Asker:
         self._limit = asyncio.Semaphore(_AT_ONCE)
         self.figures: dict[str, tuple[LedgerFigures, ...]] = {}
 
-    async def ask(self, state: NodeState, program: Program) -> Reply:
+    async def ask(self, state: NodeState, program: Program) -> ProgramReply:
         node = state.node
         async with self._limit:
             asked = time.time()

@@ -169,7 +169,7 @@ def _hash_json(value: object) -> str:
 # ---------------------------------------------------------------- writing
 
 
-class _Dumper(yaml.SafeDumper):
+class _BundleDumper(yaml.SafeDumper):
     """Writes multi-line texts as such, so that the bundle is readable."""
 
     def ignore_aliases(self, data: Any) -> bool:
@@ -179,7 +179,7 @@ class _Dumper(yaml.SafeDumper):
         super().increase_indent(flow, False)
 
 
-def _represent_text(dumper: _Dumper, value: str) -> yaml.ScalarNode:
+def _represent_text(dumper: _BundleDumper, value: str) -> yaml.ScalarNode:
     """Write a text in block style if this preserves it, else in double quotes, so that no reader interprets it."""
     lines = value.split("\n")
     fit = len(lines) > 1 and all(line.isprintable() and line == line.strip() for line in lines) and lines[0]
@@ -193,7 +193,7 @@ def _choose_quote(value: str) -> str | None:
     return None if plain and isinstance(scalar(value), str) and value[0].isalpha() else '"'
 
 
-_Dumper.add_representer(str, _represent_text)
+_BundleDumper.add_representer(str, _represent_text)
 
 
 def dump(bundle: Bundle) -> str:
@@ -202,7 +202,7 @@ def dump(bundle: Bundle) -> str:
     tree["items"] = [
         {key: value for key, value in item.items() if value not in ([], {}, None)} for item in tree.get("items", [])
     ]
-    return _HEADER + yaml.dump(tree, Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=1_000_000)
+    return _HEADER + yaml.dump(tree, Dumper=_BundleDumper, sort_keys=False, allow_unicode=True, width=1_000_000)
 
 
 def save_bundle(bundle: Bundle, path: Path) -> None:

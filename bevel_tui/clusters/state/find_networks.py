@@ -107,7 +107,7 @@ class FoundNetwork:
         )
 
 
-class Search(NamedTuple):
+class NetworkSearch(NamedTuple):
     """The networks that were found, and the reason for each context that could not be read."""
 
     networks: tuple[FoundNetwork, ...]
@@ -116,7 +116,7 @@ class Search(NamedTuple):
     is_blind: bool
 
 
-async def find_networks(name: str | None, named_contexts: Sequence[str], kubeconfig: str | None) -> Search:
+async def find_networks(name: str | None, named_contexts: Sequence[str], kubeconfig: str | None) -> NetworkSearch:
     """Find the networks of this name (None: all) in the named contexts, or else in all of them.
 
     The other clusters of a network are also searched in the other contexts. Raises BevelError for an unusable kubeconfig
@@ -140,7 +140,7 @@ async def find_networks(name: str | None, named_contexts: Sequence[str], kubecon
             if copy.uid in recorded_uids:
                 networks[0].copies.append(copy)
     reasons = {place.context: reason for place, reason in failures.items()}
-    return Search(tuple(networks), reasons, len(failures) == len(chosen))
+    return NetworkSearch(tuple(networks), reasons, len(failures) == len(chosen))
 
 
 def _add_copy(networks: Iterable[FoundNetwork], name: str, copy: RecordCopy) -> bool:

@@ -16,7 +16,7 @@ from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.contexts import Context, Kubeconfig
 from bevel_tui.clusters.survey import providers
 from bevel_tui.clusters.survey.permissions import find_missing_rights
-from bevel_tui.plan.running.rights import Need, describe_needs
+from bevel_tui.plan.running.rights import Permission, describe_needs
 from bevel_tui.records.errors import REMEDY, BevelError, Code
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_GROUP
 from bevel_tui.records.network_record import HOME
@@ -37,7 +37,7 @@ _INVENTORY = "bevel-tui-"
 
 #: permissions for a deployment into any namespace; `deploy` reviews those of the plan
 NEEDS = tuple(
-    Need(None, group, resource, verb)
+    Permission(None, group, resource, verb)
     for group, resources, verbs in (
         ("", ("namespaces",), ("get", "create")),
         ("", ("secrets", "configmaps", "services", "serviceaccounts", "persistentvolumeclaims"), ("create", "patch")),

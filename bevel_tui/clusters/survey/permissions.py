@@ -10,7 +10,7 @@ import asyncio
 from collections.abc import Iterable
 from typing import Any, Protocol
 
-from bevel_tui.plan.running.rights import Need
+from bevel_tui.plan.running.rights import Permission
 from bevel_tui.records.objects import Object, get_status
 
 #: number of parallel reviews per cluster
@@ -23,17 +23,17 @@ class ReviewClient(Protocol):
     async def create(self, obj: Object) -> dict[str, Any]: ...
 
 
-async def find_missing_rights(client: ReviewClient, needs: Iterable[Need]) -> tuple[Need, ...]:
+async def find_missing_rights(client: ReviewClient, needs: Iterable[Permission]) -> tuple[Permission, ...]:
     """Return the needs that are not allowed, sorted. Raises ApiError if the server does not respond.
 
     The first review checks whether the user may do everything, which is true for most users.
     """
     sorted_needs = sorted(set(needs), key=lambda n: (n.namespace or "", n.group, n.resource, n.verb))
-    if not sorted_needs or await _is_allowed(client, Need(None, "*", "*", "*")):
+    if not sorted_needs or await _is_allowed(client, Permission(None, "*", "*", "*")):
         return ()
     limit = asyncio.Semaphore(_AT_ONCE)
 
-    async def ask(need: Need) -> bool:
+    async def ask(need: Permission) -> bool:
         async with limit:
             return await _is_allowed(client, need)
 
@@ -41,7 +41,9 @@ async def find_missing_rights(client: ReviewClient, needs: Iterable[Need]) -> tu
     full_access = dict(
         zip(
             scopes,
-            await asyncio.gather(*(ask(Need(scope, "*", "*", "*")) if scope else _answer_no() for scope in scopes)),
+            await asyncio.gather(
+                *(ask(Permission(scope, "*", "*", "*")) if scope else _answer_no() for scope in scopes)
+            ),
             strict=True,
         )
     )
@@ -54,7 +56,7 @@ async def _answer_no() -> bool:
     return False
 
 
-async def _is_allowed(client: ReviewClient, need: Need) -> bool:
+async def _is_allowed(client: ReviewClient, need: Permission) -> bool:
     attributes = {"verb": need.verb, "group": need.group, "resource": need.resource}
     if need.namespace is not None:
         attributes["namespace"] = need.namespace

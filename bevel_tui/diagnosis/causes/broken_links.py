@@ -16,7 +16,7 @@ from bevel_tui.diagnosis.command_effects import find_effect
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import BrokenLink, Health
 from bevel_tui.diagnosis.logs.log_lines import find_age, is_error, is_failure
-from bevel_tui.diagnosis.rules.dependencies import Dependency, Needs, locate_finding, parse_key
+from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, DependencyNode, locate_finding, parse_key
 from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, report_unreached_pod
 from bevel_tui.diagnosis.rules.reachability import choose_finding_code
 from bevel_tui.records.findings import Finding
@@ -67,7 +67,9 @@ def is_past_complaint(snapshot: Snapshot, finding: Finding) -> bool:
     return is_old and has_working_nodes and not (health.stopped or health.cuts)
 
 
-def link_by_health(needs: Needs, findings: Mapping[str, Finding], outages: Iterable[Finding]) -> dict[str, Finding]:
+def link_by_health(
+    needs: DependencyGraph, findings: Mapping[str, Finding], outages: Iterable[Finding]
+) -> dict[str, Finding]:
     """Return the linked `findings` by id, together with the `outages`, which have one of the `NETWORK_CODES`."""
     linked, outages = dict(findings), tuple(outages)
     for hang in [finding for finding in linked.values() if finding.code == HUNG]:
@@ -97,7 +99,7 @@ def link_by_health(needs: Needs, findings: Mapping[str, Finding], outages: Itera
     return linked
 
 
-def list_causes_on_paths(needs: Needs, findings: Mapping[str, Finding]) -> frozenset[str]:
+def list_causes_on_paths(needs: DependencyGraph, findings: Mapping[str, Finding]) -> frozenset[str]:
     """The ids of the root causes that have broken a link of a ledger."""
     links = (one for network in needs.snapshot.networks for one in judge_health(needs.snapshot, network).broken_links)
     causes = [cause for one in links if (cause := _find_cause(needs, findings, one))]
@@ -137,7 +139,11 @@ def _link_unreached_pod(
 
 
 def _link_outages(
-    needs: Needs, linked: dict[str, Finding], network: NetworkFacts, health: Health, outages: Mapping[str, Finding]
+    needs: DependencyGraph,
+    linked: dict[str, Finding],
+    network: NetworkFacts,
+    health: Health,
+    outages: Mapping[str, Finding],
 ) -> Finding | None:
     """Add the findings about a whole network. Returns the one that explains the complaints of its nodes, if there is one."""
     own = [finding for finding in linked.values() if _belongs_to(network, finding)]
@@ -176,7 +182,7 @@ def _set_cause(linked: dict[str, Finding], finding: Finding, cause: Finding | No
     linked[finding.id] = linked[finding.id].model_copy(update={"caused_by": cause.id if cause else None})
 
 
-def _find_cause(needs: Needs, findings: Mapping[str, Finding], broken: BrokenLink) -> Finding | None:
+def _find_cause(needs: DependencyGraph, findings: Mapping[str, Finding], broken: BrokenLink) -> Finding | None:
     """The root cause of a broken link. None if only a complaint describes it, or if it is a normal wait."""
     state = broken.state
     if broken.check is not None:
@@ -206,13 +212,15 @@ def _find_root(findings: Mapping[str, Finding], finding: Finding) -> Finding:
     return finding
 
 
-def _list_blamed(needs: Needs, findings: Mapping[str, Finding], dependencies: list[Dependency]) -> list[Finding]:
+def _list_blamed(
+    needs: DependencyGraph, findings: Mapping[str, Finding], dependencies: list[DependencyNode]
+) -> list[Finding]:
     """The problems of workloads and of what they depend on, the closest first."""
     for _ in range(_FAR):
         dependencies = list(
             dict.fromkeys([*dependencies, *(need for dependency in dependencies for need in needs.of(dependency))])
         )
-    by_dependency: dict[Dependency, Finding] = {}
+    by_dependency: dict[DependencyNode, Finding] = {}
     for finding in findings.values():
         for key in finding.blames if finding.kind == "Node" else ():
             by_dependency.setdefault(parse_key(finding.cluster, key), finding)
@@ -225,7 +233,9 @@ def _list_blamed(needs: Needs, findings: Mapping[str, Finding], dependencies: li
     ]
 
 
-def _list_obstacles(needs: Needs, network: NetworkFacts, health: Health, findings: Iterable[Finding]) -> list[Finding]:
+def _list_obstacles(
+    needs: DependencyGraph, network: NetworkFacts, health: Health, findings: Iterable[Finding]
+) -> list[Finding]:
     """The errors on the way to the nodes, in the separated clusters if there are any."""
     clusters = {cluster for cut in health.cuts for cluster in cut} or set(network.clusters)
     hosts = {e.host for s in health.nodes for e in network.list_endpoints(s.node.organization, s.node.release)}

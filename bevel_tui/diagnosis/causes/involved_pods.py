@@ -6,7 +6,7 @@ from collections import deque
 from collections.abc import Iterator
 
 from bevel_tui.diagnosis.causes.server_lookup import find_gateways, find_servers, is_failing_client, list_other_programs
-from bevel_tui.diagnosis.rules.dependencies import ROUTES, Dependency, Needs, locate_finding
+from bevel_tui.diagnosis.rules.dependencies import ROUTES, DependencyGraph, DependencyNode, locate_finding
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Object, get_name, get_namespace
 from bevel_tui.records.snapshot import Snapshot
@@ -15,7 +15,9 @@ from bevel_tui.records.snapshot import Snapshot
 _PATH = frozenset({"Host", "Ledger", "Service", *ROUTES})
 
 
-def find_involved_pods(snapshot: Snapshot, needs: Needs, finding: Finding) -> Iterator[tuple[Dependency, Object]]:
+def find_involved_pods(
+    snapshot: Snapshot, needs: DependencyGraph, finding: Finding
+) -> Iterator[tuple[DependencyNode, Object]]:
     """Yield the running pods that may know more about a problem: those behind an address or node, and the servers of a client."""
     if finding.kind in {"Host", "Ledger"}:
         yield from find_pods_behind(snapshot, needs, finding)
@@ -28,10 +30,12 @@ def find_involved_pods(snapshot: Snapshot, needs: Needs, finding: Finding) -> It
     for dependency in needs.list_ledger_pods(locate_finding(finding)):
         pods += list_other_programs(cluster, cluster.find("Pod", dependency.namespace, dependency.name) or {})
     for pod in pods:
-        yield Dependency(finding.cluster, "Pod", get_namespace(pod) or "", get_name(pod)), pod
+        yield DependencyNode(finding.cluster, "Pod", get_namespace(pod) or "", get_name(pod)), pod
 
 
-def find_pods_behind(snapshot: Snapshot, needs: Needs, finding: Finding) -> Iterator[tuple[Dependency, Object]]:
+def find_pods_behind(
+    snapshot: Snapshot, needs: DependencyGraph, finding: Finding
+) -> Iterator[tuple[DependencyNode, Object]]:
     """Yield the pods to which an address leads, or in which a ledger node runs. Other nodes of the ledger do not count."""
     queue = deque([locate_finding(finding)])
     visited = set(queue)

@@ -26,7 +26,7 @@ from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.log_topics import mentions_network
 from bevel_tui.diagnosis.messages.main_error import find_main_error
 from bevel_tui.diagnosis.object_fields import quote
-from bevel_tui.diagnosis.rules.dependencies import Needs, locate_finding
+from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, locate_finding
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 
@@ -45,7 +45,7 @@ _EXPLAINING_LOGS: dict[str | None, re.Pattern[str] | None] = {
 }
 
 
-def is_noise_for(needs: Needs, candidate: Finding, problem: Finding) -> bool:
+def is_noise_for(needs: DependencyGraph, candidate: Finding, problem: Finding) -> bool:
     """Whether a finding about a log does not explain a problem."""
     if candidate.code != "POD-LOG":
         return False
@@ -75,7 +75,7 @@ def _is_single_remark(line: str) -> bool:
     return is_single_warning(line)
 
 
-def _is_contradicted(needs: Needs, log: Finding, failure: Finding) -> bool:
+def _is_contradicted(needs: DependencyGraph, log: Finding, failure: Finding) -> bool:
     """Whether a failed check rules out a log: by its code, by not coming as far as this pod, or by reaching a backend that was down."""
     if failure.facts.check_code in _EXPLAINING_LOGS:
         topic = _EXPLAINING_LOGS[failure.facts.check_code]
@@ -90,7 +90,9 @@ def is_about_lost_backend(finding: Finding) -> bool:
     return finding.code == "POD-LOG" and _LOST_BACKEND.search(find_main_error(finding.evidence)) is not None
 
 
-def add_other_logs(needs: Needs, findings: Sequence[Finding], unreported_logs: Iterable[Finding]) -> Iterator[Finding]:
+def add_other_logs(
+    needs: DependencyGraph, findings: Sequence[Finding], unreported_logs: Iterable[Finding]
+) -> Iterator[Finding]:
     """Add the errors in `unreported_logs` (POD-LOG) to the first root cause of their cluster that is a log or a failed check."""
     logs_by_cluster: dict[str, list[Finding]] = {}
     for log in sorted(unreported_logs, key=lambda each: (min(map(read_level, each.evidence)), each.id)):
@@ -108,7 +110,7 @@ def add_other_logs(needs: Needs, findings: Sequence[Finding], unreported_logs: I
             yield finding
 
 
-def _is_worth_quoting(needs: Needs, log: Finding, problems: list[Finding]) -> bool:
+def _is_worth_quoting(needs: DependencyGraph, log: Finding, problems: list[Finding]) -> bool:
     is_contradicted = any(_is_contradicted(needs, log, problem) for problem in problems)
     return not is_contradicted and not _is_startup_noise(needs.snapshot, log)
 

@@ -14,7 +14,7 @@ from bevel_tui.diagnosis.logs.log_lines import is_complaint, is_probe, mask_numb
 from bevel_tui.diagnosis.messages.log_topics import is_about_other_namespace
 from bevel_tui.diagnosis.messages.quoted_message import read_complaint
 from bevel_tui.diagnosis.object_fields import containers, quote, read_scope_settings, workload_of
-from bevel_tui.diagnosis.rules.dependencies import Dependency, Needs
+from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, DependencyNode
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Object, get_name, get_namespace, get_spec
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
@@ -27,7 +27,7 @@ _WITHOUT_REASON = frozenset({"CHANGED", "SHARED"})
 
 def add_evidence(snapshot: Snapshot, findings: Sequence[Finding]) -> Iterator[Finding]:
     """Yield the findings. The first root causes that lack a reason or a remedy have more evidence."""
-    needs = Needs(snapshot)
+    needs = DependencyGraph(snapshot)
     open_roots = {root.id for root in islice(filter(_is_open_root, findings), _ROOTS)}
     for finding in findings:
         if finding.id not in open_roots:
@@ -44,7 +44,7 @@ def _is_open_root(finding: Finding) -> bool:
     return finding.caused_by is None and (lacks_remedy(finding) or finding.code in _WITHOUT_REASON or is_symptom)
 
 
-def _collect_lines(needs: Needs, problems: Sequence[Finding]) -> Iterator[str]:
+def _collect_lines(needs: DependencyGraph, problems: Sequence[Finding]) -> Iterator[str]:
     """Yield the new lines and the settings of the pods of a root cause, which is the first problem, and of its consequences."""
     known_lines = {mask_numbers(line) for line in problems[0].evidence}
     shown_pods = 0
@@ -58,15 +58,15 @@ def _collect_lines(needs: Needs, problems: Sequence[Finding]) -> Iterator[str]:
             return
 
 
-def _list_pods(needs: Needs, problems: Sequence[Finding]) -> Iterator[tuple[ClusterSnapshot, Object, bool]]:
+def _list_pods(needs: DependencyGraph, problems: Sequence[Finding]) -> Iterator[tuple[ClusterSnapshot, Object, bool]]:
     """Yield each involved pod once, after its cluster, and with whether it is the pod of a problem itself."""
-    visited_pods: set[Dependency] = set()
+    visited_pods: set[DependencyNode] = set()
     for problem in problems:
         pods = dict(find_involved_pods(needs.snapshot, needs, problem))
         own_cluster = needs.snapshot.cluster(problem.cluster)
         own_pod = read_complaint(own_cluster, problem, "").pod if own_cluster else None
         if own_pod is not None:
-            pods = {Dependency(problem.cluster, "Pod", problem.namespace or "", get_name(own_pod)): own_pod, **pods}
+            pods = {DependencyNode(problem.cluster, "Pod", problem.namespace or "", get_name(own_pod)): own_pod, **pods}
         for dependency, pod in pods.items():
             cluster = needs.snapshot.cluster(dependency.cluster)
             if cluster is not None and dependency not in visited_pods:

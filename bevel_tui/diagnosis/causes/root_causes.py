@@ -28,7 +28,7 @@ from bevel_tui.diagnosis.finding import get_advice, lacks_remedy, replace_remedy
 from bevel_tui.diagnosis.logs.log_lines import split_count
 from bevel_tui.diagnosis.messages.failed_connections import find_failed_lookup
 from bevel_tui.diagnosis.rules.all_rules import is_possible_cause
-from bevel_tui.diagnosis.rules.dependencies import Dependency, Needs, locate_finding, parse_key
+from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, DependencyNode, locate_finding, parse_key
 from bevel_tui.diagnosis.rules.fallback_rules import CODES as UNNAMED
 from bevel_tui.diagnosis.rules.outages import OUTAGE, PARTITION
 from bevel_tui.records.findings import Diagnosis, Finding
@@ -37,7 +37,7 @@ from bevel_tui.records.snapshot import Snapshot
 #: maximum number of dependencies between a problem and its cause
 _FAR = 12
 #: groups with messages of a registry, a script or the API server, which a node's state does not explain
-_SAID = {"images", "configuration", "vault", "scripts"}
+_NODE_INDEPENDENT_GROUPS = {"images", "configuration", "vault", "scripts"}
 #: exceptions: connections that fail if the node has no network
 _CUT_OFF = {"POD-IMG-TIMEOUT", "VLT-NET", "POD-EGRESS", "POD-CONNECT", "POD-RESOLVE"}
 GRAVITY = {"error": 0, "warning": 1, "info": 2}
@@ -63,14 +63,14 @@ def link_causes(snapshot: Snapshot, found: Iterable[Finding]) -> Diagnosis:
         if not is_past_complaint(snapshot, finding):
             unique.setdefault(finding.id, finding)
     outages = [unique.pop(key) for key in tuple(unique) if unique[key].code in NETWORK_CODES]
-    findings_by_subject: dict[Dependency, list[Finding]] = {}
+    findings_by_subject: dict[DependencyNode, list[Finding]] = {}
     for finding in unique.values():
         findings_by_subject.setdefault(locate_finding(finding), []).append(finding)
         for node_key in finding.blames if finding.kind == "Node" else ():  # nodes with the same problem share a finding
             findings_by_subject.setdefault(parse_key(finding.cluster, node_key), []).append(finding)
     for several in findings_by_subject.values():
         several.sort(key=_rank_finding)
-    needs = Needs(snapshot)
+    needs = DependencyGraph(snapshot)
     causes: dict[str, str] = {}
     has_last_resort = any(finding.code in LAST_RESORT for finding in unique.values())
     for finding in sorted(unique.values(), key=_rank_finding):
@@ -157,7 +157,7 @@ def _raise_warnings(findings_by_id: dict[str, Finding]) -> dict[str, Finding]:
 
 
 def _repeats_other_finding(
-    finding: Finding, findings_by_subject: dict[Dependency, list[Finding]], causes: dict[str, str]
+    finding: Finding, findings_by_subject: dict[DependencyNode, list[Finding]], causes: dict[str, str]
 ) -> bool:
     """Whether a finding with the cluster's own message repeats the finding of a specific rule."""
     return finding.id in causes or any(
@@ -194,8 +194,8 @@ _EXPLAINED = frozenset(
 
 def _find_cause(
     finding: Finding,
-    findings_by_subject: dict[Dependency, list[Finding]],
-    needs: Needs,
+    findings_by_subject: dict[DependencyNode, list[Finding]],
+    needs: DependencyGraph,
     causes: dict[str, str],
     *,
     has_last_resort: bool,
@@ -214,8 +214,8 @@ def _find_cause(
 
 def _search_cause(
     finding: Finding,
-    findings_by_subject: dict[Dependency, list[Finding]],
-    needs: Needs,
+    findings_by_subject: dict[DependencyNode, list[Finding]],
+    needs: DependencyGraph,
     causes: dict[str, str],
     *,
     is_last: bool,
@@ -230,7 +230,7 @@ def _search_cause(
             and not _has_cause(candidate.id, finding.id, causes)
         ):
             return candidate
-    ignores_nodes = BY_CODE[finding.code].group in _SAID and finding.code not in _CUT_OFF
+    ignores_nodes = BY_CODE[finding.code].group in _NODE_INDEPENDENT_GROUPS and finding.code not in _CUT_OFF
     first = _possible_causes(finding, here, needs)
     if finding.code in _OWN:
         first = takewhile(lambda dependency: dependency.kind != "Ledger", first)
@@ -286,7 +286,7 @@ def _can_explain(candidate: Finding, finding: Finding) -> bool:
     return rank_as_cause(candidate.code) <= rank_as_cause(finding.code) and candidate.code != "LEDGER-GENESIS"
 
 
-def _possible_causes(finding: Finding, here: Dependency, needs: Needs) -> Iterator[Dependency]:
+def _possible_causes(finding: Finding, here: DependencyNode, needs: DependencyGraph) -> Iterator[DependencyNode]:
     """The objects that the finding blames, the dependencies of its object, the source of a volume, and the DNS server if a
     lookup has failed."""
     for blamed in finding.blames:
@@ -307,7 +307,7 @@ def _has_cause(start: str, goal: str, causes: dict[str, str]) -> bool:
     return False
 
 
-def order_findings(needs: Needs, findings_by_id: dict[str, Finding]) -> Iterator[Finding]:
+def order_findings(needs: DependencyGraph, findings_by_id: dict[str, Finding]) -> Iterator[Finding]:
     """Yield each root cause, followed by its consequences."""
     on_paths = list_causes_on_paths(needs, findings_by_id)
     under: dict[str | None, list[Finding]] = {}

@@ -25,7 +25,7 @@ STUCK = 3.0
 _FAR_BEHIND = 3
 
 
-class Report(NamedTuple):
+class NodeReport(NamedTuple):
     """A node, and what it says about one channel."""
 
     source: NodeState
@@ -37,23 +37,23 @@ class Report(NamedTuple):
         return self.source.settled <= self.figures.asked
 
 
-def list_reports(states: Sequence[NodeState], channel: str) -> list[Report]:
+def list_reports(states: Sequence[NodeState], channel: str) -> list[NodeReport]:
     """The nodes that report on a channel."""
-    return [Report(state, figures) for state in states if (figures := state.find_figures(channel))]
+    return [NodeReport(state, figures) for state in states if (figures := state.find_figures(channel))]
 
 
-def list_peer_reports(states: Sequence[NodeState], channel: str) -> list[Report]:
+def list_peer_reports(states: Sequence[NodeState], channel: str) -> list[NodeReport]:
     """The nodes that count their peers. Voters with a leader only count each other, and are left out."""
     reports = list_reports(states, channel)
     return [report for report in reports if report.figures.has_leader is None and report.figures.peers is not None]
 
 
-def count_seen(reports: Sequence[Report]) -> int:
+def count_seen(reports: Sequence[NodeReport]) -> int:
     """The most nodes that one of these sees, itself included."""
     return max(((report.figures.peers or 0) + 1 for report in reports), default=0)
 
 
-def list_missed(group: Sequence[Report], outsiders: Sequence[NodeState]) -> list[NodeState]:
+def list_missed(group: Sequence[NodeReport], outsiders: Sequence[NodeState]) -> list[NodeState]:
     """The `outsiders` that a group should see, if it sees only itself. Otherwise none."""
     if not any(report.is_settled for report in group) or count_seen(group) > len(group):
         return []
@@ -61,7 +61,7 @@ def list_missed(group: Sequence[Report], outsiders: Sequence[NodeState]) -> list
     return [outsider for outsider in outsiders if outsider.settled <= asked]
 
 
-def read_block_age(snapshot: Snapshot, report: Report) -> float | None:
+def read_block_age(snapshot: Snapshot, report: NodeReport) -> float | None:
     """A block's time is that of a cluster. If the clock of this machine is ahead, the block is younger than it seems."""
     cluster, age = snapshot.cluster(report.source.cluster), report.figures.block_age
     skew = cluster.access.skew if cluster is not None else None
@@ -81,7 +81,7 @@ def _count_gap(figures: LedgerFigures, states: Sequence[NodeState]) -> int:
 
 def stays_behind(snapshot: Snapshot, shape: LedgerShape, state: NodeState, states: Sequence[NodeState]) -> bool:
     """Whether a node lacks blocks that others have, and gets no new ones."""
-    for report in (Report(state, figures) for figures in state.figures):
+    for report in (NodeReport(state, figures) for figures in state.figures):
         if shape.metrics is None or not report.is_settled:
             continue
         if shape.metrics.block_period:
@@ -103,7 +103,7 @@ def is_catching_up(snapshot: Snapshot, shape: LedgerShape, state: NodeState, sta
     if shape.metrics is None or shape.metrics.tolerated_lag is None or figures is None or not figures.peers:
         return False
     # nodes are read at different moments, so a gap alone proves nothing
-    is_late = (read_block_age(snapshot, Report(state, figures)) or 0.0) > shape.metrics.block_period + LATENESS
+    is_late = (read_block_age(snapshot, NodeReport(state, figures)) or 0.0) > shape.metrics.block_period + LATENESS
     return is_late and _count_gap(figures, states) > shape.metrics.tolerated_lag
 
 
@@ -207,7 +207,7 @@ def _find_among_voters(states: Sequence[NodeState], consensus: Service) -> Itera
     voters = [report for report in list_reports(states, consensus.channel) if report.figures.has_leader is not None]
     if not all(report.is_settled for report in voters) or not consensus.quorum.is_met({r.source.node for r in voters}):
         return
-    by_cluster: dict[str, list[Report]] = {}
+    by_cluster: dict[str, list[NodeReport]] = {}
     for report in voters:
         by_cluster.setdefault(report.source.cluster, []).append(report)
     led = {name for name, local in by_cluster.items() if any(report.figures.has_leader for report in local)}

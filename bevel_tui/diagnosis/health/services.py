@@ -19,7 +19,7 @@ from bevel_tui.diagnosis.health.model import (
 )
 from bevel_tui.diagnosis.health.partitions import (
     LATENESS,
-    Report,
+    NodeReport,
     count_seen,
     describe_cuts,
     describe_unreached,
@@ -172,7 +172,9 @@ class ServiceJudge:
             return ""
         return f", and its quorum needs voters that are not in the preset ({join_names(service.strangers)})"
 
-    def _list_sure(self, own: Sequence[Report], reports: Sequence[Report], peers: list[LedgerNode]) -> set[LedgerNode]:
+    def _list_sure(
+        self, own: Sequence[NodeReport], reports: Sequence[NodeReport], peers: list[LedgerNode]
+    ) -> set[LedgerNode]:
         """The servers that answer, and the peers of which an organization surely sees one for each of their organizations."""
         missed_count = len(peers) - count_seen(own)
         sure = {node for node in self._ready if node.role != "peer"} | {report.source.node for report in own}

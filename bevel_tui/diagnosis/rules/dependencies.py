@@ -55,7 +55,7 @@ _ABOUT_ONE_POD = re.compile(r'"pod": ?["{]', re.IGNORECASE)
 _DATA_SOURCE = re.compile(r"DataSource Type (?P<kind>\w+) by Name (?P<name>[\w.-]+)")
 
 
-class Dependency(NamedTuple):
+class DependencyNode(NamedTuple):
     """An object, or an item that is not a Kubernetes object: ``Release``, ``Host``, ``Vault``, ``Cluster``.
     `namespace` is empty if it has none."""
 
@@ -65,22 +65,22 @@ class Dependency(NamedTuple):
     name: str
 
 
-def parse_key(cluster: str, key: str) -> Dependency:
+def parse_key(cluster: str, key: str) -> DependencyNode:
     """Parse ``Kind/namespace/name``, the format in findings and plans. The prefix ``@cluster/`` refers to another
     cluster."""
     if key.startswith("@"):
         cluster, _, key = key[1:].partition("/")
     kind, _, namespace_and_name = key.partition("/")
     key_namespace, _, key_name = namespace_and_name.partition("/")
-    return Dependency(cluster, kind, key_namespace, key_name)
+    return DependencyNode(cluster, kind, key_namespace, key_name)
 
 
-def locate_finding(finding: Finding) -> Dependency:
+def locate_finding(finding: Finding) -> DependencyNode:
     """The thing that a finding is about."""
-    return Dependency(finding.cluster, finding.kind, finding.namespace or "", finding.name)
+    return DependencyNode(finding.cluster, finding.kind, finding.namespace or "", finding.name)
 
 
-def locate_node(snapshot: Snapshot, endpoint: PlannedEndpoint) -> Dependency:
+def locate_node(snapshot: Snapshot, endpoint: PlannedEndpoint) -> DependencyNode:
     """The ledger node behind an endpoint. It has a namespace only if another organization in its cluster uses the same name."""
     if "namespaces of nodes" not in snapshot.memo:
         index: dict[tuple[str, str], set[str]] = {}
@@ -88,15 +88,17 @@ def locate_node(snapshot: Snapshot, endpoint: PlannedEndpoint) -> Dependency:
             index.setdefault((each.cluster, each.release), set()).add(each.service_namespace)
         snapshot.memo["namespaces of nodes"] = index
     is_ambiguous = len(snapshot.memo["namespaces of nodes"][endpoint.cluster, endpoint.release]) > 1
-    return Dependency(endpoint.cluster, "Ledger", endpoint.service_namespace if is_ambiguous else "", endpoint.release)
+    return DependencyNode(
+        endpoint.cluster, "Ledger", endpoint.service_namespace if is_ambiguous else "", endpoint.release
+    )
 
 
-def _is_endpoint_of(endpoint: PlannedEndpoint, node: Dependency) -> bool:
+def _is_endpoint_of(endpoint: PlannedEndpoint, node: DependencyNode) -> bool:
     is_same_release = (endpoint.cluster, endpoint.release) == (node.cluster, node.name)
     return is_same_release and node.namespace in {"", endpoint.service_namespace}
 
 
-def list_node_services(snapshot: Snapshot, node: Dependency) -> Iterator[tuple[ClusterSnapshot, Object]]:
+def list_node_services(snapshot: Snapshot, node: DependencyNode) -> Iterator[tuple[ClusterSnapshot, Object]]:
     """Yield the Services of a ledger node, each after its cluster."""
     cluster = snapshot.cluster(node.cluster)
     if cluster is None:
@@ -110,7 +112,7 @@ def list_node_services(snapshot: Snapshot, node: Dependency) -> Iterator[tuple[C
                 yield cluster, service
 
 
-class Needs:
+class DependencyGraph:
     """The dependencies in one snapshot, determined on demand."""
 
     def __init__(self, snapshot: Snapshot) -> None:
@@ -121,12 +123,12 @@ class Needs:
         self._releases: dict[tuple[str, str, str], tuple[NetworkFacts, SnapshotStep]] = {}
         self._pods: dict[tuple[str, str, str, str], list[Object]] | None = None
         self._changed = [
-            (Dependency(cluster.cluster, change.kind, change.namespace, change.name), change.release)
+            (DependencyNode(cluster.cluster, change.kind, change.namespace, change.name), change.release)
             for cluster in snapshot.clusters
             for change in cluster.changed
         ]
 
-    def of(self, subject: Dependency) -> Iterator[Dependency]:
+    def of(self, subject: DependencyNode) -> Iterator[DependencyNode]:
         """The direct dependencies of `subject`, the closest first."""
         cluster = self._clusters.get(subject.cluster)
         if subject.kind == "Host":
@@ -140,29 +142,31 @@ class Needs:
         elif subject.kind == "Ledger":
             yield from self._needs_of_ledger(subject)
         if subject.kind != "Cluster":
-            yield Dependency(subject.cluster, "Cluster", "", subject.cluster)
+            yield DependencyNode(subject.cluster, "Cluster", "", subject.cluster)
 
-    def list_data_sources(self, cluster_name: str, place: str | None, messages: Iterable[str]) -> Iterator[Dependency]:
+    def list_data_sources(
+        self, cluster_name: str, place: str | None, messages: Iterable[str]
+    ) -> Iterator[DependencyNode]:
         """The snapshots from which a storage driver cannot restore a volume, according to its messages."""
         for match in filter(None, map(_DATA_SOURCE.search, messages)):
-            yield Dependency(cluster_name, match["kind"], place or "", match["name"])
+            yield DependencyNode(cluster_name, match["kind"], place or "", match["name"])
 
-    def list_failed_webhooks(self, cluster_name: str, messages: Iterable[str]) -> Iterator[Dependency]:
+    def list_failed_webhooks(self, cluster_name: str, messages: Iterable[str]) -> Iterator[DependencyNode]:
         """The configurations of the webhooks that the API server could not call, according to its messages."""
         cluster = self._clusters.get(cluster_name)
         hooks = {match["webhook"] for match in map(_FAILED_WEBHOOK.search, messages) if match}
         for kind in ("ValidatingWebhookConfiguration", "MutatingWebhookConfiguration") if hooks else ():
             for config in cluster.of(kind) if cluster is not None else ():
                 if any(hook.get("name") in hooks for hook in config.get("webhooks") or ()):
-                    yield Dependency(cluster_name, kind, "", get_name(config))
+                    yield DependencyNode(cluster_name, kind, "", get_name(config))
 
-    def list_name_servers(self, cluster_name: str) -> Iterator[Dependency]:
+    def list_name_servers(self, cluster_name: str) -> Iterator[DependencyNode]:
         """The Deployments of a cluster's DNS."""
         cluster = self._clusters.get(cluster_name)
         for deployment in filter(is_name_server, cluster.of("Deployment") if cluster is not None else ()):
-            yield Dependency(cluster_name, "Deployment", "kube-system", get_name(deployment))
+            yield DependencyNode(cluster_name, "Deployment", "kube-system", get_name(deployment))
 
-    def list_ledger_pods(self, subject: Dependency) -> Iterator[Dependency]:
+    def list_ledger_pods(self, subject: DependencyNode) -> Iterator[DependencyNode]:
         """The pods in which a ledger node runs. Empty for other things."""
         if subject.kind != "Ledger":
             return
@@ -170,15 +174,17 @@ class Needs:
             place = subject._replace(namespace=get_namespace(service) or "")
             yield from self._selected_pods(cluster, place, get_spec(service).get("selector"))
 
-    def is_ledger_pod(self, pod: Dependency) -> bool:
+    def is_ledger_pod(self, pod: DependencyNode) -> bool:
         """Whether a pod is behind an endpoint of a network."""
         endpoints = (endpoint for network in self.snapshot.networks for endpoint in network.endpoints)
         releases = {endpoint.release for endpoint in endpoints if endpoint.service_namespace == pod.namespace}
-        return any(pod in self.list_ledger_pods(Dependency(pod.cluster, "Ledger", "", release)) for release in releases)
+        return any(
+            pod in self.list_ledger_pods(DependencyNode(pod.cluster, "Ledger", "", release)) for release in releases
+        )
 
     # ------------------------------------------------------------ objects
 
-    def _needs_of_object(self, cluster: ClusterSnapshot, subject: Dependency) -> Iterator[Dependency]:
+    def _needs_of_object(self, cluster: ClusterSnapshot, subject: DependencyNode) -> Iterator[DependencyNode]:
         obj = cluster.find(subject.kind, subject.namespace or None, subject.name)
         for program in list_programs(cluster, f"{subject.kind}/{subject.namespace}/{subject.name}"):
             yield from self._locate_program(cluster, subject, obj, program)
@@ -189,7 +195,7 @@ class Needs:
             yield from self._steps_that_create(subject)
             yield from self._find_kustomizations(cluster, subject)
         elif subject.kind == "ExternalSecret" and (store := find_store(obj)):
-            yield Dependency(subject.cluster, store.kind, store.namespace or "", store.name)
+            yield DependencyNode(subject.cluster, store.kind, store.namespace or "", store.name)
         elif subject.kind == "HelmRelease":
             yield from self._find_rejected_update(cluster, obj)
         elif subject.kind == "Pod":
@@ -214,13 +220,13 @@ class Needs:
                     yield subject._replace(kind="Release")
         elif subject.kind == "PersistentVolumeClaim":
             for helper in find_failed_helpers(cluster, obj):
-                yield Dependency(subject.cluster, "Pod", get_namespace(helper) or "", get_name(helper))
+                yield DependencyNode(subject.cluster, "Pod", get_namespace(helper) or "", get_name(helper))
             class_name = get_spec(obj).get("storageClassName")
             if class_name:
-                yield Dependency(subject.cluster, "StorageClass", "", str(class_name))
+                yield DependencyNode(subject.cluster, "StorageClass", "", str(class_name))
         elif subject.kind in ROUTE_KINDS:
             if class_name := get_spec(obj).get("ingressClassName"):
-                yield Dependency(subject.cluster, "IngressClass", "", str(class_name))
+                yield DependencyNode(subject.cluster, "IngressClass", "", str(class_name))
             for service in list_backend_services(obj, subject.kind):
                 service_namespace, _, service_name = service.partition("/")
                 yield subject._replace(kind="Service", namespace=service_namespace, name=service_name)
@@ -228,11 +234,11 @@ class Needs:
                 secret = subject._replace(kind="Secret", name=str(entry.get("secretName")))
                 yield from self._find_related_objects(cluster, secret)
         if subject.namespace:
-            yield Dependency(subject.cluster, "Namespace", "", subject.namespace)
+            yield DependencyNode(subject.cluster, "Namespace", "", subject.namespace)
 
     def _locate_program(
-        self, cluster: ClusterSnapshot, subject: Dependency, obj: Object | None, program: AwaitedProgram
-    ) -> Iterator[Dependency]:
+        self, cluster: ClusterSnapshot, subject: DependencyNode, obj: Object | None, program: AwaitedProgram
+    ) -> Iterator[DependencyNode]:
         """The program for which an object waits. Of a network plugin, which runs on every node, only the pod on the same
         node."""
         if program.role == "autoscaler" and not _owes_node(cluster, program, obj or {}):
@@ -253,7 +259,7 @@ class Needs:
                 if program.role != "mounts" or not has_ready_condition(pod):
                     yield pod_subject
 
-    def _find_related_objects(self, cluster: ClusterSnapshot, subject: Dependency) -> Iterator[Dependency]:
+    def _find_related_objects(self, cluster: ClusterSnapshot, subject: DependencyNode) -> Iterator[DependencyNode]:
         """The objects of RELATED kinds that belong to an object, or that create a Secret."""
         for kind in RELATED:
             for obj in cluster.of(kind):
@@ -263,41 +269,41 @@ class Needs:
                 ):
                     yield subject._replace(kind=kind, name=get_name(obj))
 
-    def _find_secret_definitions(self, cluster: ClusterSnapshot, subject: Dependency) -> Iterator[Dependency]:
+    def _find_secret_definitions(self, cluster: ClusterSnapshot, subject: DependencyNode) -> Iterator[DependencyNode]:
         """The objects from which an operator should create a missing Secret."""
         for kind in SECRET_DEFINITIONS:
             for definition in cluster.of(kind):
                 if identify_secret(definition) == f"{subject.kind}/{subject.namespace}/{subject.name}":
                     yield subject._replace(kind=kind, name=get_name(definition))
 
-    def _find_kustomizations(self, cluster: ClusterSnapshot, subject: Dependency) -> Iterator[Dependency]:
+    def _find_kustomizations(self, cluster: ClusterSnapshot, subject: DependencyNode) -> Iterator[DependencyNode]:
         """The Kustomizations that may have a missing Secret or ConfigMap."""
         for obj in cluster.of("Kustomization") if subject.kind in {"Secret", "ConfigMap"} else ():
             if find_target_namespace(obj) == subject.namespace:
-                yield Dependency(subject.cluster, "Kustomization", get_namespace(obj) or "", get_name(obj))
+                yield DependencyNode(subject.cluster, "Kustomization", get_namespace(obj) or "", get_name(obj))
 
-    def _find_rejected_update(self, cluster: ClusterSnapshot, release: Object) -> Iterator[Dependency]:
+    def _find_rejected_update(self, cluster: ClusterSnapshot, release: Object) -> Iterator[DependencyNode]:
         """The Kustomization whose error names a HelmRelease, so that the release lacks its newest changes."""
         mention = f"HelmRelease/{get_namespace(release)}/{get_name(release)} "
         for obj in cluster.of("Kustomization"):
             if mention in str((find_condition(obj, "Ready") or {}).get("message")):
-                yield Dependency(cluster.cluster, "Kustomization", get_namespace(obj) or "", get_name(obj))
+                yield DependencyNode(cluster.cluster, "Kustomization", get_namespace(obj) or "", get_name(obj))
 
-    def _find_issuers(self, cluster: ClusterSnapshot, subject: Dependency) -> Iterator[Dependency]:
+    def _find_issuers(self, cluster: ClusterSnapshot, subject: DependencyNode) -> Iterator[DependencyNode]:
         """The issuers of a certificate."""
         for kind in ISSUERS if subject.kind in {"Certificate", "CertificateRequest"} else ():
             for issuer in cluster.of(kind):
-                yield Dependency(subject.cluster, kind, get_namespace(issuer) or "", get_name(issuer))
+                yield DependencyNode(subject.cluster, kind, get_namespace(issuer) or "", get_name(issuer))
 
     def _selected_pods(
-        self, cluster: ClusterSnapshot, subject: Dependency, selector: Mapping[str, str] | None
-    ) -> Iterator[Dependency]:
+        self, cluster: ClusterSnapshot, subject: DependencyNode, selector: Mapping[str, str] | None
+    ) -> Iterator[DependencyNode]:
         """The pods in the same namespace that match the selector."""
         for pod in find_selected(cluster, "Pod", subject.namespace, selector or {}):
             yield subject._replace(kind="Pod", name=get_name(pod))
 
-    def _needs_of_pod(self, cluster: ClusterSnapshot, pod: Object) -> Iterator[Dependency]:
-        here = Dependency(cluster.cluster, "", get_namespace(pod) or "", "")
+    def _needs_of_pod(self, cluster: ClusterSnapshot, pod: Object) -> Iterator[DependencyNode]:
+        here = DependencyNode(cluster.cluster, "", get_namespace(pod) or "", "")
         for kind, mounted_name in list_mounted_objects(pod):
             if kind == "PersistentVolumeClaim" or (
                 cluster.knows(kind) and cluster.find(kind, here.namespace, mounted_name) is None
@@ -314,9 +320,11 @@ class Needs:
         yield from self._missing_job_results(cluster, here, pod)
         node = get_spec(pod).get("nodeName")
         if node:
-            yield Dependency(cluster.cluster, "Node", "", str(node))
+            yield DependencyNode(cluster.cluster, "Node", "", str(node))
 
-    def _find_changed_objects(self, cluster: ClusterSnapshot, here: Dependency, pod: Object) -> Iterator[Dependency]:
+    def _find_changed_objects(
+        self, cluster: ClusterSnapshot, here: DependencyNode, pod: Object
+    ) -> Iterator[DependencyNode]:
         """The pod's workload and mounted objects, if they differ from their release."""
         if self._changed:
             read = {*list_mounted_objects(pod), workload_of(cluster, pod, "Pod")}
@@ -327,7 +335,9 @@ class Needs:
                 ) in read:
                     yield subject
 
-    def _missing_job_results(self, cluster: ClusterSnapshot, here: Dependency, pod: Object) -> Iterator[Dependency]:
+    def _missing_job_results(
+        self, cluster: ClusterSnapshot, here: DependencyNode, pod: Object
+    ) -> Iterator[DependencyNode]:
         """Missing objects that the Jobs of a pod's release, or of those before it, should have created. Bevel's init containers wait for them
         without mounting them. Pods of Jobs are excluded, because they create these objects."""
         kind, workload_name = workload_of(cluster, pod, "Pod")
@@ -348,7 +358,7 @@ class Needs:
                 ):
                     yield product
 
-    def _pods_of(self, cluster: ClusterSnapshot, subject: Dependency) -> Iterator[Dependency]:
+    def _pods_of(self, cluster: ClusterSnapshot, subject: DependencyNode) -> Iterator[DependencyNode]:
         if self._pods is None:
             self._pods = {}
             for each_cluster in self.snapshot.clusters:
@@ -363,14 +373,14 @@ class Needs:
             yield subject._replace(kind=kind, name=get_name(obj))
 
     def _workloads_behind(
-        self, cluster: ClusterSnapshot, subject: Dependency, selector: Mapping[str, str]
-    ) -> Iterator[Dependency]:
+        self, cluster: ClusterSnapshot, subject: DependencyNode, selector: Mapping[str, str]
+    ) -> Iterator[DependencyNode]:
         """The workloads whose pods a Service selects, even if they have no pods."""
         for kind in ("StatefulSet", "Deployment", "DaemonSet"):
             for obj in find_selected(cluster, kind, subject.namespace, selector):
                 yield subject._replace(kind=kind, name=get_name(obj))
 
-    def _missing_workloads(self, cluster: ClusterSnapshot, subject: Dependency) -> Iterator[Dependency]:
+    def _missing_workloads(self, cluster: ClusterSnapshot, subject: DependencyNode) -> Iterator[DependencyNode]:
         """Missing workloads that the plan lists in the same release as a Service."""
         for _, step in self._index_plan().get((subject.cluster, f"Service/{subject.namespace}/{subject.name}"), ()):
             for key in step.renders:
@@ -395,7 +405,7 @@ class Needs:
                         self._makers.setdefault((step.cluster, key), []).append((network, step))
         return self._makers
 
-    def _steps_that_create(self, subject: Dependency) -> Iterator[Dependency]:
+    def _steps_that_create(self, subject: DependencyNode) -> Iterator[DependencyNode]:
         """The step that should have created a missing object. Not for rendered objects of installed releases, because
         these were deleted later."""
         key = f"{subject.kind}/{subject.namespace}/{subject.name}"
@@ -409,16 +419,16 @@ class Needs:
             (r.namespace, r.name, r.status) == (step.namespace, step.release, "deployed") for r in cluster.releases
         )
 
-    def _step(self, network: NetworkFacts, step: SnapshotStep) -> Iterator[Dependency]:
+    def _step(self, network: NetworkFacts, step: SnapshotStep) -> Iterator[DependencyNode]:
         if step.release:
             for key in step.renders:
                 if key.partition("/")[0] in WORKLOADS:
                     yield parse_key(step.cluster, key)
-            yield Dependency(step.cluster, "Release", step.namespace or "", step.release)
+            yield DependencyNode(step.cluster, "Release", step.namespace or "", step.release)
         else:
             yield from self._preceding_releases(network, step)
 
-    def _preceding_releases(self, network: NetworkFacts, step: SnapshotStep) -> Iterator[Dependency]:
+    def _preceding_releases(self, network: NetworkFacts, step: SnapshotStep) -> Iterator[DependencyNode]:
         """The releases that precede a step of the plan."""
         visited_steps: set[str] = set()
         waiting = list(step.needs)
@@ -431,7 +441,7 @@ class Needs:
             if network_and_step is None:
                 continue
             if network_and_step[1].release:
-                yield Dependency(
+                yield DependencyNode(
                     network_and_step[1].cluster,
                     "Release",
                     network_and_step[1].namespace or "",
@@ -440,7 +450,7 @@ class Needs:
             else:
                 waiting += network_and_step[1].needs
 
-    def _needs_of_release(self, subject: Dependency) -> Iterator[Dependency]:
+    def _needs_of_release(self, subject: DependencyNode) -> Iterator[DependencyNode]:
         self._index_plan()
         yield from self._find_flux_release(subject.cluster, subject.namespace, subject.name)
         network_and_step = self._releases.get((subject.cluster, subject.namespace, subject.name))
@@ -454,14 +464,14 @@ class Needs:
             yield from self._first_missing_release(network, step)
             yield from self._preceding_releases(network, step)
 
-    def _find_flux_release(self, cluster_name: str, place: str, release: str) -> Iterator[Dependency]:
+    def _find_flux_release(self, cluster_name: str, place: str, release: str) -> Iterator[DependencyNode]:
         """The HelmRelease from which Flux installs a release into a namespace."""
         cluster = self._clusters.get(cluster_name)
         for obj in cluster.of("HelmRelease") if cluster is not None else ():
             if identify_helm_release(obj) == (place, release):
-                yield Dependency(cluster_name, "HelmRelease", get_namespace(obj) or "", get_name(obj))
+                yield DependencyNode(cluster_name, "HelmRelease", get_namespace(obj) or "", get_name(obj))
 
-    def _first_missing_release(self, network: NetworkFacts, step: SnapshotStep) -> Iterator[Dependency]:
+    def _first_missing_release(self, network: NetworkFacts, step: SnapshotStep) -> Iterator[DependencyNode]:
         """The first missing release of the cluster, at which HELM-MISSING is reported."""
         cluster = self._clusters.get(step.cluster)
         installed_releases = {(r.namespace, r.name) for r in cluster.releases} if cluster is not None else set()
@@ -470,12 +480,12 @@ class Needs:
         for candidate in network.steps:
             here = candidate.release and candidate.managed and candidate.cluster == step.cluster
             if here and (candidate.namespace, candidate.release) not in installed_releases:
-                yield Dependency(candidate.cluster, "Release", candidate.namespace or "", str(candidate.release))
+                yield DependencyNode(candidate.cluster, "Release", candidate.namespace or "", str(candidate.release))
                 return
 
     # ------------------------------------------------------------ addresses
 
-    def _needs_of_host(self, subject: Dependency) -> Iterator[Dependency]:
+    def _needs_of_host(self, subject: DependencyNode) -> Iterator[DependencyNode]:
         """The objects behind a host name of the ledger: the gateway's Service, then the component's."""
         self._index_plan()
         for network in self.snapshot.networks:
@@ -487,24 +497,24 @@ class Needs:
                 ):
                     continue
                 if not is_local_address and (endpoint.cluster, endpoint.host) != (subject.cluster, subject.name):
-                    yield Dependency(endpoint.cluster, "Host", "", endpoint.host)
+                    yield DependencyNode(endpoint.cluster, "Host", "", endpoint.host)
                 domain = network.domains.get(endpoint.cluster)
                 if domain:
-                    yield Dependency(endpoint.cluster, "Domain", "", domain)
+                    yield DependencyNode(endpoint.cluster, "Domain", "", domain)
                 yield from self._claimants(endpoint)
                 yield from self._find_damaged_routes(network, endpoint)
                 release_key = (endpoint.cluster, endpoint.service_namespace, endpoint.release)
                 _, step = self._releases.get(release_key, (None, None))
                 if endpoint.gateway:
                     target_namespace, _, service_name = endpoint.gateway.partition("/")
-                    yield Dependency(endpoint.cluster, "Service", target_namespace, service_name)
-                yield Dependency(endpoint.cluster, "Service", endpoint.service_namespace, endpoint.service_name)
+                    yield DependencyNode(endpoint.cluster, "Service", target_namespace, service_name)
+                yield DependencyNode(endpoint.cluster, "Service", endpoint.service_namespace, endpoint.service_name)
                 yield from self._find_flux_release(endpoint.cluster, endpoint.service_namespace, endpoint.release)
                 if step is not None:
-                    yield Dependency(endpoint.cluster, "Release", endpoint.service_namespace, endpoint.release)
+                    yield DependencyNode(endpoint.cluster, "Release", endpoint.service_namespace, endpoint.release)
                     yield from self._step(network, step)
 
-    def _find_damaged_routes(self, network: NetworkFacts, endpoint: PlannedEndpoint) -> Iterator[Dependency]:
+    def _find_damaged_routes(self, network: NetworkFacts, endpoint: PlannedEndpoint) -> Iterator[DependencyNode]:
         """The changed and deleted routes of an endpoint's release, and of the release that adds routes to it."""
         place, names = (endpoint.cluster, endpoint.service_namespace), {endpoint.release}
         for step in (step for step in network.steps if (step.cluster, step.namespace) == place and step.release):
@@ -517,7 +527,7 @@ class Needs:
             if (changed.cluster, changed.namespace) == place and release in names and changed.kind in ROUTES:
                 yield changed
 
-    def _find_deleted_routes(self, step: SnapshotStep) -> list[Dependency]:
+    def _find_deleted_routes(self, step: SnapshotStep) -> list[DependencyNode]:
         """The missing objects of an installed release, if a route is among them. HELM-GONE is reported at any one of them."""
         cluster = self._clusters.get(step.cluster)
         if cluster is None or not self._is_installed(step):
@@ -531,33 +541,33 @@ class Needs:
         ]
         return missing if any(subject.kind in ROUTES for subject in missing) else []
 
-    def _claimants(self, endpoint: PlannedEndpoint) -> Iterator[Dependency]:
+    def _claimants(self, endpoint: PlannedEndpoint) -> Iterator[DependencyNode]:
         """The Ingresses and Mappings with this host, after the gateway's Listeners."""
         cluster = self._clusters.get(endpoint.cluster)
         for listener in cluster.of("Listener") if cluster is not None else ():
-            yield Dependency(endpoint.cluster, "Listener", get_namespace(listener) or "", get_name(listener))
+            yield DependencyNode(endpoint.cluster, "Listener", get_namespace(listener) or "", get_name(listener))
         for kind in ROUTE_KINDS:
             for route in cluster.of(kind) if cluster is not None else ():
                 has_port = kind == "TCPRoute" and any(each.port == endpoint.port for each in read_routes(kind, [route]))
                 if has_port or endpoint.host in list_route_hosts(route, kind):
-                    yield Dependency(endpoint.cluster, kind, get_namespace(route) or "", get_name(route))
+                    yield DependencyNode(endpoint.cluster, kind, get_namespace(route) or "", get_name(route))
 
-    def _needs_of_domain(self, cluster: ClusterSnapshot, subject: Dependency) -> Iterator[Dependency]:
+    def _needs_of_domain(self, cluster: ClusterSnapshot, subject: DependencyNode) -> Iterator[DependencyNode]:
         """The Services from which external-dns creates the domain's records. Without any, the Ingresses of the domain that
         have no address, and the external-dns whose filter includes the domain."""
         services = [service for service in cluster.of("Service") if _has_name_in(subject.name, announced(service))]
         for service in services:
-            yield Dependency(subject.cluster, "Service", get_namespace(service) or "", get_name(service))
+            yield DependencyNode(subject.cluster, "Service", get_namespace(service) or "", get_name(service))
         for route in () if services else cluster.of("Ingress"):
             if _has_name_in(subject.name, list_route_hosts(route, "Ingress")) and not has_address(route):
-                yield Dependency(subject.cluster, "Ingress", get_namespace(route) or "", get_name(route))
+                yield DependencyNode(subject.cluster, "Ingress", get_namespace(route) or "", get_name(route))
         for program in list_programs(cluster, f"Domain//{subject.name}"):
             for workload in (parse_key(subject.cluster, key) for key in program.workloads):
                 settings = read_scope_settings(cluster.find(workload.kind, workload.namespace, workload.name) or {})
                 if has_common_domain(subject.name, settings.get("--domain-filter", "")):
                     yield workload
 
-    def _needs_of_ledger(self, subject: Dependency) -> Iterator[Dependency]:
+    def _needs_of_ledger(self, subject: DependencyNode) -> Iterator[DependencyNode]:
         """The pods and endpoints of a ledger's node and the programs that it waits for, then all others in its network."""
         yield from self.list_ledger_pods(subject)
         for network in self.snapshot.networks:
@@ -565,14 +575,14 @@ class Needs:
             if not own_endpoints:
                 continue
             for endpoint in own_endpoints:
-                yield Dependency(endpoint.cluster, "Host", "", endpoint.host)
+                yield DependencyNode(endpoint.cluster, "Host", "", endpoint.host)
             if cluster := self._clusters.get(subject.cluster):
                 for program in list_programs(cluster, f"Ledger/{subject.namespace}/{subject.name}"):
                     yield from self._locate_program(cluster, subject, None, program)
             for endpoint in network.endpoints:
                 if endpoint not in own_endpoints:
                     yield locate_node(self.snapshot, endpoint)
-                    yield Dependency(endpoint.cluster, "Host", "", endpoint.host)
+                    yield DependencyNode(endpoint.cluster, "Host", "", endpoint.host)
 
 
 def _has_name_in(domain: str, hosts: Iterable[str]) -> bool:

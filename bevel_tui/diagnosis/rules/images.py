@@ -118,7 +118,7 @@ def _pull_finding(
     )
     # the image's name may contain words that match a pattern
     reasons = [text.replace(image, "IMAGE") if image else text for text in (message, *reversed(texts))]
-    latest_error = next(filter(_cause_told, reasons), reasons[0])
+    latest_error = next(filter(_names_cause, reasons), reasons[0])
     telling_message = next((text for text in reasons if find_meaning("pull", text)), latest_error)
     explanation = explain(
         "pull",
@@ -136,7 +136,7 @@ def _pull_finding(
     if explanation.code == "POD-IMG-TIMEOUT" and not find_meaning("pull", telling_message):
         pull_error = (
             f"the node reports an error ({explanation.cause})"
-            if _cause_told(telling_message)
+            if _names_cause(telling_message)
             else "the registry did not send it"
         )
     pull_error = re.sub(r'(?:Failed to pull|Back-off pulling) image "IMAGE": (?:ErrImagePull: )?', "", pull_error)
@@ -215,7 +215,7 @@ def _time_since_scheduling(snapshot: ClusterSnapshot, pod: Object) -> float:
     return age(snapshot, (find_condition(pod, "PodScheduled") or {}).get("lastTransitionTime"))
 
 
-def _cause_told(message: str) -> bool:
+def _names_cause(message: str) -> bool:
     """Whether a message contains more than the kubelet's delay before the next attempt."""
     return bool(message) and ("Back-off" not in message or "ErrImagePull: " in message)
 

@@ -23,7 +23,7 @@ from bevel_tui.diagnosis.relations.awaited_controllers import ACTOR, find_progra
 from bevel_tui.diagnosis.relations.network_presence import may_be_deployed
 from bevel_tui.diagnosis.relations.rollouts import ANSWERS, has_newly_settled_pod, list_blamed_services
 from bevel_tui.diagnosis.rules.dependencies import (
-    Dependency,
+    DependencyNode,
     is_address,
     list_node_services,
     locate_finding,
@@ -132,7 +132,7 @@ def report_failed_checks(snapshot: Snapshot) -> Iterator[Finding]:
             cause = f"{cause} The gateway timed out."
             remedy = _CHECK_BACKEND
         last_lines = (
-            _read_last_lines(snapshot, Dependency(cluster, kind, object_namespace or "", name))
+            _read_last_lines(snapshot, DependencyNode(cluster, kind, object_namespace or "", name))
             if code in _STOPPED
             else ()
         )
@@ -221,7 +221,7 @@ def _explain_last_lines(lines: tuple[str, ...], check_remedy: str, *, is_halted:
     return f"The node's log ends with: {'; '.join(lines[-3:])}", UNKNOWN if is_other_wait else check_remedy
 
 
-def _read_last_lines(snapshot: Snapshot, node: Dependency) -> tuple[str, ...]:
+def _read_last_lines(snapshot: Snapshot, node: DependencyNode) -> tuple[str, ...]:
     """The last lines in the logs of a ledger node, if it has reported no error."""
     for lines in _list_node_logs(snapshot, node):
         if lines and not any(map(is_complaint, lines)):
@@ -229,7 +229,7 @@ def _read_last_lines(snapshot: Snapshot, node: Dependency) -> tuple[str, ...]:
     return ()
 
 
-def _list_node_logs(snapshot: Snapshot, node: Dependency) -> Iterator[tuple[str, ...]]:
+def _list_node_logs(snapshot: Snapshot, node: DependencyNode) -> Iterator[tuple[str, ...]]:
     """Yield the collected lines of a ledger node. Its container is named after it; without such a name, all containers count."""
     for cluster, service in list_node_services(snapshot, node):
         place = service["metadata"].get("namespace")

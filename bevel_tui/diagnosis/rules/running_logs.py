@@ -172,8 +172,8 @@ def _find_unfinalized_line(lines: tuple[str, ...]) -> str:
     if len(progress_lines) < 2:
         return ""
     (first, _), (last, line) = progress_lines[0], progress_lines[-1]
-    stands = first["final"] == last["final"] and int(last["best"]) - int(first["best"]) >= _MADE
-    return line if stands and int(last["best"]) - int(last["final"]) >= _AHEAD else ""
+    is_stalled = first["final"] == last["final"] and int(last["best"]) - int(first["best"]) >= _MADE
+    return line if is_stalled and int(last["best"]) - int(last["final"]) >= _AHEAD else ""
 
 
 def _find_running_pattern(lines: tuple[str, ...]) -> tuple[Entry | None, str]:

@@ -7,7 +7,7 @@ import re
 from typing import Any
 from urllib.parse import urlsplit
 
-from bevel_tui.platforms.common.network_yaml.bevel_yaml import PLACEHOLDER, ImportedPlatform, Reading, YamlValue
+from bevel_tui.platforms.common.network_yaml.bevel_yaml import PLACEHOLDER, ImportedPlatform, YamlReading, YamlValue
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.pods import MIRROR_PATTERN
 from bevel_tui.records.preset_problem import printable
@@ -34,7 +34,7 @@ _HOST = re.compile(r"[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?")
 _LOCAL = ".svc.cluster.local"
 
 
-def read_gateway(reading: Reading) -> dict[str, Any]:
+def read_gateway(reading: YamlReading) -> dict[str, Any]:
     """The preset's `read_gateway`, from network.env."""
     env = reading.network.get("env")
     proxy = env.text("proxy", "none")
@@ -59,7 +59,7 @@ def read_single_ports(ports_node: YamlValue) -> list[int]:
     return [int(value) for value in map(str, values) if re.fullmatch(r"[0-9]{1,5}", value)]
 
 
-def _read_port_range(reading: Reading, env: YamlValue) -> str:
+def _read_port_range(reading: YamlReading, env: YamlValue) -> str:
     ports_node = env.get("ambassadorPorts")
     node_ports = PLATFORMS[reading.network.text("type")].nodes_by_address and reading.gateway == "none"
     low, high = ports_node.get("portRange").number("from"), ports_node.get("portRange").number("to")
@@ -81,13 +81,13 @@ def _read_port_range(reading: Reading, env: YamlValue) -> str:
     return ports or DEFAULT_PORTS
 
 
-def read_dns(reading: Reading) -> dict[str, Any]:
+def read_dns(reading: YamlReading) -> dict[str, Any]:
     """The preset's `read_dns`, from network.env.external_dns."""
     env = reading.network.get("env")
     return {"mode": "external-dns"} if env.on("external_dns") and reading.gateway != "none" else {}
 
 
-def read_registry(reading: Reading, own_images: str | None) -> dict[str, Any] | None:
+def read_registry(reading: YamlReading, own_images: str | None) -> dict[str, Any] | None:
     """The preset's `read_registry`, from network.docker. `own_images`: the registry of the charts' images; None: any."""
     docker = reading.network.get("docker")
     url = docker.text("url")
@@ -125,7 +125,7 @@ def read_registry(reading: Reading, own_images: str | None) -> dict[str, Any] | 
     return {"server": server, "username": username_ref, "password": password_ref}
 
 
-def find_mirror(reading: Reading) -> str | None:
+def find_mirror(reading: YamlReading) -> str | None:
     """The preset's `pods.mirror`: network.docker.url, if it is a private registry with copies of Bevel's images."""
     url = reading.network.get("docker").text("url")
     location = url.rpartition("://")[2].rstrip("/")
@@ -138,7 +138,7 @@ def find_mirror(reading: Reading) -> str | None:
     )
 
 
-def read_labels(reading: Reading) -> dict[str, Any]:
+def read_labels(reading: YamlReading) -> dict[str, Any]:
     """The preset's `pods`, from network.env.labels.deployment."""
     node = reading.network.get("env", "labels", "deployment")
     if not isinstance(node.data, dict):
@@ -164,7 +164,7 @@ def registry_host(url: str) -> str | None:
     return DOCKER_HUB if host in _HUB_NAMES else host
 
 
-def read_vault(reading: Reading) -> dict[str, Any] | None:
+def read_vault(reading: YamlReading) -> dict[str, Any] | None:
     """The preset's `read_vault`, from the organizations' entries, which must be equal."""
     entries: list[tuple[str, str, YamlValue]] = []
     token = None
@@ -211,7 +211,7 @@ def _is_url(text: str) -> bool:
         return False
 
 
-def read_clusters(reading: Reading, part: ImportedPlatform) -> tuple[list[dict[str, Any]], dict[str, str]]:
+def read_clusters(reading: YamlReading, part: ImportedPlatform) -> tuple[list[dict[str, Any]], dict[str, str]]:
     """The preset's `read_clusters`, one for each context, and the cluster of each organization."""
     clusters_by_context: dict[tuple[str, str], dict[str, Any]] = {}
     homes: dict[str, str] = {}
@@ -256,7 +256,7 @@ def read_clusters(reading: Reading, part: ImportedPlatform) -> tuple[list[dict[s
     return list(clusters_by_context.values()), homes
 
 
-def _source_ranges(reading: Reading) -> str | None:
+def _source_ranges(reading: YamlReading) -> str | None:
     """The networks that may reach the load balancers, as in the annotation. None: all."""
     node = reading.network.get("env", "loadBalancerSourceRanges")
     values = node.data if isinstance(node.data, tuple) else (node.data,)
@@ -281,7 +281,7 @@ def _source_ranges(reading: Reading) -> str | None:
 
 
 def _build_cluster(
-    reading: Reading,
+    reading: YamlReading,
     organization: YamlValue,
     file: str,
     context: str,
@@ -317,7 +317,7 @@ def _build_cluster(
     return cluster
 
 
-def _read_domain(reading: Reading, organization: YamlValue) -> str | None:
+def _read_domain(reading: YamlReading, organization: YamlValue) -> str | None:
     suffix = organization.text("external_url_suffix")
     if reading.gateway == "none" and not PLATFORMS[reading.network.text("type")].nodes_by_address:
         if suffix and not suffix.endswith(_LOCAL):
@@ -328,7 +328,7 @@ def _read_domain(reading: Reading, organization: YamlValue) -> str | None:
     return suffix or None
 
 
-def read_own_domain(reading: Reading, cluster: dict[str, Any], organization: YamlValue) -> str | None:
+def read_own_domain(reading: YamlReading, cluster: dict[str, Any], organization: YamlValue) -> str | None:
     """The domain of an organization, if it differs from that of its cluster (`organizations[].domain`)."""
     domain = _read_domain(reading, organization)
     return domain if domain != cluster.get("domain") else None

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from bevel_tui.network.bevel_yaml import older_forms
 from bevel_tui.network.load import read_tree
 from bevel_tui.network.validation_messages import describe_rejection
-from bevel_tui.platforms.common.network_yaml.bevel_yaml import Options, Reading, YamlDocument
+from bevel_tui.platforms.common.network_yaml.bevel_yaml import Options, YamlDocument, YamlReading
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import printable
@@ -35,7 +35,7 @@ def read_places(text: str, source: str, contexts: Mapping[str, str]) -> Imported
     """
     source_name = printable(source, 200)
     tree, _ = older_forms.normalize(read_tree(text, source_name))
-    reading = Reading(YamlDocument(tree, split_lines(text)), Options(), describe_rejection)
+    reading = YamlReading(YamlDocument(tree, split_lines(text)), Options(), describe_rejection)
     record = PLATFORMS.get(reading.network.text("type"))
     if record is None:
         raise BevelError(Code.NETWORK_YAML, f"network.type in {source_name} is not a Bevel platform")

@@ -6,7 +6,13 @@ import re
 from collections.abc import Iterator
 
 from bevel_tui.network.bevel_yaml.clusters import read_single_ports
-from bevel_tui.platforms.common.network_yaml.bevel_yaml import ADDRESSES, Reading, YamlValue, doubt_note, walk_values
+from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
+    ADDRESSES,
+    YamlReading,
+    YamlValue,
+    doubt_note,
+    walk_values,
+)
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_notes import Note
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import printable
@@ -16,18 +22,18 @@ _URL = re.compile(r"^(https?)://([^/:]+)(?::(\d+))?")
 HTTP = (80, 443)
 
 
-def find_contradictions(reading: Reading) -> Iterator[Note]:
+def find_contradictions(reading: YamlReading) -> Iterator[Note]:
     """Everything that contradicts itself, with its line."""
     platform_checks = PLATFORMS[reading.network.text("type")].bevel_yaml().contradictions
     for check in (_check_suffixes, _check_urls, _check_gateway_ports, _check_paths, _check_booleans, *platform_checks):
         yield from check(reading)
 
 
-def _all_suffixes(reading: Reading) -> dict[str, str]:
+def _all_suffixes(reading: YamlReading) -> dict[str, str]:
     return {o.text("name"): o.text("external_url_suffix") for o in reading.organizations}
 
 
-def _check_suffixes(reading: Reading) -> Iterator[Note]:
+def _check_suffixes(reading: YamlReading) -> Iterator[Note]:
     """Rule 1: an address of an organization ends in its external_url_suffix."""
     if reading.gateway == "none":
         return
@@ -42,7 +48,7 @@ def _check_suffixes(reading: Reading) -> Iterator[Note]:
             yield doubt_note(node, f"does not end in the external_url_suffix of {owner}, {suffixes[owner]}")
 
 
-def _check_urls(reading: Reading) -> Iterator[Note]:
+def _check_urls(reading: YamlReading) -> Iterator[Note]:
     """Rule 1 for URLs: those of transaction managers and of Corda's services are under some organization's suffix."""
     suffixes = {suffix for suffix in _all_suffixes(reading).values() if suffix}
     for node in PLATFORMS[reading.network.text("type")].bevel_yaml().urls(reading):
@@ -55,7 +61,7 @@ def _check_urls(reading: Reading) -> Iterator[Note]:
             )
 
 
-def _check_gateway_ports(reading: Reading) -> Iterator[Note]:
+def _check_gateway_ports(reading: YamlReading) -> Iterator[Note]:
     """Rule 5: raw TCP ports are one per node at a gateway, and opened there."""
     if reading.gateway != "ambassador":
         return
@@ -80,7 +86,7 @@ def _check_gateway_ports(reading: Reading) -> Iterator[Note]:
                 )
 
 
-def _check_paths(reading: Reading) -> Iterator[Note]:
+def _check_paths(reading: YamlReading) -> Iterator[Note]:
     """Rule 11: paths are absolute."""
     config = reading.network.get("config")
     nodes = [config.get(key) for key in ("genesis", "staticnodes", "bootnodes", "ipfsbootnodes") if config.get(key)]
@@ -90,7 +96,7 @@ def _check_paths(reading: Reading) -> Iterator[Note]:
             yield doubt_note(node, "is not an absolute path, which Bevel's playbooks require")
 
 
-def _check_booleans(reading: Reading) -> Iterator[Note]:
+def _check_booleans(reading: YamlReading) -> Iterator[Note]:
     """Rule 13: on and off without quotes are true and false for Ansible, where its roles compare with a word."""
     for node in walk_values(reading.network):
         if node.path[-1] in ("tls", "tm_tls") and node.data in ("on", "off", "yes", "no"):

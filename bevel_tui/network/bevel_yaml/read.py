@@ -21,8 +21,8 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     ImportedPlatform,
     Options,
-    Reading,
     YamlDocument,
+    YamlReading,
     YamlValue,
     default_subject,
 )
@@ -96,7 +96,7 @@ def read_network_yaml(text: str, *, source: str = "network.yaml", options: Optio
     source_name = printable(source, 200)
     tree = read_tree(text, source_name)
     tree, form_notes = older_forms.normalize(tree)
-    reading = Reading(YamlDocument(tree, split_lines(text), form_notes), options or Options(), describe_rejection)
+    reading = YamlReading(YamlDocument(tree, split_lines(text), form_notes), options or Options(), describe_rejection)
     for problem in tree.problems:
         reading.source.notes.append(
             Note("refused", format_path(problem.path), problem.message, (tree.line(problem.path),))
@@ -122,7 +122,7 @@ def format_header(notes: tuple[Note, ...], source: str) -> str:
     return "\n".join(lines) + "\n"
 
 
-def _read_network(reading: Reading, source: str) -> Network | None:
+def _read_network(reading: YamlReading, source: str) -> Network | None:
     network, kind = reading.network, reading.network.text("type")
     if not isinstance(network.data, dict):
         preset = isinstance(reading.source.tree.data, dict) and "apiVersion" in reading.source.tree.data
@@ -160,7 +160,7 @@ def _read_network(reading: Reading, source: str) -> Network | None:
     return preset_network
 
 
-def _check_statuses(reading: Reading) -> None:
+def _check_statuses(reading: YamlReading) -> None:
     """Check the status of organizations. Bevel's playbooks created ``existing`` ones, under other names. ``deleted``
     ones are left out."""
     nodes_by_status: dict[str, list[YamlValue]] = {"existing": [], "delete": []}
@@ -195,7 +195,7 @@ def _collect_statuses(node: YamlValue, nodes_by_status: dict[str, list[YamlValue
 # ---------------------------------------------------------------- the preset
 
 
-def _build_document(reading: Reading, part: ImportedPlatform) -> tuple[dict[str, Any], dict[YamlPath, YamlValue]]:
+def _build_document(reading: YamlReading, part: ImportedPlatform) -> tuple[dict[str, Any], dict[YamlPath, YamlValue]]:
     """The preset as plain data, and the place in the file of each part."""
     clusters, homes = shared.read_clusters(reading, part)
     origins = dict(part.origins)
@@ -246,7 +246,7 @@ def _build_document(reading: Reading, part: ImportedPlatform) -> tuple[dict[str,
     return {**built, **{key: value for key, value in more.items() if value}}, origins
 
 
-def _choose_name(reading: Reading) -> str:
+def _choose_name(reading: YamlReading) -> str:
     stated_name = reading.network.text("name")
     fallback = f"{reading.network.text('type')}-{reading.network.get('env').text('type')}".strip("-")
     chosen_name = reading.options.name or stated_name or fallback
@@ -258,7 +258,9 @@ def _choose_name(reading: Reading) -> str:
     return name
 
 
-def _validate_document(reading: Reading, built: dict[str, Any], origins: dict[YamlPath, YamlValue]) -> Network | None:
+def _validate_document(
+    reading: YamlReading, built: dict[str, Any], origins: dict[YamlPath, YamlValue]
+) -> Network | None:
     """The Network, or notes on all violated rules with their lines in the file."""
     network, problems = validate_data(_with_contexts(built))
     has_contexts = all(cluster["context"] for cluster in built["clusters"])
@@ -291,7 +293,7 @@ def canonical(network: Network) -> Network:
 
 
 def _note_refusal(
-    reading: Reading, origins: dict[YamlPath, YamlValue], problem: PresetProblem, built: dict[str, Any]
+    reading: YamlReading, origins: dict[YamlPath, YamlValue], problem: PresetProblem, built: dict[str, Any]
 ) -> None:
     near = problem.path
     while near and near not in origins:
@@ -303,7 +305,7 @@ def _note_refusal(
 # ---------------------------------------------------------------- names and numbers that differ in the plan
 
 
-def _note_renamed_nodes(reading: Reading, network: Network, part: ImportedPlatform) -> None:
+def _note_renamed_nodes(reading: YamlReading, network: Network, part: ImportedPlatform) -> None:
     """Note nodes that get another name or number in the plan than in the file."""
     ports = p2p_ports(network)
     renamed: list[tuple[YamlValue, str]] = []
@@ -323,7 +325,7 @@ def _note_renamed_nodes(reading: Reading, network: Network, part: ImportedPlatfo
     _add_combined_note(reading, "ports", moved, "bevel-tui assigns gateway ports sequentially")
 
 
-def _add_combined_note(reading: Reading, path: str, changes: list[tuple[YamlValue, str]], reason: str) -> None:
+def _add_combined_note(reading: YamlReading, path: str, changes: list[tuple[YamlValue, str]], reason: str) -> None:
     if changes:
         lines = tuple(node.line for node, _ in changes)
         reading.source.notes.append(Note("changed", path, f"{reason}: {', '.join(text for _, text in changes)}", lines))
@@ -334,14 +336,14 @@ def _has_ports(network: Network, release: NamedRelease) -> bool:
     return network.gateway.type == "ambassador" or (record.nodes_by_address and release.chart in record.ports_per_chart)
 
 
-def _find_value(reading: Reading, path: YamlPath) -> Any:
+def _find_value(reading: YamlReading, path: YamlPath) -> Any:
     value = reading.source.tree.data
     for part in path:
         value = value[part]
     return value
 
 
-def _note_unread_keys(reading: Reading) -> None:
+def _note_unread_keys(reading: YamlReading) -> None:
     """Note the keys that no reader used: ignored or unknown ones."""
     for path in list(reading.source.unread()):
         reason = ignored_keys.find_reason(path)

@@ -15,7 +15,7 @@ import yaml
 
 from bevel_tui.network.bevel_yaml.clusters import DEFAULT_PORTS
 from bevel_tui.network.model import Cluster, Network, Organization
-from bevel_tui.platforms.common.network_yaml.bevel_yaml import Writing, format_lookup
+from bevel_tui.platforms.common.network_yaml.bevel_yaml import YamlWriting, format_lookup
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, warning
@@ -37,7 +37,7 @@ class Exported:
 
 def write_network_yaml(network: Network) -> Exported:
     """The network.yaml of a Network. Never raises for a valid Network."""
-    writing = Writing(network)
+    writing = YamlWriting(network)
     kind = network.platform.type
     platform_writer = PLATFORMS[kind].bevel_yaml()
     body: dict[str, Any] = {"type": kind, "name": network.name, "version": None}
@@ -49,7 +49,7 @@ def write_network_yaml(network: Network) -> Exported:
         for i in range(len(network.organizations))
     ]
     _note_lost_settings(writing)
-    text = yaml.dump({"network": body}, Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=1 << 16)
+    text = yaml.dump({"network": body}, Dumper=_BevelYamlDumper, sort_keys=False, allow_unicode=True, width=1 << 16)
     unique_losses: dict[tuple[YamlPath, str], PresetProblem] = {(p.path, p.message): p for p in writing.lost}
     return Exported(_HEAD + text, tuple(unique_losses.values()))
 
@@ -62,7 +62,7 @@ _HEAD = """\
 """
 
 
-class _Dumper(yaml.SafeDumper):
+class _BevelYamlDumper(yaml.SafeDumper):
     def ignore_aliases(self, data: Any) -> bool:
         return True
 
@@ -75,14 +75,14 @@ def _quote_text(dumper: yaml.SafeDumper, value: str) -> yaml.ScalarNode:
 
 
 _WORDS = ("yes", "no", "on", "off", "true", "false", "null", "y", "n")
-_Dumper.add_representer(str, _quote_text)
-_Dumper.add_representer(type(None), lambda dumper, _: dumper.represent_scalar("tag:yaml.org,2002:null", ""))
+_BevelYamlDumper.add_representer(str, _quote_text)
+_BevelYamlDumper.add_representer(type(None), lambda dumper, _: dumper.represent_scalar("tag:yaml.org,2002:null", ""))
 
 
 # ---------------------------------------------------------------- what all platforms have
 
 
-def _write_env(writing: Writing) -> dict[str, Any]:
+def _write_env(writing: YamlWriting) -> dict[str, Any]:
     network = writing.network
     mode = network.dns.mode
     if mode not in ("manual", "external-dns") or (mode == "external-dns" and network.gateway.type == "none"):
@@ -110,7 +110,7 @@ def _write_env(writing: Writing) -> dict[str, Any]:
     return {**env, "ambassadorPorts": {"portRange": {"from": int(low), "to": int(high)}}}
 
 
-def _write_docker(writing: Writing) -> dict[str, Any]:
+def _write_docker(writing: YamlWriting) -> dict[str, Any]:
     network, registry = writing.network, writing.network.registry
     own_images = PLATFORMS[network.platform.type].bevel_yaml().images
     if registry is None:
@@ -124,7 +124,9 @@ def _write_docker(writing: Writing) -> dict[str, Any]:
         writing.lose((*path, "server"), "is not a registry that Bevel's schema accepts")
     url = own_images if own_images.split("/", maxsplit=1)[0] == host else host
     if url == host:
-        writing.tell((*path, "server"), "Bevel also pulls its own images from this registry, so it must contain them")
+        writing.add_note(
+            (*path, "server"), "Bevel also pulls its own images from this registry, so it must contain them"
+        )
     if registry.pull_secret != "regcred":  # noqa: S105 - the name of a Secret
         writing.lose((*path, "pull_secret"), "Bevel always names this Secret regcred")
     if registry.username.env != "DOCKER_USERNAME":
@@ -135,7 +137,7 @@ def _write_docker(writing: Writing) -> dict[str, Any]:
     return {"url": url, "username": "docker_username", "password": format_lookup(writing.ref(registry.password))}
 
 
-def _write_organization(writing: Writing, index: int) -> dict[str, Any]:
+def _write_organization(writing: YamlWriting, index: int) -> dict[str, Any]:
     network = writing.network
     organization = network.organizations[index]
     path: YamlPath = ("organizations", index)
@@ -168,14 +170,14 @@ def _write_organization(writing: Writing, index: int) -> dict[str, Any]:
     return {**entry, "gitops": dict(_GITOPS)}
 
 
-def _choose_suffix(writing: Writing, organization: Organization, cluster: Cluster) -> str | None:
+def _choose_suffix(writing: YamlWriting, organization: Organization, cluster: Cluster) -> str | None:
     network = writing.network
     if network.gateway.type == "none" and not PLATFORMS[network.platform.type].nodes_by_address:
         return f"{namespace_of(network, organization)}.svc.cluster.local"
     return organization.domain or cluster.domain
 
 
-def _note_lost_domain(writing: Writing, index: int) -> None:
+def _note_lost_domain(writing: YamlWriting, index: int) -> None:
     """Note domains that an import finds elsewhere: a cluster gets that of its first organization."""
     network = writing.network
     organization = network.organizations[index]
@@ -207,14 +209,14 @@ _GITOPS = {
 }
 
 
-def _note_lost_settings(writing: Writing) -> None:
+def _note_lost_settings(writing: YamlWriting) -> None:
     """Settings outside organizations that network.yaml cannot hold."""
     network = writing.network
     for name in ("charts", "placement", "pods", "probe"):
         if getattr(network, name) != type(network).model_fields[name].default:
             writing.lose((name,), "only affects bevel-tui, not Bevel's playbooks")
     if network.vault is None:
-        writing.tell(("vault",), "Bevel's playbooks require Vault: fill in organizations[].vault.url")
+        writing.add_note(("vault",), "Bevel's playbooks require Vault: fill in organizations[].vault.url")
     else:
         if network.vault.token.env != "VAULT_TOKEN":
             writing.lose(

@@ -105,8 +105,8 @@ def check_domain_zones(network: Network) -> Iterator[PresetProblem]:
     for i, cluster in enumerate(network.clusters):
         for suffix, reason in NO_ZONES.items():
             if cluster.domain is not None and f".{cluster.domain}".endswith(f".{suffix}"):
-                say = warning if network.dns_mode(cluster) == "skip" else error
-                yield say(
+                make_problem = warning if network.dns_mode(cluster) == "skip" else error
+                yield make_problem(
                     "domain-unservable",
                     ("clusters", i, "domain"),
                     f"you cannot add records under {cluster.domain}: {reason}; choose a domain whose DNS zone you manage",

@@ -164,7 +164,7 @@ class Draft:
         """The answer at a path, else the proposal, else None."""
         if path[0] == SWITCH:
             return self._switches.get(tuple(map(str, path[1:]))) or self._propose_switch(str(path[1]))
-        answer = self.said(path)
+        answer = self.find_answer(path)
         return proposal(self, path) if answer is None else answer
 
     def _propose_switch(self, name: str) -> str:
@@ -172,7 +172,7 @@ class Draft:
         needs_token = name == "reach" and platform(self.platform).narrows_rpc and not proposals.is_trial(self)
         return "token" if needs_token else SWITCHES[name][0]
 
-    def said(self, path: YamlPath) -> Any:
+    def find_answer(self, path: YamlPath) -> Any:
         """The user's answer at a path, else None."""
         if path == ("platform", "type"):
             return self._platform
@@ -346,7 +346,7 @@ class Draft:
         """Who may reach the network. An answer about JSON-RPC waits while the platform has none."""
         answer = str(self.get((SWITCH, "reach")))
         if answer in RPC_ANSWERS and not platform(self.platform).narrows_rpc:
-            return "ranges" if self.said(("exposure", "source_ranges")) else "everyone"
+            return "ranges" if self.find_answer(("exposure", "source_ranges")) else "everyone"
         return answer
 
     def _exposure(self, entry: dict[str, Any]) -> dict[str, Any]:
@@ -384,7 +384,7 @@ class Draft:
         entry.pop("existing_gateway", None)
         if keys := self.list_existing_keys(index):
             answers = {key: self.get(("clusters", index, "existing_gateway", key)) for key in keys}
-            answers["address"] = self.said(("clusters", index, "existing_gateway", "address"))
+            answers["address"] = self.find_answer(("clusters", index, "existing_gateway", "address"))
             entry["existing_gateway"] = _without_empty(answers)
         return _without_empty(entry, keep=("existing_gateway",))
 
@@ -440,7 +440,11 @@ class Draft:
         """Validate the answers. Returns the same object until an answer changes."""
         if self._judged is None:
             network, problems = validate_data(self.document())
-            if self.gateway != "none" and self.reach == "ranges" and not self.said(("exposure", "source_ranges")):
+            if (
+                self.gateway != "none"
+                and self.reach == "ranges"
+                and not self.find_answer(("exposure", "source_ranges"))
+            ):
                 problems.append(
                     error(
                         "ranges-missing",

@@ -65,7 +65,7 @@ class Answers(Protocol):
     def get(self, path: YamlPath) -> Any:
         """The answer at a path, else the proposal, else None."""
 
-    def said(self, path: YamlPath) -> Any:
+    def find_answer(self, path: YamlPath) -> Any:
         """The user's answer at a path, else None."""
 
     def facts(self, index: int) -> SurveyRow | None:
@@ -129,7 +129,7 @@ def propose_gateway(draft: Answers) -> str:
     if len(draft.clusters) < 2:
         return "none"
     record = registry.platform(draft.platform)
-    has_manager = draft.said(("platform", "transaction_manager")) not in (None, "none")
+    has_manager = draft.find_answer(("platform", "transaction_manager")) not in (None, "none")
     return record.gateway if has_manager else record.list_gateways()[0]
 
 
@@ -159,7 +159,7 @@ def proposal(draft: Answers, path: YamlPath) -> Any:
             return registry.platform(draft.platform).new_defaults(_sketch_network(draft))
         case ("platform", *keys) if (proposed := _propose_setting(draft, keys)) is not None:
             return proposed
-        case ("platform", str(key)) if draft.said(("defaults",)) != BEVEL_DEFAULTS:
+        case ("platform", str(key)) if draft.find_answer(("defaults",)) != BEVEL_DEFAULTS:
             return new_settings(draft).get(key)
         case ("pods", "size") if draft.is_new:
             return "small" if is_trial(draft) else "production"
@@ -210,7 +210,9 @@ def new_settings(draft: Answers) -> Mapping[str, Any]:
 def _sketch_network(draft: Answers) -> Network:
     """A Network with only the platform's plain settings, which the version of a new network depends on."""
     model = registry.platform(draft.platform).settings
-    answers = {key: answer for key in model.model_fields if isinstance(answer := draft.said(("platform", key)), str)}
+    answers = {
+        key: answer for key in model.model_fields if isinstance(answer := draft.find_answer(("platform", key)), str)
+    }
     settings = model.model_construct(None, **{**answers, "type": draft.platform})
     fields: dict[str, Any] = {"platform": settings, "organizations": (), "clusters": ()}
     return Network.model_construct(**fields)
@@ -234,7 +236,7 @@ def _propose_for_cluster(draft: Answers, index: int, key: str) -> Any:
         return domain(name, simulated=needs_no_zone, others=known_domains, number=_network_number(draft))
     if key == "provider":
         # another provider would change the releases of a running network
-        return PROVIDERS.get(row.provider or "") if row and draft.said(("name",)) not in row.networks else None
+        return PROVIDERS.get(row.provider or "") if row and draft.find_answer(("name",)) not in row.networks else None
     return None
 
 
@@ -256,7 +258,7 @@ def _propose_for_organization(draft: Answers, index: int, key: str) -> Any:
 def _existing_networks(draft: Answers) -> set[str]:
     """The other networks that exist on the selected clusters."""
     rows = [draft.facts(i) for i in range(len(draft.clusters))]
-    return {name for row in rows if row for name in row.networks} - {draft.said(("name",))}
+    return {name for row in rows if row for name in row.networks} - {draft.find_answer(("name",))}
 
 
 def _network_number(draft: Answers) -> int:

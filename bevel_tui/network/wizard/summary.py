@@ -26,7 +26,7 @@ def summarize_section(draft: Draft, section: str) -> str:
             return f"{PLATFORMS[draft.platform].title} {draft.get(('platform', 'version')) or ''}".strip()
         case "gateway":
             name = name_gateway(draft.gateway, draft.get(("gateway", "edition")))
-            ranges = ", ".join(map(str, draft.said(("exposure", "source_ranges")) or ()))
+            ranges = ", ".join(map(str, draft.find_answer(("exposure", "source_ranges")) or ()))
             return name if draft.gateway == "none" else f"{name}, {_ACCESS.get(draft.reach, f'open only to {ranges}')}"
         case "services":
             text = ", ".join(_list_options(draft))

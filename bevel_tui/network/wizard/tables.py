@@ -70,7 +70,7 @@ def list_entries(draft: Draft, table: ListTable) -> list[YamlPath]:
     roots: list[YamlPath] = []
     for index in range(len(draft.organizations) if table.is_by_organization else 1):
         path = table.of_organization(index)
-        count = len(draft.said(path) or ()) or int(draft.get((*path, 0, "name")) is not None)
+        count = len(draft.find_answer(path) or ()) or int(draft.get((*path, 0, "name")) is not None)
         roots += [(*path, number) for number in range(count)]
     return roots
 
@@ -108,7 +108,7 @@ def add_entry(draft: Draft, table: ListTable, organization: int = 0) -> YamlPath
         return ("organizations", draft.add_organization())
     fix_names(draft, table)
     path = table.of_organization(organization)
-    root = (*path, len(draft.said(path) or ()))
+    root = (*path, len(draft.find_answer(path) or ()))
     taken = [name_entry(draft, other) for other in list_entries(draft, table)]
     draft.set((*root, "name"), free_name(table.noun, taken))
     return root
@@ -119,5 +119,5 @@ def remove_entry(draft: Draft, root: YamlPath) -> None:
     if root[:-1] == ORGANIZATIONS.path:
         draft.remove_organization(int(root[-1]))
         return
-    entries = [entry for index, entry in enumerate(draft.said(root[:-1]) or ()) if index != root[-1]]
+    entries = [entry for index, entry in enumerate(draft.find_answer(root[:-1]) or ()) if index != root[-1]]
     draft.set(root[:-1], entries or None)

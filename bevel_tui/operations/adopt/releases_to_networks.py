@@ -83,11 +83,11 @@ class NoNetworkError(BevelError):
 class SeveralNetworksError(BevelError):
     """The clusters contain more than one network. `networks` contains the title of each, and its namespaces."""
 
-    def __init__(self, looked: str, groups: Sequence[RunningNetwork]) -> None:
+    def __init__(self, contexts_text: str, groups: Sequence[RunningNetwork]) -> None:
         self.networks = tuple((group.label, tuple(place.namespace for place in group.places)) for group in groups)
         super().__init__(
             Code.USAGE,
-            f"There are {len(groups)} networks in {looked}, but a preset describes only one.",
+            f"There are {len(groups)} networks in {contexts_text}, but a preset describes only one.",
             details=tuple(title for title, _ in self.networks),
             remedy="Specify the namespaces for one network: " + " ".join(f"-n {name}" for name in self.networks[0][1]),
         )
@@ -245,17 +245,17 @@ def _group_networks(adoption: Adoption, places: Iterable[AdoptedNamespace]) -> l
 
 
 def _no_network_error(clusters: Sequence[ClusterContents]) -> NoNetworkError:
-    looked = _join_contexts(clusters)
+    contexts_text = _join_contexts(clusters)
     managed = sorted({name for cluster in clusters for name in cluster.managed})
     if managed:
         return NoNetworkError(
             Code.USAGE,
-            f"bevel-tui deployed {', '.join(managed)} in {looked} itself; there is nothing to adopt.",
+            f"bevel-tui deployed {', '.join(managed)} in {contexts_text} itself; there is nothing to adopt.",
             remedy=f"Open it: bevel-tui dashboard --context {quoted(clusters[0].context)}",
         )
     return NoNetworkError(
         Code.USAGE,
-        f"No releases of Bevel's charts were found in {looked}.",
+        f"No releases of Bevel's charts were found in {contexts_text}.",
         remedy="Specify the network's contexts with --context. If Argo CD deployed the network, also specify the context "
         "of the cluster in which Argo CD runs. Besu and GoQuorum networks from Bevel versions earlier than v1.0.0 use charts that a preset "
         "cannot describe.",

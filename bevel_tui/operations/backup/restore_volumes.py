@@ -34,7 +34,7 @@ from bevel_tui.records.steps import ObjectRef, SecretStep
 
 
 @dataclass(frozen=True, slots=True)
-class _Source:
+class _BackupSource:
     """A backup with the folder of its files and the private keys that decrypt them."""
 
     backup: Backup
@@ -78,11 +78,11 @@ async def restore(
         hold_network_leases({backup.cluster: access.client}, network.name, lost=lambda why: None),
     ):
         proposal = await evaluate_in(access, partial(decide_restored_volumes, backup, network, storage_class))
-        await execute(proposal, access, network, _Source(backup, folder, keys, tell))
+        await execute(proposal, access, network, _BackupSource(backup, folder, keys, tell))
     return len(proposal.missing)
 
 
-async def execute(proposal: RestoredVolumes, access: ConnectedCluster, network: Network, source: _Source) -> None:
+async def execute(proposal: RestoredVolumes, access: ConnectedCluster, network: Network, source: _BackupSource) -> None:
     """Create and fill the missing volumes. The caller holds the Lease. Raises BevelError and ApiError."""
     for note in proposal.notes:
         source.tell(note)
@@ -97,7 +97,7 @@ async def execute(proposal: RestoredVolumes, access: ConnectedCluster, network: 
 
 
 async def _restore_volumes(
-    access: ConnectedCluster, network: Network, source: _Source, missing: Sequence[SavedVolume]
+    access: ConnectedCluster, network: Network, source: _BackupSource, missing: Sequence[SavedVolume]
 ) -> None:
     for namespace in {_namespace_of(volume) for volume in missing}:
         await delete_leftover_pods(access, namespace, network.name)
@@ -148,7 +148,7 @@ def _namespace_of(volume: SavedVolume) -> str:
 
 
 async def _fill_volumes(
-    access: ConnectedCluster, network: Network, source: _Source, volumes: Sequence[SavedVolume]
+    access: ConnectedCluster, network: Network, source: _BackupSource, volumes: Sequence[SavedVolume]
 ) -> None:
     """Fill the volumes of one release. The pod that mounts them also lets the driver create those from snapshots."""
     async with run_volume_pod(

@@ -41,7 +41,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import network_labels
 
 #: callback for progress messages, a sentence each
-Tell = Callable[[str], None]
+ReportProgress = Callable[[str], None]
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,7 +51,7 @@ class _SaveSettings:
     network: Network
     recipients: Sequence[str]
     folder: Path
-    tell: Tell
+    tell: ReportProgress
     clusters: Mapping[str, ConnectedCluster]
     stop_signal: StopSignal
 
@@ -90,7 +90,7 @@ async def save(
     method: Method = "copy",
     releases: Sequence[str] = (),
     kubeconfig: str | None = None,
-    tell: Tell = lambda text: None,
+    tell: ReportProgress = lambda text: None,
     on_failure: Callable[[str, BevelError], None] | None = None,
 ) -> tuple[Backup, ...]:
     """Save the volumes of the backups' organizations, or only those of `releases` if any are named, and return
@@ -278,7 +278,7 @@ async def _take_snapshots(
 
 
 async def _wait_for_snapshots(
-    volumes: Sequence[SavedVolume], access: ConnectedCluster, namespace: str, tell: Tell
+    volumes: Sequence[SavedVolume], access: ConnectedCluster, namespace: str, tell: ReportProgress
 ) -> list[SavedVolume]:
     """Wait until the snapshots among the volumes are stored, and return the volumes with their handles."""
     names = [volume.snapshot["name"] for volume in volumes if volume.snapshot]

@@ -41,7 +41,7 @@ async def encrypt(read: Callable[[], Awaitable[bytes]], path: Path, recipients: 
     import pyrage
 
     keys = parse_recipients(recipients)
-    source = _Source(_Loop(), read)
+    source = _InputFile(_Loop(), read)
     try:
         await asyncio.to_thread(path.parent.mkdir, parents=True, exist_ok=True)
         with os.fdopen(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as file:
@@ -64,7 +64,7 @@ async def decrypt(path: Path, keys: Sequence[bytes], write: Callable[[bytes], Aw
 
     loop = _Loop()
     opened = [key for text in keys for key in private_keys(text)]
-    target = _Sink(loop, write)
+    target = _OutputFile(loop, write)
     try:
         with path.open("rb") as file:
             await _in_thread(loop, pyrage.decrypt_io, file, target, opened)
@@ -120,7 +120,7 @@ async def _in_thread(loop: _Loop, work: Callable[..., None], *arguments: Any) ->
         raise
 
 
-class _Source:
+class _InputFile:
     """The input file object for the library."""
 
     def __init__(self, loop: _Loop, read: Callable[[], Awaitable[bytes]]) -> None:
@@ -160,7 +160,7 @@ class _HashingFile:
         self._file.flush()
 
 
-class _Sink:
+class _OutputFile:
     """The output file object for the library."""
 
     def __init__(self, loop: _Loop, write: Callable[[bytes], Awaitable[None]]) -> None:

@@ -19,7 +19,7 @@ from bevel_tui.records.steps import ReleaseStep, Step
 def announce_steps(run: Run, proposal: Proposal) -> None:
     """Send RunStarted with all steps, and say what the run leaves in place. Downloads of charts are reported from now on."""
     run.started(_add_further_steps(run, proposal), helm=run.tools.driver.name)
-    run.tell(Notice(level="warning", text=text) for text in loss_gate.describe_kept(proposal.refusals))
+    run.emit_notices(Notice(level="warning", text=text) for text in loss_gate.describe_kept(proposal.refusals))
     if isinstance(run.tools.charts, ReleaseCharts):  # a program may have given the run other charts
         run.tools.charts.report_to(lambda text: run.emit(Notice(text=text)))
 

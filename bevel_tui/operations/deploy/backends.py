@@ -14,7 +14,7 @@ from bevel_tui.clusters.interfaces import ChartProvider
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.backend_interface import MemberSource
-from bevel_tui.operations.deploy.run.reachability_interface import Reach
+from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.running.ledger_members import LedgerMembers
 
@@ -46,10 +46,10 @@ def _make_charts(network: Network, options: RunOptions, clusters: Mapping[str, C
     return choose_charts(network, options, clusters)
 
 
-def _make_reach(network: Network, options: RunOptions) -> Reach:
-    from bevel_tui.operations.deploy.probe.reachability import LiveReach
+def _make_reach(network: Network, options: RunOptions) -> Reachability:
+    from bevel_tui.operations.deploy.probe.reachability import LiveReachability
 
-    return LiveReach(network, options)
+    return LiveReachability(network, options)
 
 
 async def _read_members(
@@ -70,5 +70,5 @@ class Backends:
     connect: Connect = connect_client
     driver: Callable[[RunOptions, Mapping[str, str]], Awaitable[HelmDriver]] = field(default=_choose_driver)
     charts: Callable[[Network, RunOptions, Mapping[str, ConnectedCluster]], ChartProvider] = field(default=_make_charts)
-    reach: Callable[[Network, RunOptions], Reach] = field(default=_make_reach)
+    reach: Callable[[Network, RunOptions], Reachability] = field(default=_make_reach)
     members: MemberSource = field(default=_read_members)

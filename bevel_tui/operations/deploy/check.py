@@ -12,9 +12,9 @@ from bevel_tui.operations.deploy.probe.check_step import CheckSettings, ask_else
 from bevel_tui.operations.deploy.probe.ledger_verdict import judge_ledger
 from bevel_tui.operations.deploy.propose import list_failed_checks, make_partial_proposal
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
-from bevel_tui.operations.deploy.run.reachability_interface import Reach
+from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
-from bevel_tui.operations.deploy.run.task_scheduler import Hold, Result, Task, execute
+from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, TaskHold, execute
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
@@ -49,7 +49,7 @@ async def check_network(run: Run) -> bool:
         judge=lambda results: judge_ledger(run.proposal, run.clusters, results, run.options.retry),
     )
 
-    async def perform(task: Task, hold: Hold) -> Result:
+    async def perform(task: Task, hold: TaskHold) -> Result:
         step = by_id[task.id]
         try:
             if step.managed and step.cluster in run.clusters:
@@ -77,7 +77,7 @@ def _report_refusals(run: Run, step: CheckStep, refusals: list[CheckResult]) -> 
 
 
 async def _check_unreadable_cluster(
-    run: Run, reach: Reach, managed_access: ConnectedCluster, step: CheckStep, error: BevelError
+    run: Run, reach: Reachability, managed_access: ConnectedCluster, step: CheckStep, error: BevelError
 ) -> Result:
     """Run the checks from outside for a managed cluster that cannot be read. Raises ApiError."""
     result = CheckResult(

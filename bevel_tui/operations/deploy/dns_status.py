@@ -15,7 +15,7 @@ from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.dns.addresses import gateway_of
 from bevel_tui.operations.deploy.dns.dns_step import service_of
 from bevel_tui.operations.deploy.propose import make_command, make_proposal
-from bevel_tui.operations.deploy.run.reachability_interface import Reach
+from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.auto_domains import find_undecided
 from bevel_tui.plan.graph import Plan
@@ -51,7 +51,7 @@ async def read_domain_states(
 
 
 async def _read_domain_state(
-    network: Network, plan: Plan, access: ConnectedCluster, reach: Reach, step: DnsStep
+    network: Network, plan: Plan, access: ConnectedCluster, reach: Reachability, step: DnsStep
 ) -> DomainState:
     gateway = gateway_of(plan, step)
     state = DomainState(

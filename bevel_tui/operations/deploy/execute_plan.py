@@ -10,7 +10,7 @@ from bevel_tui.operations.deploy.probe.cross_cluster_checks import cancel_early_
 from bevel_tui.operations.deploy.run.handoffs import Handoffs
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
-from bevel_tui.operations.deploy.run.task_scheduler import Hold, Result, Task, execute
+from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, TaskHold, execute
 from bevel_tui.operations.deploy.run_step import carry_out
 from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.plan.decide.proposal import Proposal
@@ -56,7 +56,7 @@ async def execute_plan(run: Run, ctx: RunContext, steps: tuple[Step, ...]) -> No
     capacity = {"helm": options.helm_processes}
     capacity.update({f"helm/{name}": options.helm_per_cluster for name in ctx.clusters})
 
-    async def perform(task: Task, hold: Hold) -> Result:
+    async def perform(task: Task, hold: TaskHold) -> Result:
         hold.reached(BEGUN)
         is_retry = progress.attempts[task.id] > 1
         step = progress.steps[task.id]

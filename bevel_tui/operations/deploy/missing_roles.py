@@ -21,7 +21,7 @@ from bevel_tui.operations.deploy.build_images import read_versions
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.steps.permissions import CREATE_NAMESPACES, needed_permissions
-from bevel_tui.plan.running.rights import Need, list_job_rights, render_roles
+from bevel_tui.plan.running.rights import Permission, list_job_rights, render_roles
 from bevel_tui.plan.running.running import Forbidden
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.steps import HandoffStep, NamespaceStep, Step
@@ -39,7 +39,7 @@ _GATEWAY_NOTE = """\
 # Install them for the user instead, who then sets clusters[].existing_gateway and removes dns.external_dns.
 """
 #: what lets a user create and bind a ClusterRole with permissions that the user does not have
-_GRANT_ANY = tuple(Need(None, _RBAC, "clusterroles", verb) for verb in ("escalate", "bind"))
+_GRANT_ANY = tuple(Permission(None, _RBAC, "clusterroles", verb) for verb in ("escalate", "bind"))
 #: resources of a namespace that the diagnosis reads, by API group
 _DIAGNOSED = {
     "": ("services", "serviceaccounts", "resourcequotas", "limitranges"),
@@ -80,7 +80,7 @@ async def find_missing_roles(
                 # complete roles, because they replace those that the owner applied for an earlier preset
                 rights = sorted((need for need in needs if need.namespace in scopes), key=repr)
                 if objects := await _make_objects(access, rights, f"bevel-tui-{network.name}", own_steps):
-                    has_cluster_roles = Need(None, _RBAC, "clusterroles", "create") in needs
+                    has_cluster_roles = Permission(None, _RBAC, "clusterroles", "create") in needs
                     is_incomplete = has_cluster_roles and await find_missing_rights(access.client, _GRANT_ANY)
                     note = _GATEWAY_NOTE if is_incomplete else ""
                     manifests[cluster] = _INSTRUCTION + note + yaml.safe_dump_all(objects, sort_keys=False)
@@ -91,27 +91,29 @@ async def find_missing_roles(
         await close_connections(clusters.values())
 
 
-def _list_operating_rights(steps: Iterable[Step]) -> Iterator[Need]:
+def _list_operating_rights(steps: Iterable[Step]) -> Iterator[Permission]:
     """Yield what diagnoses, contract calls, larger or copied volumes and the removal need beyond a first deployment."""
-    yield Need(HOME, "", "namespaces", "get")
-    yield from (Need(HOME, "", "configmaps", verb) for verb in ("watch", "patch", "delete"))
-    yield from (Need(HOME, "coordination.k8s.io", "leases", verb) for verb in ("list", "watch"))
+    yield Permission(HOME, "", "namespaces", "get")
+    yield from (Permission(HOME, "", "configmaps", verb) for verb in ("watch", "patch", "delete"))
+    yield from (Permission(HOME, "coordination.k8s.io", "leases", verb) for verb in ("list", "watch"))
     for step in steps:
         if not isinstance(step, NamespaceStep):
             continue
-        yield Need(step.namespace, "", "namespaces", "get")
-        yield from (Need(step.namespace, "", "pods", verb) for verb in ("create", "delete"))
-        yield from (Need(step.namespace, "", "persistentvolumeclaims", verb) for verb in ("create", "patch", "delete"))
+        yield Permission(step.namespace, "", "namespaces", "get")
+        yield from (Permission(step.namespace, "", "pods", verb) for verb in ("create", "delete"))
+        yield from (
+            Permission(step.namespace, "", "persistentvolumeclaims", verb) for verb in ("create", "patch", "delete")
+        )
         # no more privilege than the right to create pods, which can mount every volume and Secret of the namespace
         for resource, verb in product(("pods/exec", "pods/portforward"), ("get", "create")):
-            yield Need(step.namespace, "", resource, verb)
+            yield Permission(step.namespace, "", resource, verb)
         for group, resources in _DIAGNOSED.items():
             for resource, verb in product(resources, ("get", "list", "watch")):
-                yield Need(step.namespace, group, resource, verb)
+                yield Permission(step.namespace, group, resource, verb)
 
 
 async def _make_objects(
-    access: ConnectedCluster, rights: Iterable[Need], name: str, steps: Iterable[Step]
+    access: ConnectedCluster, rights: Iterable[Permission], name: str, steps: Iterable[Step]
 ) -> list[Mapping[str, Any]]:
     """Return the objects in the order in which they must be applied. Raises ApiError."""
     roles: list[dict[str, Any]] = list(yaml.safe_load_all(render_roles(rights, name)))

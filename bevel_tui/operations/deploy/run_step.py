@@ -22,7 +22,7 @@ from bevel_tui.operations.deploy.install import (
 from bevel_tui.operations.deploy.install.api_outage import describe_error, remedy_for, retry_after_outage
 from bevel_tui.operations.deploy.probe import cross_cluster_checks
 from bevel_tui.operations.deploy.run.run_context import RunContext
-from bevel_tui.operations.deploy.run.task_scheduler import DONE, Hold, Result
+from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, TaskHold
 from bevel_tui.plan.ownership import acting_in
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
@@ -48,7 +48,9 @@ _PERFORMERS: Mapping[str, Callable[[RunContext, Any], Awaitable[Result]]] = {
 }
 
 
-async def carry_out(ctx: RunContext, step: Step, hold: Hold, budget: float | None, *, again: bool = False) -> Result:
+async def carry_out(
+    ctx: RunContext, step: Step, hold: TaskHold, budget: float | None, *, again: bool = False
+) -> Result:
     """Carry out a step.
 
     `budget` is its timeout in seconds, which also limits Helm's hooks. `again` means that the step has failed before,

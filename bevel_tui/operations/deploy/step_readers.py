@@ -32,11 +32,11 @@ from bevel_tui.plan.running.step_questions import (
     PinnedChart,
     SecretValues,
     UncorrectedChart,
-    Unpacked,
+    UnpackedRecord,
     ZoneChange,
 )
 from bevel_tui.reachability.dns.updates import UpdateError
-from bevel_tui.records.located_chart import Located
+from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.objects import Object, get_metadata
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ReleaseStep
@@ -45,7 +45,7 @@ from bevel_tui.records.steps import ReleaseStep
 _LOG_LINES = 200
 
 
-async def _locate_charts(tools: StepTools, question: PlannedCharts) -> dict[str, Located]:
+async def _locate_charts(tools: StepTools, question: PlannedCharts) -> dict[str, LocatedChart]:
     await _keep_placeholders(question.proposal.running, tools, question.releases)
     located = await gather_all(map(tools.charts.locate, question.releases))
     return {step.id: chart for step, chart in zip(question.releases, located, strict=True)}
@@ -65,7 +65,7 @@ async def _keep_placeholders(running: Running, tools: StepTools, releases: Seque
     def has_placeholders(known: Running) -> bool:
         return any(apply_to_each(partial(_has_placeholder, known), cached))
 
-    if await evaluate(has_placeholders, running, tools.clusters, {Unpacked: unpack_record}):
+    if await evaluate(has_placeholders, running, tools.clusters, {UnpackedRecord: unpack_record}):
         charts.keep_placeholders()
 
 
@@ -85,7 +85,7 @@ async def digest_patched_chart(charts: ChartProvider, step: ReleaseStep) -> str:
     return (await charts.digest_patched(step)).removeprefix("sha256:")[:LENGTH]
 
 
-async def unpack_record(question: Unpacked[Any]) -> Any:
+async def unpack_record(question: UnpackedRecord[Any]) -> Any:
     """Answer the question in another thread, so that the run's other tasks go on."""
     try:
         return await asyncio.to_thread(question.unpack, question.record)
@@ -133,7 +133,7 @@ def list_step_readers(tools: StepTools) -> Readers:
         LastLogLines: read_log,
         PlannedCharts: partial(_locate_charts, tools),
         GivenSecrets: read_secrets,
-        Unpacked: unpack_record,
+        UnpackedRecord: unpack_record,
         UncorrectedChart: lambda question: charts.locate(question.step),
         PatchedDigest: lambda question: digest_patched_chart(charts, question.step),
         ChartPin: read_pin,

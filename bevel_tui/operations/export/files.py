@@ -12,7 +12,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.operations.export import argocd, flux, helmfile, prerequisites, readme
 from bevel_tui.operations.export.handoffs import render_script, slug
 from bevel_tui.operations.export.manual_steps import by_hand, find_holds
-from bevel_tui.operations.export.releases import Work, export_values, release_folder
+from bevel_tui.operations.export.releases import ExportPlan, export_values, release_folder
 from bevel_tui.plan.graph import Plan
 from bevel_tui.records.chart_files import Tree, templates
 from bevel_tui.records.errors import BevelError, Code
@@ -35,41 +35,47 @@ class ExportTarget:
 
 def render_texts(network: Network, plan: Plan, target: ExportTarget) -> dict[str, str]:
     """All files except charts, by path."""
-    work = Work(network, plan)
+    export_plan = ExportPlan(network, plan)
     match target.engine:
         case "flux":
-            contents = flux.render_files(work, repository=target.repository, branch=target.branch, store=target.store)
+            contents = flux.render_files(
+                export_plan, repository=target.repository, branch=target.branch, store=target.store
+            )
         case "argocd":
-            contents = argocd.render_files(work, repository=target.repository, branch=target.branch, store=target.store)
+            contents = argocd.render_files(
+                export_plan, repository=target.repository, branch=target.branch, store=target.store
+            )
         case _:
-            contents = helmfile.render_files(work)
-    charts = {step.id: f"charts/{release_folder(step)}" for step in work.releases}
-    for handoff in work.handoffs:
-        contents[f"handoffs/{slug(handoff)}.sh"] = render_script(work, handoff, charts.get(handoff.target_step or ""))
+            contents = helmfile.render_files(export_plan)
+    charts = {step.id: f"charts/{release_folder(step)}" for step in export_plan.releases}
+    for handoff in export_plan.handoffs:
+        contents[f"handoffs/{slug(handoff)}.sh"] = render_script(
+            export_plan, handoff, charts.get(handoff.target_step or "")
+        )
     contents["README.md"] = readme.render_readme(
-        work, target.engine, repository=target.repository, branch=target.branch, store=target.store
+        export_plan, target.engine, repository=target.repository, branch=target.branch, store=target.store
     )
     return contents
 
 
 def list_manual_steps(network: Network, plan: Plan, target: ExportTarget) -> list[str]:
     """The manual steps before or during the deployment, one sentence each."""
-    work = Work(network, plan)
+    export_plan = ExportPlan(network, plan)
     sentences = []
     open_values = sum(
-        1 for step in work.releases for gap in export_values(step)[1] if not isinstance(gap.value, SecretValue)
+        1 for step in export_plan.releases for gap in export_values(step)[1] if not isinstance(gap.value, SecretValue)
     )
     if open_values:
         sentences.append(f"{open_values} values need your input (marked FILL-IN, listed in README.md)")
     if target.engine != "helmfile" and target.repository == REPOSITORY:
         sentences.append("--repository is missing: replace the placeholder with your Git repository")
-    manual = by_hand(work, target.engine, target.store)
+    manual = by_hand(export_plan, target.engine, target.store)
     if manual:
         sentences.append(f"{len(manual)} handoffs are manual: run the scripts in handoffs/")
-    keys = prerequisites.list_keys(work)
+    keys = prerequisites.list_keys(export_plan)
     if keys:
         sentences.append(f"{len(keys)} Secrets with node keys are missing: README.md explains how to create them")
-    held_releases = find_holds(work, target.engine, target.store)
+    held_releases = find_holds(export_plan, target.engine, target.store)
     if held_releases:
         sentences.append(
             f"{len(held_releases)} releases are on hold until you resume them: README.md explains when to do so"

@@ -13,7 +13,7 @@ from typing import Any
 from bevel_tui.operations.export import prerequisites
 from bevel_tui.operations.export.handoffs import build_external_secrets
 from bevel_tui.operations.export.manual_steps import find_holds
-from bevel_tui.operations.export.releases import Gap, Work, export_values, release_folder
+from bevel_tui.operations.export.releases import ExportPlan, MissingValue, export_values, release_folder
 from bevel_tui.operations.export.yaml_text import dump_documents
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.steps import ReleaseStep
@@ -26,39 +26,39 @@ TIMEOUT = "15m"
 _AGAIN = {"name": "RetryOnFailure", "retryInterval": "1m"}
 
 
-def render_files(work: Work, *, repository: str, branch: str, store: str | None) -> dict[str, str]:
+def render_files(export_plan: ExportPlan, *, repository: str, branch: str, store: str | None) -> dict[str, str]:
     """File contents by path. `repository`: URL of the Git repository for them; `store`: a ClusterSecretStore."""
     contents: dict[str, str] = {}
-    held_releases = find_holds(work, "flux", store)
-    for cluster in work.clusters():
+    held_releases = find_holds(export_plan, "flux", store)
+    for cluster in export_plan.clusters():
         folder = f"clusters/{cluster}"
-        contents[f"{folder}/00-namespaces.yaml"] = dump_documents(prerequisites.build_namespaces(work, cluster))
-        contents[f"{folder}/01-source.yaml"] = dump_documents([_build_source(work, repository, branch)])
+        contents[f"{folder}/00-namespaces.yaml"] = dump_documents(prerequisites.build_namespaces(export_plan, cluster))
+        contents[f"{folder}/01-source.yaml"] = dump_documents([_build_source(export_plan, repository, branch)])
         if store is not None:
             external_secrets = [
-                *prerequisites.build_external_secrets(work, cluster, store),
-                *build_handoff_secrets(work, cluster, store),
+                *prerequisites.build_external_secrets(export_plan, cluster, store),
+                *build_handoff_secrets(export_plan, cluster, store),
             ]
             if external_secrets:
                 contents[f"{folder}/02-external-secrets.yaml"] = dump_documents(external_secrets)
-        for step in work.releases:
+        for step in export_plan.releases:
             if step.cluster == cluster:
                 contents[f"{folder}/releases/{step.namespace}-{step.release}.yaml"] = dump_documents(
-                    [build_release(work, step, held=step.id in held_releases)]
+                    [build_release(export_plan, step, held=step.id in held_releases)]
                 )
     return contents
 
 
-def _build_source(work: Work, repository: str, branch: str) -> MutableObject:
+def _build_source(export_plan: ExportPlan, repository: str, branch: str) -> MutableObject:
     return {
         "apiVersion": "source.toolkit.fluxcd.io/v1",
         "kind": "GitRepository",
-        "metadata": {"name": work.network.name, "namespace": NAMESPACE},
+        "metadata": {"name": export_plan.network.name, "namespace": NAMESPACE},
         "spec": {"interval": "1m", "url": repository, "ref": {"branch": branch}},
     }
 
 
-def build_release(work: Work, step: ReleaseStep, *, held: bool) -> MutableObject:
+def build_release(export_plan: ExportPlan, step: ReleaseStep, *, held: bool) -> MutableObject:
     """The HelmRelease of a release. `held`: suspended until the user resumes it."""
     plain, _ = export_values(step)
     spec: dict[str, Any] = {
@@ -69,7 +69,7 @@ def build_release(work: Work, step: ReleaseStep, *, held: bool) -> MutableObject
             "spec": {
                 "chart": f"./charts/{release_folder(step)}",
                 "reconcileStrategy": "Revision",
-                "sourceRef": {"kind": "GitRepository", "name": work.network.name, "namespace": NAMESPACE},
+                "sourceRef": {"kind": "GitRepository", "name": export_plan.network.name, "namespace": NAMESPACE},
             }
         },
         # failed releases are not uninstalled, because hooks of Bevel's charts would delete their keys
@@ -79,7 +79,7 @@ def build_release(work: Work, step: ReleaseStep, *, held: bool) -> MutableObject
     }
     needs = [
         {"name": earlier_release.release, "namespace": earlier_release.namespace}
-        for earlier_release in work.before(step)
+        for earlier_release in export_plan.before(step)
         if earlier_release.cluster == step.cluster
     ]
     if needs:
@@ -100,7 +100,7 @@ def build_release(work: Work, step: ReleaseStep, *, held: bool) -> MutableObject
     }
 
 
-def _leave_out_list(plain: dict[str, Any], gap: Gap) -> None:
+def _leave_out_list(plain: dict[str, Any], gap: MissingValue) -> None:
     """Remove the list around a secret from the plain values. They have priority over the values in the Secret, which
     contains the whole list."""
     place: Any = plain
@@ -116,10 +116,10 @@ def _limit_waiting(step: ReleaseStep) -> dict[str, Any]:
     return {"disableWait": True} if step.later else {}
 
 
-def build_handoff_secrets(work: Work, cluster: str, store: str) -> list[MutableObject]:
+def build_handoff_secrets(export_plan: ExportPlan, cluster: str, store: str) -> list[MutableObject]:
     """The objects with which External Secrets copies handoffs from and to a cluster."""
     manifests = []
-    for handoff in work.handoffs:
+    for handoff in export_plan.handoffs:
         pair = build_external_secrets(handoff, store)
         if pair is None:
             continue

@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import re
 
-from bevel_tui.operations.export.releases import Work
+from bevel_tui.operations.export.releases import ExportPlan
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.steps import HandoffStep
 from bevel_tui.records.text import shell
@@ -19,7 +19,7 @@ def slug(handoff: HandoffStep) -> str:
     return re.sub(r"[^a-z0-9]+", "-", handoff.id.lower()).strip("-")
 
 
-def render_script(work: Work, handoff: HandoffStep, chart: str | None) -> str:
+def render_script(export_plan: ExportPlan, handoff: HandoffStep, chart: str | None) -> str:
     """A POSIX shell script for one handoff. `chart` is the folder of the chart that reads the file.
 
     The user runs it in the folder of the export. It needs kubectl, jq and base64, and stops at the first error.
@@ -33,7 +33,7 @@ def render_script(work: Work, handoff: HandoffStep, chart: str | None) -> str:
     ]
     if handoff.crossing == "import":
         lines += ['from=$(realpath "${1:?name the file that was handed over}")']
-    lines += ['cd "$(dirname "$0")/.."', "umask 077", *_render_commands(work, handoff, chart)]
+    lines += ['cd "$(dirname "$0")/.."', "umask 077", *_render_commands(export_plan, handoff, chart)]
     return "\n".join(lines) + "\n"
 
 
@@ -42,9 +42,9 @@ def outgoing_file(handoff: HandoffStep) -> str:
     return f"outgoing/{slug(handoff)}" + ("" if handoff.target_file else ".json")
 
 
-def _render_commands(work: Work, handoff: HandoffStep, chart: str | None) -> list[str]:
+def _render_commands(export_plan: ExportPlan, handoff: HandoffStep, chart: str | None) -> list[str]:
     """The main lines of the script. Between operators it uses a file, because neither can read the other's cluster."""
-    kubectl = shell.kubectl(work.context(handoff.cluster), handoff.source.namespace)
+    kubectl = shell.kubectl(export_plan.context(handoff.cluster), handoff.source.namespace)
     into = handoff.target_object
     command = _build_content_command(handoff, kubectl) if into is None else _build_object_command(handoff, kubectl)
     if handoff.crossing == "export":
@@ -54,7 +54,7 @@ def _render_commands(work: Work, handoff: HandoffStep, chart: str | None) -> lis
             raise ValueError(f"{handoff.id} writes a file for a chart that is not in this export")
         target = f"{chart}/{handoff.target_file}"
         return _to_file('cat "$from"' if handoff.crossing == "import" else command, target)
-    apply_command = f"{shell.kubectl(work.context(handoff.target_cluster), into.namespace)} apply -f"
+    apply_command = f"{shell.kubectl(export_plan.context(handoff.target_cluster), into.namespace)} apply -f"
     return [f'{apply_command} "$from"'] if handoff.crossing == "import" else [f"{command} | {apply_command} -"]
 
 

@@ -12,7 +12,7 @@ from typing import Any
 
 from bevel_tui.operations.export import prerequisites
 from bevel_tui.operations.export.handoffs import slug
-from bevel_tui.operations.export.releases import Work, export_values, release_folder
+from bevel_tui.operations.export.releases import ExportPlan, export_values, release_folder
 from bevel_tui.operations.export.yaml_text import dump_document
 from bevel_tui.records.steps import HandoffStep, ReleaseStep, SecretValue
 
@@ -20,7 +20,7 @@ from bevel_tui.records.steps import HandoffStep, ReleaseStep, SecretValue
 TIMEOUT = 900
 
 
-def render_files(work: Work) -> dict[str, str]:
+def render_files(export_plan: ExportPlan) -> dict[str, str]:
     """File contents by path: helmfile.yaml, and a values file for each release."""
     body = {
         # charts/ contains the dependencies; helmfile would search for them at the relative paths in Bevel's charts
@@ -31,10 +31,10 @@ def render_files(work: Work) -> dict[str, str]:
             "wait": True,
             "waitForJobs": True,
         },
-        "releases": [_build_release(work, step) for step in work.releases],
+        "releases": [_build_release(export_plan, step) for step in export_plan.releases],
     }
     contents = {"helmfile.yaml": _HEAD + dump_document(body)}
-    for step in work.releases:
+    for step in export_plan.releases:
         contents[values_path(step)] = _render_values(step)
     return contents
 
@@ -49,27 +49,29 @@ def values_path(step: ReleaseStep) -> str:
     return f"values/{release_folder(step)}.yaml" + (".gotmpl" if prerequisites.secret_gaps(step) else "")
 
 
-def _build_release(work: Work, step: ReleaseStep) -> dict[str, Any]:
+def _build_release(export_plan: ExportPlan, step: ReleaseStep) -> dict[str, Any]:
     release_entry: dict[str, Any] = {
         "name": step.release,
         "namespace": step.namespace,
-        "kubeContext": work.context(step.cluster),
+        "kubeContext": export_plan.context(step.cluster),
         "chart": f"./charts/{release_folder(step)}",
         "values": [values_path(step)],
-        "labels": {"part": "gateway" if step in work.gateways else "ledger"},
+        "labels": {"part": "gateway" if step in export_plan.gateways else "ledger"},
     }
     needs = [
-        f"{work.context(earlier_release.cluster)}/{earlier_release.namespace}/{earlier_release.release}"
-        for earlier_release in work.before(step)
+        f"{export_plan.context(earlier_release.cluster)}/{earlier_release.namespace}/{earlier_release.release}"
+        for earlier_release in export_plan.before(step)
     ]
     if needs:
         release_entry["needs"] = needs
     if step.later:
         release_entry |= {"wait": False, "waitForJobs": False}
-    carried = [handoff for handoff in work.waits_for(step) if handoff.crossing is None]
+    carried = [handoff for handoff in export_plan.waits_for(step) if handoff.crossing is None]
     hooks = [_build_hook(handoff) for handoff in carried]
     # the other operator's file must exist, because Helm would install the chart without it
-    awaited = [f"charts/{release_folder(step)}/{h.target_file}" for h in work.files_for(step) if h.crossing == "import"]
+    awaited = [
+        f"charts/{release_folder(step)}/{h.target_file}" for h in export_plan.files_for(step) if h.crossing == "import"
+    ]
     hooks += [{"events": ["presync"], "command": "test", "args": ["-s", path]} for path in awaited]
     if hooks:
         release_entry["hooks"] = hooks

@@ -10,7 +10,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from bevel_tui.operations.export.handoffs import build_external_secrets
-from bevel_tui.operations.export.releases import Work
+from bevel_tui.operations.export.releases import ExportPlan
 from bevel_tui.records.steps import HandoffStep, KeysStep, ReleaseStep
 
 
@@ -24,28 +24,32 @@ class ReleaseHold:
     releases: tuple[ReleaseStep, ...]
 
 
-def by_hand(work: Work, engine: str, store: str | None) -> list[HandoffStep]:
+def by_hand(export_plan: ExportPlan, engine: str, store: str | None) -> list[HandoffStep]:
     """The handoffs that the user does."""
     if engine == "helmfile":
-        return [h for h in work.handoffs if h.crossing is not None]
-    return [h for h in work.handoffs if store is None or build_external_secrets(h, store) is None]
+        return [h for h in export_plan.handoffs if h.crossing is not None]
+    return [h for h in export_plan.handoffs if store is None or build_external_secrets(h, store) is None]
 
 
-def find_holds(work: Work, engine: str, store: str | None) -> dict[str, ReleaseHold]:
+def find_holds(export_plan: ExportPlan, engine: str, store: str | None) -> dict[str, ReleaseHold]:
     """The held releases by step id, in the plan's order. Empty for helmfile, which runs on one machine."""
     if engine == "helmfile":
         return {}
-    manual = {handoff.id for handoff in by_hand(work, engine, store)}
+    manual = {handoff.id for handoff in by_hand(export_plan, engine, store)}
     holds_by_step = {}
-    for step in work.releases:
-        handoffs = tuple(handoff for handoff in work.waits_for(step) if handoff.id in manual)
+    for step in export_plan.releases:
+        handoffs = tuple(handoff for handoff in export_plan.waits_for(step) if handoff.id in manual)
         # dependsOn of Flux works only within a cluster
         other_releases = (
-            tuple(earlier_release for earlier_release in work.before(step) if earlier_release.cluster != step.cluster)
+            tuple(
+                earlier_release
+                for earlier_release in export_plan.before(step)
+                if earlier_release.cluster != step.cluster
+            )
             if engine == "flux"
             else ()
         )
-        keys = work.keys_for(step)
+        keys = export_plan.keys_for(step)
         if handoffs or keys or other_releases:
             holds_by_step[step.id] = ReleaseHold(step, handoffs, keys, other_releases)
     return holds_by_step

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from bevel_tui.operations.export.handoffs import external_secret
-from bevel_tui.operations.export.releases import FILL_IN, Gap, Work, export_values
+from bevel_tui.operations.export.releases import FILL_IN, ExportPlan, MissingValue, export_values
 from bevel_tui.platforms.registry import node_keys
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.steps import (
@@ -29,36 +29,38 @@ VALUES_SECRET = "bevel-tui-values-{}"  # noqa: S105 - a name
 VALUES_KEY = "values.yaml"
 
 
-def build_namespaces(work: Work, cluster: str) -> list[MutableObject]:
+def build_namespaces(export_plan: ExportPlan, cluster: str) -> list[MutableObject]:
     """The namespaces of a cluster."""
     return [
         {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": step.namespace, "labels": dict(step.labels)}}
-        for step in work.plan.steps
+        for step in export_plan.plan.steps
         if isinstance(step, NamespaceStep) and step.cluster == cluster and step.managed
     ]
 
 
-def list_secrets(work: Work, cluster: str) -> list[SecretStep]:
+def list_secrets(export_plan: ExportPlan, cluster: str) -> list[SecretStep]:
     """The Secrets that charts need."""
-    return [s for s in work.plan.steps if isinstance(s, SecretStep) and s.cluster == cluster and s.managed]
+    return [s for s in export_plan.plan.steps if isinstance(s, SecretStep) and s.cluster == cluster and s.managed]
 
 
-def list_keys(work: Work) -> list[KeysStep]:
+def list_keys(export_plan: ExportPlan) -> list[KeysStep]:
     """The Secrets with node keys, which bevel-tui creates itself in a deployment."""
-    return [s for s in work.plan.steps if isinstance(s, KeysStep) and not isinstance(s, PasswordsStep) and s.managed]
+    return [
+        s for s in export_plan.plan.steps if isinstance(s, KeysStep) and not isinstance(s, PasswordsStep) and s.managed
+    ]
 
 
-def list_passwords(work: Work) -> list[PasswordsStep]:
+def list_passwords(export_plan: ExportPlan) -> list[PasswordsStep]:
     """The Secrets with passwords, which bevel-tui generates in a deployment."""
-    return [step for step in work.plan.steps if isinstance(step, PasswordsStep) and step.managed]
+    return [step for step in export_plan.plan.steps if isinstance(step, PasswordsStep) and step.managed]
 
 
-def secret_gaps(step: ReleaseStep) -> tuple[Gap, ...]:
+def secret_gaps(step: ReleaseStep) -> tuple[MissingValue, ...]:
     """The secret values of a release."""
     return tuple(gap for gap in export_values(step)[1] if isinstance(gap.value, SecretValue))
 
 
-def secret_part(step: ReleaseStep, write: Callable[[Gap], str]) -> str:
+def secret_part(step: ReleaseStep, write: Callable[[MissingValue], str]) -> str:
     """The parts of a release's values that contain secrets, as JSON. `write` returns the text for each secret.
 
     Lists are included completely, because Helm replaces lists and does not merge them.
@@ -66,9 +68,11 @@ def secret_part(step: ReleaseStep, write: Callable[[Gap], str]) -> str:
     return _render_part(step.values, (), write, whole=False) or "{}"
 
 
-def _render_part(value: Any, path: tuple[str | int, ...], write: Callable[[Gap], str], *, whole: bool) -> str | None:
+def _render_part(
+    value: Any, path: tuple[str | int, ...], write: Callable[[MissingValue], str], *, whole: bool
+) -> str | None:
     if isinstance(value, SecretValue):
-        return write(Gap(path, value))
+        return write(MissingValue(path, value))
     if isinstance(value, Mapping):
         parts = ((str(key), _render_part(item, (*path, str(key)), write, whole=whole)) for key, item in value.items())
         fields = [f"{json.dumps(key)}: {text}" for key, text in parts if text is not None]
@@ -85,10 +89,10 @@ def _holds_secret(value: Any) -> bool:
     return isinstance(value, SecretValue) or any(map(_holds_secret, parts))
 
 
-def build_external_secrets(work: Work, cluster: str, store: str) -> list[MutableObject]:
+def build_external_secrets(export_plan: ExportPlan, cluster: str, store: str) -> list[MutableObject]:
     """ExternalSecrets for all of them, from a ClusterSecretStore. Remote keys have the names of the references."""
     manifests = []
-    for step in list_secrets(work, cluster):
+    for step in list_secrets(export_plan, cluster):
         remote_keys = {key: _remote_key(value) for key, value in step.data if isinstance(value, SecretValue)}
         manifest = external_secret(step.name, str(step.namespace), store, remote_keys)
         if step.secret_type != "Opaque":  # noqa: S105 - a type
@@ -101,15 +105,15 @@ def build_external_secrets(work: Work, cluster: str, store: str) -> list[Mutable
                 },
             }
         manifests.append(manifest)
-    for keys_step in (step for step in list_keys(work) if step.cluster == cluster):
+    for keys_step in (step for step in list_keys(export_plan) if step.cluster == cluster):
         remote_keys = {name: (keys_remote(keys_step), name) for name in node_keys(keys_step.keys).NAMES}
         manifests.append(external_secret(keys_step.name, str(keys_step.namespace), store, remote_keys))
-    for passwords_step in (step for step in list_passwords(work) if step.cluster == cluster):
+    for passwords_step in (step for step in list_passwords(export_plan) if step.cluster == cluster):
         remote_keys = {
             password.key: (keys_remote(passwords_step), password.key) for password in passwords_step.passwords
         }
         manifests.append(external_secret(passwords_step.name, str(passwords_step.namespace), store, remote_keys))
-    for release in (release for release in work.releases if release.cluster == cluster):
+    for release in (release for release in export_plan.releases if release.cluster == cluster):
         gaps = secret_gaps(release)
         if gaps:
             remote_keys = {key_of(gap): _remote_key(gap.value) for gap in gaps if isinstance(gap.value, SecretValue)}
@@ -126,7 +130,7 @@ def keys_remote(step: KeysStep) -> str:
     return f"{step.namespace}-{step.name}"
 
 
-def key_of(gap: Gap) -> str:
+def key_of(gap: MissingValue) -> str:
     """The data key for the value of a gap."""
     return gap.dotted.replace("[", ".").replace("]", "")
 
@@ -153,20 +157,20 @@ def _build_login(step: SecretStep) -> dict[str, Any]:
 # ---------------------------------------------------------------- manual steps
 
 
-def list_commands(work: Work) -> list[str]:
+def list_commands(export_plan: ExportPlan) -> list[str]:
     """Commands that create the same Secrets. They read values from variables and files, never from arguments."""
     command_lines = []
-    for cluster in work.clusters():
-        for step in list_secrets(work, cluster):
-            kubectl = shell.kubectl(work.context(cluster), step.namespace)
+    for cluster in export_plan.clusters():
+        for step in list_secrets(export_plan, cluster):
+            kubectl = shell.kubectl(export_plan.context(cluster), step.namespace)
             command_lines.append(_build_command(kubectl, step))
-        for passwords_step in (step for step in list_passwords(work) if step.cluster == cluster):
-            kubectl = shell.kubectl(work.context(cluster), passwords_step.namespace)
+        for passwords_step in (step for step in list_passwords(export_plan) if step.cluster == cluster):
+            kubectl = shell.kubectl(export_plan.context(cluster), passwords_step.namespace)
             command_lines.append(_build_passwords_command(kubectl, passwords_step))
-        for release in (release for release in work.releases if release.cluster == cluster):
+        for release in (release for release in export_plan.releases if release.cluster == cluster):
             gaps = secret_gaps(release)
             if gaps:
-                kubectl = shell.kubectl(work.context(cluster), release.namespace)
+                kubectl = shell.kubectl(export_plan.context(cluster), release.namespace)
                 name = VALUES_SECRET.format(release.release)
                 order = {gap.path: f"env.v{i}" for i, gap in enumerate(gaps)}
                 text = secret_part(release, lambda gap, order=order: order[gap.path])  # type: ignore[misc]

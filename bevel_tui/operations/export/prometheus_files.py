@@ -4,19 +4,19 @@ from __future__ import annotations
 
 from typing import Any
 
-from bevel_tui.operations.export.releases import Work
+from bevel_tui.operations.export.releases import ExportPlan
 from bevel_tui.operations.export.yaml_text import dump_document
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.records.errors import BevelError, Code
 
 
-def render_rule_files(work: Work) -> dict[str, str]:
+def render_rule_files(export_plan: ExportPlan) -> dict[str, str]:
     """The files by name. Raises BevelError(USAGE) if the preset has no section `monitoring`.
 
     The files differ, because a rule about a missing node may only be in the Prometheus that reads the node's cluster.
     """
     groups: dict[str, dict[str, list[dict[str, Any]]]] = {}
-    for step in work.releases:
+    for step in export_plan.releases:
         if step.origin != "own":
             continue
         for manifest in manifests(step):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from bevel_tui.operations.export import argocd, prerequisites
 from bevel_tui.operations.export.handoffs import outgoing_file, slug
 from bevel_tui.operations.export.manual_steps import by_hand, find_holds
-from bevel_tui.operations.export.releases import Work, export_values, release_folder, value_command
+from bevel_tui.operations.export.releases import ExportPlan, export_values, release_folder, value_command
 from bevel_tui.platforms.registry import node_keys
 from bevel_tui.records.steps import DnsStep, HandoffStep, KeysStep, SecretValue
 from bevel_tui.records.text.shell import kubectl
@@ -45,29 +45,29 @@ In this folder, run:
 }
 
 
-def render_readme(work: Work, engine: str, *, repository: str, branch: str, store: str | None) -> str:
+def render_readme(export_plan: ExportPlan, engine: str, *, repository: str, branch: str, store: str | None) -> str:
     """The text of README.md."""
-    network = work.network
+    network = export_plan.network
     bootstrap = "\n".join(
-        f"    {kubectl(work.context(c))} apply -f clusters/{c}/ -R   # or a Flux Kustomization for that folder"
-        for c in work.clusters()
+        f"    {kubectl(export_plan.context(c))} apply -f clusters/{c}/ -R   # or a Flux Kustomization for that folder"
+        for c in export_plan.clusters()
     )
     start = _START[engine].format(repository=repository, branch=branch, bootstrap=bootstrap)
     parts = [
         f"# {network.name} for {TITLES[engine]}\n",
         f"Written by bevel-tui from the plan for a {network.platform.type} network "
-        f"(releases: {len(work.releases)}, clusters: {len(work.clusters())}). `charts/` contains a copy of each release's chart, with its "
+        f"(releases: {len(export_plan.releases)}, clusters: {len(export_plan.clusters())}). `charts/` contains a copy of each release's chart, with its "
         "dependencies and patches. Files from other releases are added during the deployment. "
         "The exported files contain no secrets.\n",
         _NEEDS[engine],
-        *_explain_gateways(work, engine, repository, branch),
-        *_explain_records(work),
-        *_explain_gaps(work),
-        *_explain_secrets(work, engine, store),
-        f"## {'The rest' if work.gateways else 'Start'}\n",
+        *_explain_gateways(export_plan, engine, repository, branch),
+        *_explain_records(export_plan),
+        *_explain_gaps(export_plan),
+        *_explain_secrets(export_plan, engine, store),
+        f"## {'The rest' if export_plan.gateways else 'Start'}\n",
         start,
-        *_explain_handoffs(work, engine, store),
-        *_explain_holds(work, engine, store),
+        *_explain_handoffs(export_plan, engine, store),
+        *_explain_holds(export_plan, engine, store),
         "## Check\n",
         f"{TITLES[engine]} does not test connections from outside the clusters. To test them, run bevel-tui with the same preset:\n",
         "    bevel-tui check --preset FILE\n",
@@ -75,37 +75,37 @@ def render_readme(work: Work, engine: str, *, repository: str, branch: str, stor
     return "\n".join(parts)
 
 
-def _explain_gateways(work: Work, engine: str, repository: str, branch: str) -> list[str]:
+def _explain_gateways(export_plan: ExportPlan, engine: str, repository: str, branch: str) -> list[str]:
     """How to install the gateways before all other releases."""
-    if not work.gateways:
+    if not export_plan.gateways:
         return []
     if engine == "helmfile":
         lines = ["    helmfile sync --selector part=gateway"]
     else:
         lines = [f"Commit this folder to {repository} (branch {branch}), then:\n"]
         lines += [
-            f"    {kubectl(work.context(cluster) if engine == 'flux' else None)} apply -f "
-            + " -f ".join(_files_of_gateway(work, engine, cluster))
-            for cluster in dict.fromkeys(step.cluster for step in work.gateways)
+            f"    {kubectl(export_plan.context(cluster) if engine == 'flux' else None)} apply -f "
+            + " -f ".join(_files_of_gateway(export_plan, engine, cluster))
+            for cluster in dict.fromkeys(step.cluster for step in export_plan.gateways)
         ]
     return ["## Gateways\n", *lines, ""]
 
 
-def _files_of_gateway(work: Work, engine: str, cluster: str) -> list[str]:
-    steps = [step for step in work.gateways if step.cluster == cluster]
+def _files_of_gateway(export_plan: ExportPlan, engine: str, cluster: str) -> list[str]:
+    steps = [step for step in export_plan.gateways if step.cluster == cluster]
     if engine == "argocd":
         return [
             f"apps/{cluster}-groundwork.yaml",
-            *(f"apps/{argocd.application_name(work, step)}.yaml" for step in steps),
+            *(f"apps/{argocd.application_name(export_plan, step)}.yaml" for step in steps),
         ]
     folder = f"clusters/{cluster}"
     releases = [f"{folder}/releases/{step.namespace}-{step.release}.yaml" for step in steps]
     return [f"{folder}/00-namespaces.yaml", f"{folder}/01-source.yaml", *releases]
 
 
-def _explain_records(work: Work) -> list[str]:
+def _explain_records(export_plan: ExportPlan) -> list[str]:
     """The DNS records. They must exist before nodes enrol or connect."""
-    if not any(isinstance(step, DnsStep) for step in work.plan.steps):
+    if not any(isinstance(step, DnsStep) for step in export_plan.plan.steps):
         return []
     return [
         "## DNS records\n",
@@ -114,12 +114,12 @@ def _explain_records(work: Work) -> list[str]:
     ]
 
 
-def _explain_gaps(work: Work) -> list[str]:
+def _explain_gaps(export_plan: ExportPlan) -> list[str]:
     places_by_question: dict[tuple[str, str], list[str]] = {}
-    for step in work.releases:
+    for step in export_plan.releases:
         for gap in export_values(step)[1]:
             if not isinstance(gap.value, SecretValue):
-                places_by_question.setdefault((gap.dotted, value_command(work, step, gap)), []).append(
+                places_by_question.setdefault((gap.dotted, value_command(export_plan, step, gap)), []).append(
                     release_folder(step)
                 )
     rows = [
@@ -138,9 +138,9 @@ def _explain_gaps(work: Work) -> list[str]:
     ]
 
 
-def _explain_secrets(work: Work, engine: str, store: str | None) -> list[str]:
-    keys_steps = prerequisites.list_keys(work)
-    commands = prerequisites.list_commands(work)
+def _explain_secrets(export_plan: ExportPlan, engine: str, store: str | None) -> list[str]:
+    keys_steps = prerequisites.list_keys(export_plan)
+    commands = prerequisites.list_commands(export_plan)
     lines: list[str] = []
     if commands and store is not None:
         lines += [
@@ -149,9 +149,9 @@ def _explain_secrets(work: Work, engine: str, store: str | None) -> list[str]:
     elif commands and engine == "helmfile":
         lines += ["helmfile reads secret values from the environment when it runs. First, set the variables and run:\n"]
         lines += [
-            f"    {kubectl(work.context(cluster))} create namespace {space['metadata']['name']}"
-            for cluster in work.clusters()
-            for space in prerequisites.build_namespaces(work, cluster)
+            f"    {kubectl(export_plan.context(cluster))} create namespace {space['metadata']['name']}"
+            for cluster in export_plan.clusters()
+            for space in prerequisites.build_namespaces(export_plan, cluster)
         ]
         lines += [f"    {command}" for command in commands if "bevel-tui-values-" not in command]
         lines += [""]
@@ -162,13 +162,13 @@ def _explain_secrets(work: Work, engine: str, store: str | None) -> list[str]:
             "",
         ]
     if engine == "argocd":
-        lost = [(step, gap) for step in work.releases for gap in prerequisites.secret_gaps(step)]
+        lost = [(step, gap) for step in export_plan.releases for gap in prerequisites.secret_gaps(step)]
         if lost:
             lines += [
                 "Argo CD cannot insert data from a Secret into Helm values. Use a plugin such as argocd-vault-plugin for these values:\n"
             ]
             lines += [f"- {release_folder(step)}: `{gap.dotted}`: {gap.value}" for step, gap in lost] + [""]
-    passwords_steps = prerequisites.list_passwords(work)
+    passwords_steps = prerequisites.list_passwords(export_plan)
     if passwords_steps and store is not None:
         lines += ["Add a random password of letters and digits to the store for each of these properties:\n"]
         for step in passwords_steps:
@@ -182,11 +182,11 @@ def _explain_secrets(work: Work, engine: str, store: str | None) -> list[str]:
             "bevel-tui lists the changes.\n"
         ]
     if keys_steps:
-        lines += [*_node_keys(work, keys_steps, store), ""]
+        lines += [*_node_keys(export_plan, keys_steps, store), ""]
     return ["## Secrets\n", *lines, ""] if lines else []
 
 
-def _node_keys(work: Work, keys_steps: list[KeysStep], store: str | None) -> list[str]:
+def _node_keys(export_plan: ExportPlan, keys_steps: list[KeysStep], store: str | None) -> list[str]:
     """How to create the node keys that bevel-tui creates in a deployment, with the tool that Bevel's charts use."""
     lines = [
         "Each of these Secrets must contain a node's keys before you install the node's release, because Bevel's "
@@ -198,7 +198,7 @@ def _node_keys(work: Work, keys_steps: list[KeysStep], store: str | None) -> lis
         folder = f"keys/{step.cluster}-{step.name}"
         lines.append(f"    {node_keys(step.keys).TOOL} --outputPath {folder}")
         if store is None:
-            create = f"{kubectl(work.context(step.cluster), step.namespace)} create secret generic"
+            create = f"{kubectl(export_plan.context(step.cluster), step.namespace)} create secret generic"
             lines.append(f"    (cd {folder}/*/member0 && {create} {step.name} {files})")
     if store is not None:
         lines += [
@@ -209,16 +209,16 @@ def _node_keys(work: Work, keys_steps: list[KeysStep], store: str | None) -> lis
     return lines
 
 
-def _explain_handoffs(work: Work, engine: str, store: str | None) -> list[str]:
-    if not work.handoffs:
+def _explain_handoffs(export_plan: ExportPlan, engine: str, store: str | None) -> list[str]:
+    if not export_plan.handoffs:
         return []
     lines = ["## Handoffs\n"]
     if engine == "helmfile":
         lines += ["helmfile copies data between releases automatically, using the scripts in `handoffs/`.\n"]
-    carried = [h for h in work.handoffs if h not in by_hand(work, engine, store)]
+    carried = [h for h in export_plan.handoffs if h not in by_hand(export_plan, engine, store)]
     if carried and engine != "helmfile":
         lines += [f"External Secrets copies {', '.join(h.id for h in carried)} through `{store}`.\n"]
-    manual = by_hand(work, engine, store)
+    manual = by_hand(export_plan, engine, store)
     if not manual:
         return lines
     if engine == "helmfile":
@@ -240,9 +240,9 @@ _GO_ON = {
 }
 
 
-def _explain_holds(work: Work, engine: str, store: str | None) -> list[str]:
+def _explain_holds(export_plan: ExportPlan, engine: str, store: str | None) -> list[str]:
     """When to start the held releases, in a possible order."""
-    held_releases = find_holds(work, engine, store)
+    held_releases = find_holds(export_plan, engine, store)
     if not held_releases:
         return []
     rows = []

@@ -26,7 +26,7 @@ FILL_IN = "FILL-IN"
 
 
 @dataclass(frozen=True, slots=True)
-class Gap:
+class MissingValue:
     """A value that the exported file cannot contain. `path` is its place in the values, with list positions as
     numbers."""
 
@@ -43,7 +43,7 @@ class Gap:
 
 
 @dataclass(frozen=True)
-class Work:
+class ExportPlan:
     """A plan from the view of another deployment tool. It contains only steps of managed organizations."""
 
     network: Network
@@ -139,12 +139,12 @@ def release_folder(step: ReleaseStep) -> str:
     return f"{step.cluster}/{step.namespace}/{step.release}"
 
 
-def export_values(step: ReleaseStep) -> tuple[dict[str, Any], tuple[Gap, ...]]:
+def export_values(step: ReleaseStep) -> tuple[dict[str, Any], tuple[MissingValue, ...]]:
     """The values for the file, and the gaps in them.
 
     Secrets are left out. Facts of clusters are `FILL_IN`, or an empty mapping for parameters.
     """
-    gaps: list[Gap] = []
+    gaps: list[MissingValue] = []
     plain = _replace_gaps(step.values, (), gaps)
     return plain, tuple(gaps)
 
@@ -152,9 +152,9 @@ def export_values(step: ReleaseStep) -> tuple[dict[str, Any], tuple[Gap, ...]]:
 _NOTHING = object()
 
 
-def _replace_gaps(value: Any, path: tuple[str | int, ...], gaps: list[Gap]) -> Any:
+def _replace_gaps(value: Any, path: tuple[str | int, ...], gaps: list[MissingValue]) -> Any:
     if isinstance(value, SecretValue | ClusterFact | ObjectValue):
-        gaps.append(Gap(path, value))
+        gaps.append(MissingValue(path, value))
         if isinstance(value, SecretValue):
             return _NOTHING
         return {} if isinstance(value, ClusterFact) and value.what == "parameters" else FILL_IN
@@ -167,11 +167,11 @@ def _replace_gaps(value: Any, path: tuple[str | int, ...], gaps: list[Gap]) -> A
     return value
 
 
-def value_command(work: Work, step: ReleaseStep, gap: Gap) -> str:
+def value_command(export_plan: ExportPlan, step: ReleaseStep, gap: MissingValue) -> str:
     """The command that prints the value of a gap that is not secret."""
     value = gap.value
     if isinstance(value, ClusterFact):
-        context = work.context(value.cluster or step.cluster)
+        context = export_plan.context(value.cluster or step.cluster)
         kubectl = shell.kubectl(context)
         match value.what:
             case "provisioner" | "parameters":
@@ -185,7 +185,9 @@ def value_command(work: Work, step: ReleaseStep, gap: Gap) -> str:
             case _:
                 return f"{kubectl} get services -A  # EXTERNAL-IP of the gateway"
     if isinstance(value, ObjectValue):
-        get_command = f"{shell.kubectl(work.context(step.cluster), value.ref.namespace)} get {value.ref.kind.lower()}"
+        get_command = (
+            f"{shell.kubectl(export_plan.context(step.cluster), value.ref.namespace)} get {value.ref.kind.lower()}"
+        )
         field_note = f" {value.field} of" if value.field else ""
         return f"{get_command} {value.ref.name} -o yaml  #{field_note} {value.key}, as {value.form}"
     return ""

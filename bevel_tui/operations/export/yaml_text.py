@@ -8,14 +8,14 @@ from typing import Any
 import yaml
 
 
-class _Dumper(yaml.SafeDumper):
+class _ExportDumper(yaml.SafeDumper):
     def ignore_aliases(self, data: Any) -> bool:
         return True
 
 
 def dump_document(value: Any) -> str:
     """One document."""
-    text: str = yaml.dump(value, Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=1 << 16)
+    text: str = yaml.dump(value, Dumper=_ExportDumper, sort_keys=False, allow_unicode=True, width=1 << 16)
     return text
 
 

@@ -73,11 +73,11 @@ async def enrol_identities(
 async def _sign_certificates(org: OrganizationRenewal, entries: Sequence[HeldCertificate]) -> list[bytes]:
     """Sign certificates directly with the CA's key, for identities that the CA does not know because its database was
     lost."""
-    current_time, ca_ends = (
+    current_time, ca_expiry = (
         datetime.now(UTC).replace(microsecond=0),
         parse_certificate(org.known.ca).not_valid_after_utc,
     )
-    ends, begins = min(current_time + _YEAR, ca_ends), current_time - timedelta(minutes=5)
+    ends, begins = min(current_time + _YEAR, ca_expiry), current_time - timedelta(minutes=5)
     return await sign_with_ca(
         org, [LongerCertificate(entry.pem, ends, begins=begins, issuer=org.known.ca) for entry in entries]
     )

@@ -29,9 +29,9 @@ from bevel_tui.operations.renewal.renew_in_ledger import change_ledger_configura
 from bevel_tui.operations.renewal.revocation import remember_serials, revoke
 from bevel_tui.operations.renewal.revocation_record import read_record
 from bevel_tui.operations.renewal.secret_data import (
+    distribute_administrator_certificate,
     remove_old_certificates,
     restore_old_certificates,
-    tell_nodes_of_administrator,
     write_new_certificates,
 )
 from bevel_tui.platforms.common.renewal.renewal_records import CertificateChange, EnrolledIdentity
@@ -114,7 +114,7 @@ async def _renew_with_cas(
             if identity.role in {"administrator", "user"}:
                 stop_signal.check()
                 yield await _renew_person(org, identity)
-        await tell_nodes_of_administrator(org)
+        await distribute_administrator_certificate(org)
     async with aclosing(replace_due_nodes(everywhere, proposal.steps, stop_signal)) as reports:
         async for line in reports:
             yield line
@@ -159,7 +159,7 @@ async def _renew_person(org: OrganizationRenewal, identity: EnrolledIdentity) ->
     """Renew an administrator or a user. If the ledger identifies administrators by their certificates, it accepts the
     old and the new one until the Secret contains the new one."""
     entries = [entry for entry in identity.held if not entry.profile]
-    by_certificate = identity.role == "administrator" and org.own.stands_in_ledger(org.organization)
+    by_certificate = identity.role == "administrator" and org.own.is_administrator_in_ledger(org.organization)
     if identity.role == "user":
         await remember_serials(org, identity)
     await write_new_certificates(org, identity)

@@ -34,7 +34,7 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
     REVOKING,
     USER_STATE,
     EnrolledIdentity,
-    Withdrawal,
+    RevocationRequest,
 )
 from bevel_tui.platforms.common.renewal.revocation_lists import RevocationList
 from bevel_tui.records.errors import BevelError, Code
@@ -59,7 +59,7 @@ async def revoke(
     attributes = {name: {**removed_attributes.get(name, {}), **wanted.get(name, {})} for name in sorted(names)}
     await _mark_users(org, users, REVOKING)
     await replace_passwords(org, names)
-    revoked = await _revoke_at_ca(org, Withdrawal(attributes, identities, serials))
+    revoked = await _revoke_at_ca(org, RevocationRequest(attributes, identities, serials))
     revoked.update(*(user.serials | user.earlier_serials for user in users))
     if unlisted := revoked - record.serials:
         (signed_list,) = await sign_with_ca(org, [RevocationList(org.known.ca, unlisted)])
@@ -77,7 +77,7 @@ async def revoke(
         raise BevelError(Code.USAGE, message, remedy=f"List the certificates: bevel-tui close {org.network.name}")
 
 
-async def _revoke_at_ca(org: OrganizationRenewal, withdrawal: Withdrawal) -> set[int]:
+async def _revoke_at_ca(org: OrganizationRenewal, withdrawal: RevocationRequest) -> set[int]:
     """Return the serial numbers for the ledger, also those that the CA had revoked before."""
     _, pod = await find_job_settings(org)
     labels = network_labels(org.network.name)

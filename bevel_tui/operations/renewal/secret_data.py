@@ -45,7 +45,7 @@ async def restore_old_certificates(org: OrganizationRenewal, one: EnrolledIdenti
     await _patch_all(org, changes)
 
 
-async def tell_nodes_of_administrator(org: OrganizationRenewal) -> None:
+async def distribute_administrator_certificate(org: OrganizationRenewal) -> None:
     """Update the nodes' copies of their administrator's certificate. Nodes read them when they start."""
     changes: dict[str, dict[str, str | None]] = {}
     held = [

@@ -25,7 +25,7 @@ from bevel_tui.diagnosis.health.partitions import count_missing_blocks
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.dns.addresses import locate_endpoints
 from bevel_tui.operations.deploy.probe.listed_voters import needs_listed_voters, read_listed_voters
-from bevel_tui.operations.deploy.probe.reachability import LiveReach
+from bevel_tui.operations.deploy.probe.reachability import LiveReachability
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
 from bevel_tui.operations.watch.check_answers import CheckAnswers
 from bevel_tui.plan.decide.proposal import Planner
@@ -37,7 +37,7 @@ from bevel_tui.records.snapshot import LedgerFigures, ListedVoters, NetworkFacts
 from bevel_tui.records.steps import AddressStep, CheckStep, Endpoint
 
 if TYPE_CHECKING:
-    from bevel_tui.operations.watch.watch_one_cluster import Feed
+    from bevel_tui.operations.watch.watch_one_cluster import ClusterFeed
 
 
 #: seconds between two questions to the nodes. A round of checks is too slow to show a partition within a minute
@@ -92,7 +92,7 @@ def _read_number(facts: dict[str, str], *names: str) -> int | None:
     return None
 
 
-class Watched(Protocol):
+class CheckedClusters(Protocol):
     """The clusters that are checked, and the place for the results."""
 
     checks: CheckAnswers
@@ -117,7 +117,7 @@ class Watched(Protocol):
     def describe(self, network: str) -> NetworkFacts:
         """Return the facts of a network from its records, without the `voters` that the ledger has reported."""
 
-    def cluster_of(self, network: str, cluster: str) -> Feed | None:
+    def cluster_of(self, network: str, cluster: str) -> ClusterFeed | None:
         """Return the observed cluster that a network calls `cluster`, or None."""
 
     def now(self) -> Snapshot:
@@ -133,7 +133,7 @@ class Watched(Protocol):
         """Read more about the problems of the clusters."""
 
 
-async def probe_for_ever(watching: Watched, every: float) -> None:
+async def probe_for_ever(watching: CheckedClusters, every: float) -> None:
     """Check all networks in parallel, in rounds with a pause of `every` seconds."""
     await watching.settled(5.0)
     while True:
@@ -142,7 +142,7 @@ async def probe_for_ever(watching: Watched, every: float) -> None:
         await asyncio.sleep(every)
 
 
-async def ask_nodes_for_ever(watching: Watched) -> None:
+async def ask_nodes_for_ever(watching: CheckedClusters) -> None:
     """Ask all nodes every few seconds."""
     await watching.settled(5.0)
     while True:
@@ -150,7 +150,7 @@ async def ask_nodes_for_ever(watching: Watched) -> None:
         await asyncio.sleep(_ASK_AGAIN)
 
 
-async def ask_nodes_once(watching: Watched, network: str) -> Health:
+async def ask_nodes_once(watching: CheckedClusters, network: str) -> Health:
     """Ask the nodes of a network, and return its health with their answers."""
     snapshot = watching.now()
     feeds = (watching.cluster_of(network, cluster) for cluster in watching.names(network))
@@ -168,7 +168,7 @@ async def ask_nodes_once(watching: Watched, network: str) -> Health:
     return judge_health(snapshot, facts)
 
 
-async def _read_voters(watching: Watched, name: str) -> tuple[ListedVoters, ...]:
+async def _read_voters(watching: CheckedClusters, name: str) -> tuple[ListedVoters, ...]:
     network = next((one for one in watching.running_networks() if one.name == name), None)
     if network is None or (past := read_past(network, watching.founding(name))) is None:
         return ()
@@ -179,7 +179,7 @@ async def _read_voters(watching: Watched, name: str) -> tuple[ListedVoters, ...]
     return await read_listed_voters(network, plan, past, clusters)
 
 
-async def open_own_clusters(watching: Watched, network: Network) -> dict[str, ConnectedCluster]:
+async def open_own_clusters(watching: CheckedClusters, network: Network) -> dict[str, ConnectedCluster]:
     """Return the clusters of this operator that respond, over the connections of the watch. Raises ApiError."""
     clusters = {}
     for name in {organization.cluster for organization in network.organizations if organization.managed}:
@@ -189,7 +189,7 @@ async def open_own_clusters(watching: Watched, network: Network) -> dict[str, Co
     return clusters
 
 
-async def examine_once(watching: Watched, network: Network) -> bool:
+async def examine_once(watching: CheckedClusters, network: Network) -> bool:
     """Ask the nodes and run the checks, without waiting for what the nodes have already told. Return whether all is well.
 
     A program that hangs lets both wait for the same timeout.
@@ -232,7 +232,7 @@ def _has_current_nodes(health: Health) -> bool:
     return health.answer == "yes" and not health.reason
 
 
-async def probe_once(watching: Watched, network: Network, *, is_quick: bool = False) -> None:
+async def probe_once(watching: CheckedClusters, network: Network, *, is_quick: bool = False) -> None:
     """Run all checks of a network's managed clusters once, and then the summary that shows whether the ledger works.
 
     Clusters that do not respond are left out. `is_quick` omits the waits for new blocks, which the nodes' own answers replace.
@@ -243,7 +243,7 @@ async def probe_once(watching: Watched, network: Network, *, is_quick: bool = Fa
         return
     names = watching.names(network.name)
     gateways = {step.cluster: step for step in plan.steps if isinstance(step, AddressStep)}
-    reach = LiveReach(network, RunOptions(kubeconfig=watching.kubeconfig, journal=False))
+    reach = LiveReachability(network, RunOptions(kubeconfig=watching.kubeconfig, journal=False))
     rounds, start = CheckRounds((), platform(network.platform.type).checks().common), watching.checks.begin()
 
     async def ask(step: CheckStep) -> None:
@@ -279,7 +279,7 @@ async def probe_once(watching: Watched, network: Network, *, is_quick: bool = Fa
         return
     compared = [result for cluster in sorted(rounds.endpoints) for result in reach.agreement(cluster, rounds)]
     for result in compared:
-        rounds.told(result)
+        rounds.add_result(result)
     line = rounds.proof(min(rounds.endpoints), network.name)
     if line is not None and line.status == "ok" and any(result.status == "failed" for result in rounds.results):
         summary_text = f"{line.summary}; some nodes cannot be reached"
@@ -321,7 +321,7 @@ def _add_unchanged_time(
     return tuple(result)
 
 
-async def _open_access(feed: Feed, cluster: str) -> ConnectedCluster:
+async def _open_access(feed: ClusterFeed, cluster: str) -> ConnectedCluster:
     if feed.client is None:
         raise ApiError(0, "Unreachable", "the connection to the cluster was lost")
     kubeconfig = Path(feed.way.kubeconfig) if feed.way.kubeconfig else None

@@ -10,7 +10,7 @@ import asyncio
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.propose import check_state
-from bevel_tui.operations.watch.checks import Watched, open_own_clusters
+from bevel_tui.operations.watch.checks import CheckedClusters, open_own_clusters
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
 
@@ -18,7 +18,7 @@ from bevel_tui.records.errors import BevelError
 STATE = "ledger-organizations"
 
 
-async def read_verdict(watching: Watched, network: Network, within: float) -> list[CheckResult]:
+async def read_verdict(watching: CheckedClusters, network: Network, within: float) -> list[CheckResult]:
     """Return a failed check for each reason why a deployment would be refused, or a skipped one if that cannot be read."""
     names = watching.names(network.name)
     try:

@@ -117,8 +117,8 @@ async def _roll_back(access: ConnectedCluster, action: Action, proposal: RepairP
         return ActionDone(ok=False, message=f"Nothing was changed. {error.message} {error.remedy}")
     helm = GuardedDriver(await choose())
 
-    async def apply(revision: int | None) -> driver.Outcome:
-        rollback = driver.Operation(
+    async def apply(revision: int | None) -> driver.HelmOutcome:
+        rollback = driver.HelmOperation(
             verb="rollback",
             release=action.name,
             namespace=namespace,

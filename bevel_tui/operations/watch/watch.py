@@ -31,7 +31,7 @@ from bevel_tui.network.save import dump
 from bevel_tui.operations.watch.check_answers import CheckAnswers
 from bevel_tui.operations.watch.cluster_matching import ContextChoice, match_clusters, snapshot_names
 from bevel_tui.operations.watch.last_run import read_last_failure
-from bevel_tui.operations.watch.watch_one_cluster import Connect, Feed
+from bevel_tui.operations.watch.watch_one_cluster import ClusterFeed, Connect
 from bevel_tui.operations.watch.watched_kinds import API_VERSION
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.proposal import Planner, remember_plans
@@ -83,7 +83,7 @@ class Watching:
         self.planner: Planner = remember_plans() if is_single else build
         self._is_single = is_single
         #: one for each way to a cluster; several may lead to the same cluster
-        self.feeds: dict[ContextChoice, Feed] = {}
+        self.feeds: dict[ContextChoice, ClusterFeed] = {}
         self.checks = CheckAnswers(time.monotonic)
         #: figures from the checks by network and cluster, and the answers of the nodes by network
         self.ledgers: dict[str, tuple[LedgerFigures, ...]] = {}
@@ -155,7 +155,7 @@ class Watching:
         """Return the recorded state of a network, or None if no cluster has it."""
         return self._founding.get(network)
 
-    def cluster_of(self, network: str, cluster: str) -> Feed | None:
+    def cluster_of(self, network: str, cluster: str) -> ClusterFeed | None:
         """Return the observed cluster that a network calls `cluster`, or None."""
         known_network = self._documents.get(network)
         return self._match_feeds(known_network).get(cluster) if known_network is not None else None
@@ -325,7 +325,7 @@ class Watching:
         way = ContextChoice.to(context, kubeconfig)
         if way in self.feeds:
             return
-        feed = Feed(
+        feed = ClusterFeed(
             way,
             self.wanted.connect,
             changed=self._changed.set,
@@ -395,7 +395,7 @@ class Watching:
     def _is_from_preset(self, network: Network) -> bool:
         return network.name in self._preset_names
 
-    def _match_feeds(self, network: Network) -> dict[str, Feed]:
+    def _match_feeds(self, network: Network) -> dict[str, ClusterFeed]:
         """Return the observed clusters of a network by their names in it."""
         ways = {
             cluster.name: ContextChoice.to(cluster.context, cluster.kubeconfig or self.wanted.kubeconfig)
@@ -419,7 +419,7 @@ class Watching:
         )
         return network if clusters == network.clusters else network.model_copy(update={"clusters": clusters})
 
-    def _list_shown_feeds(self) -> tuple[Feed, ...]:
+    def _list_shown_feeds(self) -> tuple[ClusterFeed, ...]:
         """Return the clusters of the snapshot: those of networks, and those of the contexts that the user named."""
         used = {id(feed) for network in self._documents.values() for feed in self._match_feeds(network).values()}
         named_ways = {ContextChoice.to(context, self.wanted.kubeconfig) for context in self.wanted.contexts}

@@ -49,7 +49,7 @@ T = TypeVar("T")
 Connect = Callable[[str, str | None], Awaitable[KubeClient]]
 
 
-class Feed:
+class ClusterFeed:
     """Current state of the cluster that one way leads to.
 
     `changed` is called when its snapshot changes, `inventory` when its inventories or the recorded states of its networks change. Objects in `namespaces` are

@@ -8,7 +8,7 @@ from typing import Literal
 
 from bevel_tui.plan.corrections import AvailableCorrection, group_corrections
 from bevel_tui.plan.decide.repair_table import Repair
-from bevel_tui.records.located_chart import Located
+from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Correction, ObjectRef, ReleaseStep
 
@@ -28,7 +28,7 @@ class Decision:
     ready: bool = True
     repair: Repair | None = None
     records: tuple[Record, ...] = ()
-    located: Located | None = None
+    located: LocatedChart | None = None
     digest: str | None = None
     #: the release to install, if it keeps values that the plan does not know; these may contain passwords
     form: ReleaseStep | None = field(default=None, repr=False)

@@ -11,7 +11,7 @@ from bevel_tui.platforms.common.organizations import namespace_of
 
 
 @dataclass(frozen=True, slots=True, order=True)
-class Need:
+class Permission:
     """One permission: `verb` on `resource` (plural) of `group` in `namespace` (None: cluster-wide)."""
 
     namespace: str | None
@@ -21,14 +21,14 @@ class Need:
 
 
 @dataclass(frozen=True, slots=True)
-class MissingRights(Question[tuple[Need, ...]]):
+class MissingRights(Question[tuple[Permission, ...]]):
     """Those of `needs` that the user lacks."""
 
     cluster: str
-    needs: frozenset[Need]
+    needs: frozenset[Permission]
 
 
-def describe_needs(needs: Iterable[Need]) -> tuple[str, ...]:
+def describe_needs(needs: Iterable[Permission]) -> tuple[str, ...]:
     """Return one line for each namespace and resource: ``namespace x: create, patch deployments.apps``."""
     grouped: dict[tuple[str | None, str, str], list[str]] = {}
     for need in needs:
@@ -40,7 +40,7 @@ def describe_needs(needs: Iterable[Need]) -> tuple[str, ...]:
     )
 
 
-def render_roles(needs: Iterable[Need], name: str) -> str:
+def render_roles(needs: Iterable[Permission], name: str) -> str:
     """Return Roles and a ClusterRole that grant exactly these needs, as YAML for kubectl apply."""
     lines: list[str] = []
     needs = tuple(needs)
@@ -66,7 +66,7 @@ def render_roles(needs: Iterable[Need], name: str) -> str:
     return "\n".join(lines) + "\n" if lines else ""
 
 
-def list_job_rights(namespace: str) -> frozenset[Need]:
+def list_job_rights(namespace: str) -> frozenset[Permission]:
     """The rights to run a Job in this namespace."""
     rights = {
         ("batch", "jobs"): ("create", "list", "delete"),
@@ -74,7 +74,7 @@ def list_job_rights(namespace: str) -> frozenset[Need]:
         ("", "events"): ("list", "watch"),
         ("", "pods/log"): ("get",),
     }
-    return frozenset(Need(namespace, *resource, verb) for resource, verbs in rights.items() for verb in verbs)
+    return frozenset(Permission(namespace, *resource, verb) for resource, verbs in rights.items() for verb in verbs)
 
 
 def find_probe_namespace(network: Network, cluster: str) -> str | None:

@@ -12,7 +12,7 @@ from bevel_tui.plan.running import stored_records
 from bevel_tui.plan.running.argocd_applications import API, KIND
 from bevel_tui.plan.running.release_records import unpacked
 from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each
-from bevel_tui.plan.running.step_questions import Unpacked
+from bevel_tui.plan.running.step_questions import UnpackedRecord
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import Object, get_name, get_namespace
 from bevel_tui.records.release_revision import Record
@@ -64,7 +64,7 @@ class RunningCluster:
     def unpack_object(self, stored: Object, unpack: Callable[[Any], T]) -> T:
         """The content of a Secret or ConfigMap with a record of Helm. Raises ValueError if it is damaged."""
         key = (self.name, str(stored["kind"]), str(get_namespace(stored)), get_name(stored))
-        content = self.running.answer(Unpacked(key, unpack, stored))
+        content = self.running.answer(UnpackedRecord(key, unpack, stored))
         if isinstance(content, ValueError):
             raise content
         return content

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple, Protocol, TypeVar
 
 from bevel_tui.plan.running.running import Question
-from bevel_tui.records.located_chart import Located
+from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.objects import Object
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import DnsStep, HandoffStep, ReleaseStep, SecretStep
@@ -36,7 +36,7 @@ class GivenSecrets(Question[SecretValues]):
 
 
 @dataclass(frozen=True, slots=True)
-class Unpacked(Question[T | ValueError]):
+class UnpackedRecord(Question[T | ValueError]):
     """What `unpack` makes of a record of Helm. That is slow, so it happens once. `key` names the record."""
 
     is_large = True
@@ -46,7 +46,7 @@ class Unpacked(Question[T | ValueError]):
 
 
 @dataclass(frozen=True, slots=True)
-class UncorrectedChart(Question[Located]):
+class UncorrectedChart(Question[LocatedChart]):
     """The chart of a release without the corrections that it lacks. A generated chart depends on the values."""
 
     step_id: str

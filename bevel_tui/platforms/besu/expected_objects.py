@@ -46,7 +46,7 @@ __all__ = ["BEHAVIOURS", "VERSION"]
 BEHAVIOURS: dict[str, ChartBehaviour] = charts(
     "besu",
     container=r".+-besu",
-    node_player="besu-node",
+    node_program="besu-node",
     further=(
         init_container(r"besu-genesis-init|besu-node-.+-pre-install-hook", COPY_CONTAINER, 0.1, kind="Job"),
         server_container(r"besu-node-{release}", allowlist.CONTAINER, 0.1),

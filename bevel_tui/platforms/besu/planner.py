@@ -55,7 +55,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 def steps(network: Network, ports: Ports | None = None, past: PermanentFacts | None = None) -> tuple[Step, ...]:
     """All steps of a Besu network except the gateways'. `ports`: p2p port by (cluster, namespace, release)."""
     account = _name_account(network)
-    planned = (*_Planner.plan(network, ports, past), *plan_membership(network, list_voters(past, network), account))
+    planned = (*_BesuPlanner.plan(network, ports, past), *plan_membership(network, list_voters(past, network), account))
     return tuple(add_confirmations(network, past, planned, account))
 
 
@@ -69,7 +69,7 @@ CLIQUE_APIS = (
 )
 
 
-class _Planner(EthereumPlanner):
+class _BesuPlanner(EthereumPlanner):
     name = "besu"
     title = "Besu"
     node_rows = table.NODE_ROWS

@@ -9,9 +9,9 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     IMAGES,
     BevelYaml,
     ImportedPlatform,
-    Reading,
-    Writing,
+    YamlReading,
     YamlValue,
+    YamlWriting,
     default_subject,
     format_lookup,
 )
@@ -25,7 +25,7 @@ from bevel_tui.platforms.corda.settings import Corda
 FOUNDERS = ("network-service", "cenm")
 
 
-def read(reading: Reading) -> ImportedPlatform:
+def read(reading: YamlReading) -> ImportedPlatform:
     """Read the settings of a Corda network."""
     kind = reading.network.text("type")
     part = ImportedPlatform({"type": kind}, "corda", {}, founds=lambda node: node.text("type") in FOUNDERS)
@@ -61,7 +61,7 @@ def read(reading: Reading) -> ImportedPlatform:
 
 
 def _read_organization(
-    reading: Reading, part: ImportedPlatform, organization: YamlValue, validating: list[tuple[bool, YamlValue]]
+    reading: YamlReading, part: ImportedPlatform, organization: YamlValue, validating: list[tuple[bool, YamlValue]]
 ) -> None:
     name = organization.text("name")
     services = organization.get("services")
@@ -92,7 +92,7 @@ def _read_organization(
 
 
 def _legal_name(
-    reading: Reading, name: str, organization: YamlValue, notaries: list[YamlValue], nodes: list[YamlValue]
+    reading: YamlReading, name: str, organization: YamlValue, notaries: list[YamlValue], nodes: list[YamlValue]
 ) -> str | None:
     """The organization's subject in the preset, from which the plan makes legal names: that of its first node.
 
@@ -125,7 +125,7 @@ def _note_notary_names(subject: str, notaries: list[YamlValue]) -> None:
                 notary.get(key).note("changed", text)
 
 
-def _read_cordapps(reading: Reading, part: ImportedPlatform, organization: YamlValue) -> dict[str, Any] | None:
+def _read_cordapps(reading: YamlReading, part: ImportedPlatform, organization: YamlValue) -> dict[str, Any] | None:
     """The CorDapps of an organization. The charts require a login even if the server does not."""
     node = organization.get("cordapps")
     urls = [item.get("jar").get("url") for item in node.items("jars")]
@@ -145,7 +145,7 @@ def _read_cordapps(reading: Reading, part: ImportedPlatform, organization: YamlV
 VERSIONS = ("4.4", "4.7", "4.9")
 
 
-def write_network(writing: Writing) -> dict[str, Any]:
+def write_network(writing: YamlWriting) -> dict[str, Any]:
     """Write `version` and `network_services`."""
     network = writing.network
     platform = network.platform
@@ -187,7 +187,7 @@ def _add_dot(url: str) -> str:
     return f"{scheme}://{host if '.' in host else host + '.svc'}{colon}{port}"
 
 
-def write_organization(writing: Writing, index: int) -> dict[str, Any]:
+def write_organization(writing: YamlWriting, index: int) -> dict[str, Any]:
     """Write the founder's services, notaries, nodes and CorDapps."""
     network = writing.network
     organization = network.organizations[index]
@@ -253,7 +253,7 @@ def _write_founder_services(*, enterprise: bool) -> dict[str, Any]:
     }
 
 
-def _write_notary(writing: Writing, index: int, release: NamedRelease) -> dict[str, Any]:
+def _write_notary(writing: YamlWriting, index: int, release: NamedRelease) -> dict[str, Any]:
     organization = writing.network.organizations[index]
     return {
         "notary": None,
@@ -266,7 +266,7 @@ def _write_notary(writing: Writing, index: int, release: NamedRelease) -> dict[s
     }
 
 
-def _write_ports(writing: Writing, index: int, release: NamedRelease) -> dict[str, Any]:
+def _write_ports(writing: YamlWriting, index: int, release: NamedRelease) -> dict[str, Any]:
     port = writing.port(writing.network.organizations[index], release)
     return {
         "p2p": {"port": 10002, "targetPort": 10002, "ambassador": port},
@@ -277,7 +277,7 @@ def _write_ports(writing: Writing, index: int, release: NamedRelease) -> dict[st
     }
 
 
-def _list_url_nodes(reading: Reading) -> list[YamlValue]:
+def _list_url_nodes(reading: YamlReading) -> list[YamlValue]:
     return [item.get("uri") for item in reading.network.items("network_services")]
 
 

@@ -31,17 +31,17 @@ TLS = (
 )
 
 
-def hooks(chart: str, player: str, container: str = "corda-certgen") -> tuple[Behaviour, ...]:
+def hooks(chart: str, program: str, container: str = "corda-certgen") -> tuple[Behaviour, ...]:
     """The two hooks of a chart: create keys before the installation, clean up before the removal."""
     name = rf"{chart}-(?P<release>.+)"
     return (
-        job_container(rf"{name}-pre-install-hook", container, 1.2, player),
+        job_container(rf"{name}-pre-install-hook", container, 1.2, program),
         job_container(rf"{name}-pre-delete-hook", rf"{chart}-.+-cleanup", 0.3, "corda-cleanup"),
     )
 
 
-def _init_behaviour(container: str, player: str | None, seconds: float) -> Behaviour:
-    return init_container(r"corda-node-{release}", container, seconds, player)
+def _init_behaviour(container: str, program: str | None, seconds: float) -> Behaviour:
+    return init_container(r"corda-node-{release}", container, seconds, program)
 
 
 BEHAVIOURS: dict[str, ChartBehaviour] = {
@@ -54,21 +54,21 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
             r"mongodb",
             0.8,
             ServedPort(27017, "tcp", tls=("{release}-certs", "mongodb.pem", "mongodb.pem")),
-            player="corda-database",
+            program="corda-database",
         ),
         server_container(
             r"corda-network-service-{release}-doorman",
             r"doorman",
             1.2,
             ServedPort(8080, "doorman", tls=(DOORMAN_TLS, "tls.crt", "tls.key")),
-            player="corda-service",
+            program="corda-service",
         ),
         server_container(
             r"corda-network-service-{release}-nms",
             r"nms",
             1.2,
             ServedPort(8080, "network-map", tls=(NMS_TLS, "tls.crt", "tls.key"), after=1.0),
-            player="corda-service",
+            program="corda-service",
         ),
         *TLS,
     ),
@@ -88,10 +88,10 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
             ServedPort(10002, "tcp"),
             ServedPort(10003, "tcp"),
             ServedPort(10005, "tcp"),
-            player="corda-node",
+            program="corda-node",
         ),
-        server_container(r"corda-node-{release}", r"corda-logs", 1.2, player="corda-logs"),
-        server_container(r"corda-node-{release}", NODE_INFO_CONTAINER, 1.2, player="corda-node-info"),
+        server_container(r"corda-node-{release}", r"corda-logs", 1.2, program="corda-logs"),
+        server_container(r"corda-node-{release}", NODE_INFO_CONTAINER, 1.2, program="corda-node-info"),
         *TLS,
     ),
     notary_registration.CHART: notary_registration.BEHAVIOUR,

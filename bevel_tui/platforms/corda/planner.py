@@ -61,10 +61,10 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 
 def steps(network: Network, ports: Ports | None = None) -> tuple[Step, ...]:
     """All steps of a Corda network except the gateways'. `ports`: p2p port by (cluster, namespace, release)."""
-    return _Planner.plan(network, ports)
+    return _OpenSourcePlanner.plan(network, ports)
 
 
-class _Planner(CordaPlanner):
+class _OpenSourcePlanner(CordaPlanner):
     name = "corda"
     behaviours = BEHAVIOURS
 

@@ -19,14 +19,14 @@ from bevel_tui.records.pod_behaviour import (
 VERSION = "1.0.0"
 
 
-def _server_behaviour(part: str, seconds: float, *serves: ServedPort, player: str | None = None) -> Behaviour:
+def _server_behaviour(part: str, seconds: float, *serves: ServedPort, program: str | None = None) -> Behaviour:
     return server_container(
-        rf"{part}-(?P<release>cenm|networkmap)", part.removeprefix("cenm-"), seconds, *serves, player=player
+        rf"{part}-(?P<release>cenm|networkmap)", part.removeprefix("cenm-"), seconds, *serves, program=program
     )
 
 
-def _init_behaviour(part: str, container: str, player: str) -> Behaviour:
-    return init_container(rf"{part}-(?P<release>cenm)", container, 0.2, player)
+def _init_behaviour(part: str, container: str, program: str) -> Behaviour:
+    return init_container(rf"{part}-(?P<release>cenm)", container, 0.2, program)
 
 
 _SETUP = r"gateway-(?P<release>cenm)-job"
@@ -56,13 +56,13 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
     ),
     "cenm-networkmap": describe_pods(
         VERSION,
-        server_container(r"cenm-networkmap-(?P<release>networkmap)", r"init-networkmap", 0.5, player="cenm-subzone"),
+        server_container(r"cenm-networkmap-(?P<release>networkmap)", r"init-networkmap", 0.5, program="cenm-subzone"),
         _server_behaviour(
             "cenm-networkmap",
             1.2,
             ServedPort(10000, "network-map"),
             *(ServedPort(port, "tcp") for port in (5050, 6000)),
-            player="cenm-networkmap",
+            program="cenm-networkmap",
         ),
         server_container(r"cenm-networkmap-(?P<release>networkmap)", r"logs", 0.2),
     ),
@@ -73,7 +73,7 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
         init_container(_NODE, r"store-certs", 0.2, "enterprise-store"),
         init_container(_NODE, r"init-cordapps", 0.1),
         server_container(
-            _NODE, r"node", 1.2, *(ServedPort(port, "tcp") for port in (10002, 10003, 2222)), player="enterprise-node"
+            _NODE, r"node", 1.2, *(ServedPort(port, "tcp") for port in (10002, 10003, 2222)), program="enterprise-node"
         ),
         server_container(_NODE, r"logs", 0.2),
         *TLS,

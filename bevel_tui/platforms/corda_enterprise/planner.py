@@ -60,10 +60,10 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 def steps(network: Network, ports: Ports | None = None) -> tuple[Step, ...]:
     """All steps of a Corda Enterprise network except the gateways'. `ports`: p2p port by (cluster, namespace,
     release)."""
-    return _Planner.plan(network, ports)
+    return _EnterprisePlanner.plan(network, ports)
 
 
-class _Planner(CordaPlanner):
+class _EnterprisePlanner(CordaPlanner):
     name = "corda-enterprise"
     behaviours = BEHAVIOURS
 

@@ -7,9 +7,9 @@ from typing import Any
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     BevelYaml,
     ImportedPlatform,
-    Reading,
-    Writing,
+    YamlReading,
     YamlValue,
+    YamlWriting,
     format_lookup,
 )
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_reasons import CHART, DERIVED, HANDED_OVER, PORTS
@@ -31,7 +31,7 @@ CHAIN_ID = 2018
 VALIDATORS = 4
 
 
-def read(reading: Reading) -> ImportedPlatform:
+def read(reading: YamlReading) -> ImportedPlatform:
     """Read the settings of a Besu or GoQuorum network."""
     kind = reading.network.text("type")
     config = reading.network.get("config")
@@ -74,7 +74,7 @@ _JOINS = (
 )
 
 
-def _read_version(reading: Reading, part: ImportedPlatform) -> None:
+def _read_version(reading: YamlReading, part: ImportedPlatform) -> None:
     """Read the version. Bevel's schema knows old versions only, with which the present charts start no node; the preset
     then has the version for which they are made."""
     platform = part.platform
@@ -105,7 +105,7 @@ def _chain_id(node: YamlValue) -> int:
     return chain_id or CHAIN_ID
 
 
-def _read_consensus(reading: Reading, part: ImportedPlatform, kind: str, config: YamlValue) -> bool:
+def _read_consensus(reading: YamlReading, part: ImportedPlatform, kind: str, config: YamlValue) -> bool:
     consensus = config.text("consensus")
     if consensus in CONSENSUS[kind]:
         part.platform["consensus"] = CONSENSUS[kind][consensus]
@@ -123,7 +123,7 @@ def _read_consensus(reading: Reading, part: ImportedPlatform, kind: str, config:
     return False
 
 
-def _read_organization(reading: Reading, part: ImportedPlatform, organization: YamlValue) -> None:
+def _read_organization(reading: YamlReading, part: ImportedPlatform, organization: YamlValue) -> None:
     name = organization.text("name")
     services = organization.get("services")
     validators = services.items("validators")
@@ -145,7 +145,7 @@ def _read_organization(reading: Reading, part: ImportedPlatform, organization: Y
             peer.get("subject").note("changed", "nodes use the subject of the organization's first peer")
 
 
-def _without_raft(reading: Reading, part: ImportedPlatform, config: YamlValue) -> None:
+def _without_raft(reading: YamlReading, part: ImportedPlatform, config: YamlValue) -> None:
     """Add validators to the first organization if a raft network is imported, because raft has none and every other
     consensus needs them."""
     if any(roles["validators"] for roles in part.roles.values()) or not reading.organizations:
@@ -179,7 +179,7 @@ def config_of(kind: str, platform: dict[str, Any]) -> dict[str, Any]:
 VERSIONS = {"besu": ("21.1.0", "21.1.1", "21.10.6", "22.10.2"), "quorum": ("21.4.2", "23.4.0", "24.4.1")}
 
 
-def write_network(writing: Writing) -> dict[str, Any]:
+def write_network(writing: YamlWriting) -> dict[str, Any]:
     """Write `version` and `config`."""
     platform = writing.network.platform
     if not isinstance(platform, Besu | Quorum):
@@ -232,7 +232,7 @@ def write_network(writing: Writing) -> dict[str, Any]:
     return {"version": version, "config": config}
 
 
-def write_organization(writing: Writing, index: int) -> dict[str, Any]:
+def write_organization(writing: YamlWriting, index: int) -> dict[str, Any]:
     """Write an organization's `type` and `services`."""
     network = writing.network
     organization = network.organizations[index]
@@ -279,7 +279,7 @@ def write_organization(writing: Writing, index: int) -> dict[str, Any]:
     return {"type": "validator" if validators else "member", "services": services}
 
 
-def _list_url_nodes(reading: Reading) -> list[YamlValue]:
+def _list_url_nodes(reading: YamlReading) -> list[YamlValue]:
     return [node for key in ("tm_nodes", "besu_nodes") for node in reading.network.get("config").items(key)]
 
 

@@ -134,8 +134,8 @@ def build_rules(program: ProgramMetrics, values: Mapping[str, Any]) -> list[Muta
         rules.append(alert_rules.build_peers_rule(f"{program.peers}{nodes}"))
     if "verdict" in values:  # a node need not be connected to all others, so its blocks must have stopped, too
         local = "max by (bevel_network, bevel_cluster)"
-        stands = f"{local} ({height}) <= {local} ({height} offset {values['verdict']['partitionPause']}s)"
-        rules.append(alert_rules.build_partition_rule(f"{program.peers}{nodes}", "bevel_network", stands))
+        stalled = f"{local} ({height}) <= {local} ({height} offset {values['verdict']['partitionPause']}s)"
+        rules.append(alert_rules.build_partition_rule(f"{program.peers}{nodes}", "bevel_network", stalled))
     if ledger["validators"] > 1:
         rules.append(alert_rules.build_quorum_rule(values, ledger["quorum"], ledger["validators"]))
     return rules

@@ -199,17 +199,17 @@ async def peers(target: Target, trust: Trust | None, *, over_tls: bool, others: 
     return ProbeResult(f"the node has {count} peer{'' if count == 1 else 's'}", evidence, phases, facts=facts)
 
 
-def node_id(told: object) -> str | None:
+def node_id(answer: object) -> str | None:
     """The first 16 digits of the public key in an answer to `admin_nodeInfo` or in an entry of `admin_peers`.
 
     They are in the enode (a node of Besu or geth, peers of geth), or the entry's id is the key itself (peers of
     Besu).
     """
-    if not isinstance(told, dict):
+    if not isinstance(answer, dict):
         return None
-    match = re.match(r"enode://([0-9a-fA-F]{16})", str(told.get("enode") or ""))
+    match = re.match(r"enode://([0-9a-fA-F]{16})", str(answer.get("enode") or ""))
     if match is None:
-        match = re.fullmatch(r"(?:0x)?([0-9a-fA-F]{16})[0-9a-fA-F]{112}", str(told.get("id") or ""))
+        match = re.fullmatch(r"(?:0x)?([0-9a-fA-F]{16})[0-9a-fA-F]{112}", str(answer.get("id") or ""))
     return None if match is None else match.group(1).lower()
 
 

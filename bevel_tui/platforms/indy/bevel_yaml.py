@@ -10,9 +10,9 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     IMAGES,
     BevelYaml,
     ImportedPlatform,
-    Reading,
-    Writing,
+    YamlReading,
     YamlValue,
+    YamlWriting,
 )
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_reasons import HANDED_OVER
 from bevel_tui.platforms.indy.names import indy_roles
@@ -21,7 +21,7 @@ from bevel_tui.platforms.indy.settings import Indy
 _ADDRESS = re.compile(r"(\d{1,3}\.){3}\d{1,3}")
 
 
-def read(reading: Reading) -> ImportedPlatform:
+def read(reading: YamlReading) -> ImportedPlatform:
     """Read the settings of an Indy network."""
     part = ImportedPlatform({"type": "indy"}, "indy", {}, founds=lambda node: bool(_read_single(node, "trustee")))
     version = reading.network.text("version")
@@ -83,7 +83,7 @@ def _read_single(organization: YamlValue, role: str) -> YamlValue:
     return identities[0] if identities else services.get(role)
 
 
-def write_network(writing: Writing) -> dict[str, Any]:
+def write_network(writing: YamlWriting) -> dict[str, Any]:
     """Write `version` and `genesis`."""
     platform = writing.network.platform
     if not isinstance(platform, Indy):
@@ -92,7 +92,7 @@ def write_network(writing: Writing) -> dict[str, Any]:
     return {"version": platform.version, "genesis": genesis}
 
 
-def write_organization(writing: Writing, index: int) -> dict[str, Any]:
+def write_organization(writing: YamlWriting, index: int) -> dict[str, Any]:
     """Write an organization's trustee, stewards and endorser."""
     network = writing.network
     organization = network.organizations[index]
@@ -123,7 +123,7 @@ def write_organization(writing: Writing, index: int) -> dict[str, Any]:
     return {"type": "peer", "publicIps": [address] if address else [], "services": services}
 
 
-def _write_steward(writing: Writing, index: int, release: NamedRelease, address: str | None) -> dict[str, Any]:
+def _write_steward(writing: YamlWriting, index: int, release: NamedRelease, address: str | None) -> dict[str, Any]:
     port = writing.port(writing.network.organizations[index], release)
     return {
         "steward": None,

@@ -40,7 +40,7 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
             r"indy-node",
             1.5,
             ServedPort(0, "zmq"),
-            player="indy-node",
+            program="indy-node",
             consensus=Consensus(r".* started participating\b.*", "INFO|node.py|steward started participating"),
         ),
     ),

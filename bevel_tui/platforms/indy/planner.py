@@ -83,7 +83,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 
 def steps(network: Network, ports: Ports | None = None) -> tuple[Step, ...]:
     """All steps of an Indy network except the gateways'. `ports`: first p2p port by (cluster, namespace, release)."""
-    planner = _Planner(network, p2p_ports(network) if ports is None else ports)
+    planner = _IndyPlanner(network, p2p_ports(network) if ports is None else ports)
     return tuple(step for organization in network.organizations for step in planner.organization(organization))
 
 
@@ -91,12 +91,12 @@ def grown_steps(network: Network, founding: Network, ports: Ports | None = None)
     """All steps for a pool whose genesis was created for `founding`. Stewards of later organizations join with
     transactions."""
     founders = frozenset(organization.name for organization in founding.organizations)
-    planner = _Planner(network, p2p_ports(network) if ports is None else ports, founders)
+    planner = _IndyPlanner(network, p2p_ports(network) if ports is None else ports, founders)
     return tuple(step for organization in network.organizations for step in planner.organization(organization))
 
 
 @dataclass(frozen=True)
-class _Planner:
+class _IndyPlanner:
     """Plans one network. `founders` are the organizations in the genesis; None: all."""
 
     network: Network

@@ -41,7 +41,7 @@ def read_facts(answer: Mapping[str, Any], *, now: float, asked: float) -> dict[s
 
 
 @dataclass(frozen=True, slots=True)
-class _Node:
+class _PoolMember:
     result: CheckResult
     size: int
     root: str
@@ -50,10 +50,10 @@ class _Node:
     age: float | None
 
 
-def _find_reporting_nodes(results: Iterable[CheckResult]) -> list[_Node]:
+def _find_reporting_nodes(results: Iterable[CheckResult]) -> list[_PoolMember]:
     ledger_results = (r for r in results if r.id == "protocol" and r.vantage == "here" and SIZE in r.facts)
     nodes = [
-        _Node(r, int(r.facts[SIZE]), r.facts[ROOT], float(r.facts[ASKED]), float(r.facts[AGE]) if AGE in r.facts else None)
+        _PoolMember(r, int(r.facts[SIZE]), r.facts[ROOT], float(r.facts[ASKED]), float(r.facts[AGE]) if AGE in r.facts else None)
         for r in ledger_results
     ]  # fmt: skip
     return sorted(nodes, key=lambda node: (node.result.cluster, node.result.target))
@@ -76,7 +76,7 @@ def compare(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
     return [CheckResult(id=POOL, cluster=cluster, target=f"the nodes of {cluster}", status="ok", summary=summary, evidence=evidence)]  # fmt: skip
 
 
-def _find_problem(node: _Node, nodes: Sequence[_Node]) -> CheckResult | None:
+def _find_problem(node: _PoolMember, nodes: Sequence[_PoolMember]) -> CheckResult | None:
     usual_root, count = Counter(other_node.root for other_node in nodes if other_node.size == node.size).most_common(1)[
         0
     ]
@@ -121,7 +121,7 @@ def _find_problem(node: _Node, nodes: Sequence[_Node]) -> CheckResult | None:
     )
 
 
-def _make_result(node: _Node, code: str, summary: str, evidence: tuple[str, ...], remedy: str) -> CheckResult:
+def _make_result(node: _PoolMember, code: str, summary: str, evidence: tuple[str, ...], remedy: str) -> CheckResult:
     return CheckResult(
         id=POOL,
         cluster=node.result.cluster,

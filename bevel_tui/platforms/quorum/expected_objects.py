@@ -27,7 +27,7 @@ from bevel_tui.records.steps import ReleaseStep
 
 __all__ = ["BEHAVIOURS", "VERSION"]
 
-BEHAVIOURS: dict[str, ChartBehaviour] = charts("quorum", container=r"quorum-node-.+-quorum", node_player="quorum-node")
+BEHAVIOURS: dict[str, ChartBehaviour] = charts("quorum", container=r"quorum-node-.+-quorum", node_program="quorum-node")
 
 
 #: patches that change the manifests

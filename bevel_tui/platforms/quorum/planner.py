@@ -71,10 +71,10 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 
 def steps(network: Network, ports: Ports | None = None) -> tuple[Step, ...]:
     """All steps of a GoQuorum network except the gateways'. `ports`: p2p port by (cluster, namespace, release)."""
-    return _Planner.plan(network, ports)
+    return _QuorumPlanner.plan(network, ports)
 
 
-class _Planner(EthereumPlanner):
+class _QuorumPlanner(EthereumPlanner):
     name = "quorum"
     title = "GoQuorum"
     node_rows = NODE_ROWS

@@ -8,9 +8,9 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     IMAGES,
     BevelYaml,
     ImportedPlatform,
-    Reading,
-    Writing,
+    YamlReading,
     YamlValue,
+    YamlWriting,
 )
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_reasons import HANDED_OVER, PORTS
 from bevel_tui.platforms.substrate import names
@@ -26,7 +26,7 @@ VERSIONS = ("latest", "v4.2.2", "v4.3.1")
 VALIDATORS = ("validator", "bootnode")
 
 
-def read(reading: Reading) -> ImportedPlatform:
+def read(reading: YamlReading) -> ImportedPlatform:
     """Read the settings of a Substrate network."""
     config = reading.network.get("config")
     part = ImportedPlatform({"type": "substrate"}, "substrate", {}, founds=_has_validators)
@@ -53,7 +53,7 @@ def _has_validators(organization: YamlValue) -> bool:
     return any(peer.text("type") in VALIDATORS for peer in organization.get("services").items("peers"))
 
 
-def _read_organization(reading: Reading, part: ImportedPlatform, organization: YamlValue) -> None:
+def _read_organization(reading: YamlReading, part: ImportedPlatform, organization: YamlValue) -> None:
     name = organization.text("name")
     if organization.get("auth").text("type", "NONE") != "NONE":
         organization.get("auth").whole()
@@ -80,7 +80,7 @@ def _read_organization(reading: Reading, part: ImportedPlatform, organization: Y
     part.roles[name] = counts
 
 
-def write_network(writing: Writing) -> dict[str, Any]:
+def write_network(writing: YamlWriting) -> dict[str, Any]:
     """Write `version` and `config`."""
     platform = writing.network.platform
     if not isinstance(platform, Substrate):
@@ -100,7 +100,7 @@ def write_network(writing: Writing) -> dict[str, Any]:
     return {"version": version, "config": config}
 
 
-def write_organization(writing: Writing, index: int) -> dict[str, Any]:
+def write_organization(writing: YamlWriting, index: int) -> dict[str, Any]:
     """Write an organization's peers. The founder's first validator is the bootnode."""
     organization = writing.network.organizations[index]
     if organization.subject and not names.roles(organization).members:

@@ -50,7 +50,7 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
             ServedPort(9933, "substrate-rpc"),
             ServedPort(9944, "http"),
             ServedPort(9615, "http"),
-            player="substrate-node",
+            program="substrate-node",
             consensus=Consensus(
                 r".*(?:Idle|Syncing).*\([1-9]\d* peers\).*finalized #.*",
                 "Idle (3 peers), best: #12 (0x1f..), finalized #10 (0x2e..)",
@@ -68,7 +68,7 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
             ServedPort(4001, "tcp"),
             ServedPort(5001, "http"),
             ServedPort(80, "http"),
-            player="ipfs-node",
+            program="ipfs-node",
         ),
     ),
 }

@@ -14,7 +14,7 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.step_ids import handoff_id, release_id
 from bevel_tui.platforms.substrate import names
 from bevel_tui.platforms.substrate.expected_objects import INIT
-from bevel_tui.platforms.substrate.release_builder import PEER_ID, Parts
+from bevel_tui.platforms.substrate.release_builder import PEER_ID, ReleaseBuilder
 from bevel_tui.records.network import Organization
 from bevel_tui.records.steps import ContainerLog, HandoffStep, ObjectRef, ObjectValue, ReleaseStep, Step
 
@@ -22,7 +22,7 @@ from bevel_tui.records.steps import ContainerLog, HandoffStep, ObjectRef, Object
 BOOT_IPFS = "ipfs-boot-node"
 
 
-class IpfsNodes(Parts):
+class IpfsNodes(ReleaseBuilder):
     """Plans the IPFS nodes of one organization at a time."""
 
     __slots__ = ()

@@ -24,7 +24,7 @@ from bevel_tui.platforms.substrate import expected_objects, monitoring, names
 from bevel_tui.platforms.substrate.expected_objects import GENESIS, IMAGE, KEYS_KEY, SUDO_KEY, keys_secret
 from bevel_tui.platforms.substrate.expected_pods import BEHAVIOURS
 from bevel_tui.platforms.substrate.ipfs import IpfsNodes
-from bevel_tui.platforms.substrate.release_builder import ACCOUNT, PEER_ID, Parts, Ports
+from bevel_tui.platforms.substrate.release_builder import ACCOUNT, PEER_ID, Ports, ReleaseBuilder
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import HandoffStep, ObjectRef, ObjectValue, Produced, ReleaseStep, Step
@@ -45,7 +45,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 
 def steps(network: Network, ports: Ports | None = None) -> tuple[Step, ...]:
     """All steps of a Substrate network except the gateways'. `ports`: p2p port by (cluster, namespace, release)."""
-    planner = _Planner(network, p2p_ports(network) if ports is None else ports)
+    planner = _SubstratePlanner(network, p2p_ports(network) if ports is None else ports)
     planned: list[Step] = []
     for organization in network.organizations:
         own_steps = planner.organization(organization)
@@ -55,7 +55,7 @@ def steps(network: Network, ports: Ports | None = None) -> tuple[Step, ...]:
     return tuple(planned)
 
 
-class _Planner(Parts):
+class _SubstratePlanner(ReleaseBuilder):
     __slots__ = ()
 
     def organization(self, organization: Organization) -> list[Step]:

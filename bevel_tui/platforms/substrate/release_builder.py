@@ -36,7 +36,7 @@ PEER_ID = r"(?:12D3KooW[1-9A-HJ-NP-Za-km-z]{44}|Qm[1-9A-HJ-NP-Za-km-z]{44})"
 
 
 @dataclass(frozen=True, slots=True)
-class Parts:
+class ReleaseBuilder:
     """Creates the steps of one network. `ports`: p2p port by (cluster, namespace, release)."""
 
     network: Network

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Literal, cast
 
 from bevel_tui.reachability.dns.answers import Server, Zone
-from bevel_tui.reachability.dns.query import Wire
+from bevel_tui.reachability.dns.query import DnsClient
 
 if TYPE_CHECKING:
     import dns.message
@@ -34,7 +34,7 @@ class SignatureResult:
 UNSIGNED = SignatureResult("not signed")
 
 
-async def check_signatures(wire: Wire, zone: Zone, *, now: float | None = None) -> SignatureResult:
+async def check_signatures(wire: DnsClient, zone: Zone, *, now: float | None = None) -> SignatureResult:
     """Compare the parent's DS record with the zone's keys, and the keys with the signature of the SOA record.
 
     `now` is seconds since the epoch (default: the clock). If the parent zone cannot be asked, the zone counts as
@@ -65,7 +65,7 @@ async def check_signatures(wire: Wire, zone: Zone, *, now: float | None = None) 
 _Pair = tuple["dns.rrset.RRset", "dns.rrset.RRset | None"]
 
 
-async def _query_records(wire: Wire, servers: tuple[Server, ...], zone: str, rdtype: str) -> _Pair | None:
+async def _query_records(wire: DnsClient, servers: tuple[Server, ...], zone: str, rdtype: str) -> _Pair | None:
     """The records and their signatures, from the first server that has them."""
     import dns.rdatatype
 

@@ -98,7 +98,7 @@ class ExternalDnsController:
         by_kind = {"private": True, "azure-private-dns": True, "public": False, "azure": False, "azure-dns": False}
         return next((by_kind[kind] for kind in kinds if kind in by_kind), None)
 
-    def looks_after(self, domain: str) -> bool:
+    def manages_domain(self, domain: str) -> bool:
         """Whether its domain filters, if any, include the domain (endpoint/domain_filter.go)."""
         pattern, excluded = (
             next(iter(self.option(f"regex-domain-{suffix}")), "") for suffix in ("filter", "exclusion")
@@ -116,7 +116,7 @@ class ExternalDnsController:
             map(self.option, ("zone-id-filter", "zone-name-filter", "regex-domain-filter"))
         )
         filters_zones = not _FILTER_ZONES.isdisjoint(self.option("provider")) and not selects_otherwise
-        return filters_zones and not self.looks_after(zone)
+        return filters_zones and not self.manages_domain(zone)
 
     def _domains(self, name: str) -> list[str]:
         return [domain.strip(".") for text in self.option(name) for domain in text.split(",") if domain.strip(".")]
@@ -271,7 +271,13 @@ def choose_controller(
             controller.overlooks(service, metadata) is None if service else "service" in controller.option("source")
         )
         fits_zone = is_private is None or controller.writes_private_zones in (None, is_private)
-        return controller.looks_after(domain), sees_service, fits_zone, not controller.flag("dry-run"), controller.ready
+        return (
+            controller.manages_domain(domain),
+            sees_service,
+            fits_zone,
+            not controller.flag("dry-run"),
+            controller.ready,
+        )
 
     return max(controllers, key=rank, default=None)
 
@@ -280,7 +286,7 @@ def reason_to_keep(one: ExternalDnsController, domain: str) -> str | None:
     """The reason why a controller keeps a record after its name has left all Services. None if it removes the record."""
     name = f"external-dns {one.namespace}/{one.name}"
     policy = next(iter(one.option("policy")), "sync")
-    if not one.looks_after(domain):
+    if not one.manages_domain(domain):
         return f"{name} does not manage {domain}"
     if one.blind:
         return f"{name} does not remove records (it cannot read the zone: --rfc2136-tsig-axfr is missing)"
@@ -313,7 +319,7 @@ def judge(facts: ExternalDnsFacts) -> CheckOutcome:
     if overlooked is not None:
         summary = f"external-dns {name} ignores Service {facts.service}: {overlooked}"
         return _failed_verdict("external-dns-source", summary, evidence, _advise_source(controller, name))
-    if not controller.looks_after(facts.domain):
+    if not controller.manages_domain(facts.domain):
         return _failed_verdict("external-dns-domain-filter", f"external-dns {name} does not manage {facts.domain}", evidence,
                    f"Add --domain-filter={facts.zone or facts.domain} to Deployment {name}.")  # fmt: skip
     if not controller.ready:

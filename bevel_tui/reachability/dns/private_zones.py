@@ -15,7 +15,7 @@ from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.reachability.dns.answers import Answer, Lookup, Server, Zone, merge_answers
-from bevel_tui.reachability.dns.query import Wire
+from bevel_tui.reachability.dns.query import DnsClient
 
 #: the first label of a name that only a wildcard can answer
 PROBE_LABEL = "bevel-tui-probe"
@@ -34,7 +34,7 @@ def make_random_name(domain: str) -> str:
 
 
 async def look_up_privately(
-    wire: Wire, resolvers: Sequence[Server], public: Lookup, *, is_in_use: bool
+    wire: DnsClient, resolvers: Sequence[Server], public: Lookup, *, is_in_use: bool
 ) -> Lookup | None:
     """Return the answer of those resolvers that do not follow the public servers. None if all follow them.
 
@@ -83,7 +83,7 @@ def _is_same_view(probe: Answer, public: Answer) -> bool:
     return probe.soa is None or (probe.soa == public.soa and not public.addresses)
 
 
-async def _ask_harmlessly(wire: Wire, probe: Answer, name: str, *, is_in_use: bool, is_private: bool) -> Answer:
+async def _ask_harmlessly(wire: DnsClient, probe: Answer, name: str, *, is_in_use: bool, is_private: bool) -> Answer:
     """Ask the resolver of `probe` for `name`. Without recursion, it answers from its own zones and its cache, and caches nothing."""
     if name.startswith(f"{PROBE_LABEL}."):
         return replace(probe, name=name)
@@ -94,7 +94,7 @@ async def _ask_harmlessly(wire: Wire, probe: Answer, name: str, *, is_in_use: bo
     return known if known.addresses else replace(probe, name=name)
 
 
-async def _find_zone_name(wire: Wire, resolver: Server, name: str) -> str | None:
+async def _find_zone_name(wire: DnsClient, resolver: Server, name: str) -> str | None:
     """The zone of a name according to a resolver. An alias hides it, so the names above are tried next."""
     while "." in name:
         if zone := await wire.find_zone(resolver, name):

@@ -49,7 +49,7 @@ class Authority:
 
 
 @dataclass(frozen=True, slots=True)
-class Reply:
+class DnsReply:
     """The reply to one question: a message, or the reason for its absence (`outcome`, `detail`)."""
 
     message: dns.message.Message | None
@@ -59,7 +59,7 @@ class Reply:
 
 
 @dataclass(frozen=True, slots=True)
-class Wire:
+class DnsClient:
     """Single exchanges with name servers. `timeout` is in seconds. UDP is tried twice, and TCP once after a truncated
     answer."""
 
@@ -161,7 +161,7 @@ class Wire:
         recursion: bool = False,
         signatures: bool = False,
         unchecked: bool = False,
-    ) -> Reply:
+    ) -> DnsReply:
         """Send one question. `signatures`: request DNSSEC records, too. `unchecked`: request an answer without
         validation (RFC 4035, 3.2.2)."""
         skip_https_support()
@@ -174,7 +174,7 @@ class Wire:
         try:
             query = dns.message.make_query(name, rdtype, use_edns=0, payload=_PAYLOAD, want_dnssec=signatures)
         except dns.exception.DNSException as error:
-            return Reply(None, "invalid", detail=str(error))
+            return DnsReply(None, "invalid", detail=str(error))
         if not recursion:
             query.flags &= ~dns.flags.RD
         if unchecked:
@@ -185,23 +185,23 @@ class Wire:
             try:
                 message = await self._udp(query, address, port)
                 if not message.flags & dns.flags.TC:
-                    return Reply(message)
+                    return DnsReply(message)
                 transport = "tcp"
-                return Reply(
+                return DnsReply(
                     await dns.asyncquery.tcp(query, address, timeout=self.timeout, port=port), transport=transport
                 )
             except dns.exception.Timeout:
                 if attempt == 2 or transport == "tcp":
-                    return Reply(None, "timeout", transport, _cut_short(transport, "times out"))
+                    return DnsReply(None, "timeout", transport, _cut_short(transport, "times out"))
             except ConnectionRefusedError:
                 problem = _cut_short(transport, "is refused") or "connection refused"
-                return Reply(None, "refused", transport, problem)
+                return DnsReply(None, "refused", transport, problem)
             except OSError as error:
                 problem = error.strerror or str(error)
-                return Reply(None, "timeout", transport, _cut_short(transport, problem) or problem)
+                return DnsReply(None, "timeout", transport, _cut_short(transport, problem) or problem)
             except (dns.exception.DNSException, EOFError) as error:
                 name_of = type(error).__name__
-                return Reply(None, "invalid", transport, _cut_short(transport, name_of) or name_of)
+                return DnsReply(None, "invalid", transport, _cut_short(transport, name_of) or name_of)
         raise AssertionError("unreachable")
 
     async def _udp(self, query: dns.message.Message, address: str, port: int) -> dns.message.Message:
@@ -244,7 +244,7 @@ def _extended_errors(message: dns.message.Message) -> tuple[str, ...]:
     return tuple(errors)
 
 
-def _read_answer(server: Server, name: str, reply: Reply) -> Answer:
+def _read_answer(server: Server, name: str, reply: DnsReply) -> Answer:
     """The reply to an A or AAAA question as an `Answer`."""
     import dns.exception
     import dns.flags

@@ -19,7 +19,7 @@ from pathlib import Path
 
 from bevel_tui.reachability.dns.answers import Answer, Lookup, Outcome, Server, Zone, merge_answers
 from bevel_tui.reachability.dns.private_zones import PodNames, look_up_in_system, look_up_privately
-from bevel_tui.reachability.dns.query import Wire, skip_https_support
+from bevel_tui.reachability.dns.query import DnsClient, skip_https_support
 from bevel_tui.reachability.gateway_addresses import is_aws_name, is_ip
 from bevel_tui.reachability.protocols.dialer import Dialer
 
@@ -82,9 +82,9 @@ class Resolver:
         return () if self.hosts_file is None else find_addresses(self.hosts_file, name)
 
     @property
-    def wire(self) -> Wire:
+    def wire(self) -> DnsClient:
         """Access to single questions."""
-        return Wire(self.dialer, self.timeout)
+        return DnsClient(self.dialer, self.timeout)
 
     async def lookup(
         self,

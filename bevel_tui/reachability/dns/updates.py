@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Literal
 
 from bevel_tui.reachability.dns.answers import Server
-from bevel_tui.reachability.dns.query import Wire
+from bevel_tui.reachability.dns.query import DnsClient
 from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.records.events import DnsRecord
@@ -42,7 +42,7 @@ class UpdateError(ProblemError):
 
 
 @dataclass(frozen=True, slots=True)
-class Key:
+class TsigKey:
     """A TSIG key. `secret` is base64."""
 
     name: str
@@ -51,7 +51,7 @@ class Key:
 
 
 @dataclass(frozen=True, slots=True)
-class Mark:
+class OwnerMark:
     """The mark on a domain's records: the `network`, and a digest of the records. `bare`: the domain's own name has
     records, too."""
 
@@ -65,7 +65,7 @@ class Mark:
         return f"heritage=bevel-tui,network={self.network},bare={'yes' if self.bare else 'no'},digest={self.digest}"
 
     @classmethod
-    def parse(cls, text: str) -> Mark | None:
+    def parse(cls, text: str) -> OwnerMark | None:
         """Parse a TXT record. None if the text is not a mark."""
         fields = dict(part.partition("=")[::2] for part in text.strip('"').split(","))
         if fields.get("heritage") != "bevel-tui":
@@ -94,8 +94,8 @@ class _CurrentRecords:
     others: frozenset[str] = frozenset()
 
     @property
-    def mark(self) -> Mark | None:
-        return next((mark for mark in map(Mark.parse, self.marks) if mark is not None), None)
+    def mark(self) -> OwnerMark | None:
+        return next((mark for mark in map(OwnerMark.parse, self.marks) if mark is not None), None)
 
 
 @dataclass(frozen=True, slots=True)
@@ -105,7 +105,7 @@ class Updater:
 
     dialer: Dialer
     server: str
-    key: Key | None
+    key: TsigKey | None
     timeout: float = 5.0
 
     async def publish(
@@ -134,7 +134,7 @@ class Updater:
             bare = (_can_use_domain(domain, present, aim) or ours) and not (alias and domain in present.others)
             update = await self._new_update(present.zone)
             self._add_prerequisites(update, domain, present, alias=alias, bare=bare or ours)
-            new_mark = Mark(network if mark is None else mark.network, _digest_records(aim), bare)
+            new_mark = OwnerMark(network if mark is None else mark.network, _digest_records(aim), bare)
             for name in (star, domain) if bare or ours else (star,):
                 for kind in _TYPES:
                     update.delete(f"{name}.", kind)
@@ -256,7 +256,7 @@ class Updater:
         import asyncio
 
         server = await self._resolve_server()
-        wire = Wire(self.dialer, self.timeout)
+        wire = DnsClient(self.dialer, self.timeout)
         authority = await wire.authority(server, domain)
         parent_domain = domain
         while authority.owner == "" and "." in parent_domain:  # an alias hides the zone that it is in
@@ -386,7 +386,7 @@ class Updater:
         problem = f"{server.label} rejected the update: {dns.rcode.to_text(rcode)}"
         raise UpdateError("update-failed", problem, "Read that server's log.", passing=rcode == dns.rcode.SERVFAIL)
 
-    def _record_taken_error(self, star: str, present: _CurrentRecords, mark: Mark | None) -> UpdateError:
+    def _record_taken_error(self, star: str, present: _CurrentRecords, mark: OwnerMark | None) -> UpdateError:
         whose = f"network {mark.network}" if mark is not None else "somebody else"
         problem = f"{star} already exists and belongs to {whose} ({_describe_records(present.wild) or 'no address'})"
         return UpdateError("update-record-taken", problem, self._remedy_taken(star[2:], star))

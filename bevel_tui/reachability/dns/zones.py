@@ -13,7 +13,7 @@ from typing import Literal
 from bevel_tui.reachability.check_kind import CheckOutcome
 from bevel_tui.reachability.dns.answers import Server, Zone, words_of
 from bevel_tui.reachability.dns.dnssec import UNSIGNED, SignatureResult, check_signatures
-from bevel_tui.reachability.dns.query import Wire
+from bevel_tui.reachability.dns.query import DnsClient
 
 State = Literal["serves", "lame", "silent"]
 
@@ -53,7 +53,7 @@ class ZoneFacts:
         return (*lines, *self.signed.evidence)
 
 
-async def survey_zone(wire: Wire, zone: Zone) -> ZoneFacts:
+async def survey_zone(wire: DnsClient, zone: Zone) -> ZoneFacts:
     """Ask every server of `zone` in parallel. Failures of servers are part of the result, never exceptions."""
     if zone.name is None or not zone.servers:
         return ZoneFacts(zone)
@@ -62,7 +62,7 @@ async def survey_zone(wire: Wire, zone: Zone) -> ZoneFacts:
     return ZoneFacts(zone, tuple(served), await signed)
 
 
-async def _ask_server(wire: Wire, server: Server, zone: str) -> ServedZone:
+async def _ask_server(wire: DnsClient, server: Server, zone: str) -> ServedZone:
     import dns.flags
     import dns.rcode
     import dns.rdatatype

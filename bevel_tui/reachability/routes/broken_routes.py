@@ -14,18 +14,18 @@ from bevel_tui.reachability.check_kind import CheckOutcome
 from bevel_tui.reachability.dns_records import normalize_address
 from bevel_tui.reachability.protocols import certificates
 from bevel_tui.reachability.protocols.certificates import ServerCertificate
-from bevel_tui.reachability.routes.objects import Edge, host_of, object_name, secret_of
+from bevel_tui.reachability.routes.objects import RouteObjects, host_of, object_name, secret_of
 from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES, GATEWAYS
 from bevel_tui.records.gateways.routes import Backend, Route, advise_listener, covers_host, describe_refusal
 from bevel_tui.records.objects import Object, get_metadata, get_spec, get_status
 from bevel_tui.records.steps import Endpoint
 
 
-class Judge:
+class RouteChecker:
     """Verdicts on the objects of one cluster. `kubectl` is the start of commands in remedies (``kubectl --context
     x``)."""
 
-    def __init__(self, edge: Edge, kubectl: str = "kubectl") -> None:
+    def __init__(self, edge: RouteObjects, kubectl: str = "kubectl") -> None:
         self.edge = edge
         self._kubectl = kubectl
 
@@ -250,7 +250,7 @@ def _failed_verdict(code: str, summary: str, evidence: tuple[str, ...], remedy: 
 
 _REDEPLOY = "Deploy again. A deployment creates the objects that are missing."
 #: reads the present routes of a cluster; None: no access
-ReadEdge = Callable[[], Awaitable[Edge | None]]
+ReadEdge = Callable[[], Awaitable[RouteObjects | None]]
 #: there is nothing to compare: the check passes without a result
 UNKNOWN = CheckOutcome("ok", "")
 
@@ -297,15 +297,17 @@ class ObjectChecks:
     async def _certificate(self, endpoint: Endpoint) -> CheckOutcome:
         """Report the certificate only if it is wrong. `served` checks later whether the gateway uses it."""
         edge = await self.read() if self.read is not None else None
-        verdict = None if edge is None else Judge(edge, self.kubectl).certificate(endpoint)
+        verdict = None if edge is None else RouteChecker(edge, self.kubectl).certificate(endpoint)
         if verdict is None or verdict.passed:
             return UNKNOWN
         return await self._check("route-certificate", endpoint.host, lambda judge: judge.certificate(endpoint))
 
-    async def _check(self, check: str, target: str, question: Callable[[Judge], CheckOutcome | None]) -> CheckOutcome:
+    async def _check(
+        self, check: str, target: str, question: Callable[[RouteChecker], CheckOutcome | None]
+    ) -> CheckOutcome:
         async def attempt() -> CheckOutcome:
             edge = await self.read() if self.read is not None else None
-            return (None if edge is None else question(Judge(edge, self.kubectl))) or UNKNOWN
+            return (None if edge is None else question(RouteChecker(edge, self.kubectl))) or UNKNOWN
 
         return await self.ask(check, target, attempt)
 

@@ -14,7 +14,7 @@ BACKENDS = (("v1", "Service"), ("discovery.k8s.io/v1", "EndpointSlice"))
 
 
 @dataclass(frozen=True)
-class Edge:
+class RouteObjects:
     """The objects of one cluster by kind, from the relevant namespaces. Kinds without access are missing.
 
     `certificates` are PEM texts by (namespace, Secret) for the Secrets in Hosts and Ingresses; None: no such Secret,
@@ -51,7 +51,7 @@ def object_name(obj: Object) -> str:
     return f"{obj.get('kind')} {'/'.join(_sort_key(obj))}"
 
 
-def host_of(edge: Edge, host: str) -> Object | None:
+def host_of(edge: RouteObjects, host: str) -> Object | None:
     """The Host for a name: an exact match, or else the longest wildcard."""
 
     def rank(found: Object) -> tuple[bool, int]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 
-class Ended(NamedTuple):
+class CommandResult(NamedTuple):
     """The result of a command: its exit code and its output."""
 
     code: int

@@ -25,7 +25,7 @@ from bevel_tui.sandbox.kubeconfig import KubeconfigEntry
 from bevel_tui.sandbox.server_certificates import CertificateAuthority
 
 if TYPE_CHECKING:
-    from bevel_tui.sandbox.apiserver.command_result import Ended
+    from bevel_tui.sandbox.apiserver.command_result import CommandResult
 
 
 class ClusterState:
@@ -50,7 +50,7 @@ class ClusterState:
         self.counts = Counts()
         self.faults: list[Fault] = []
         #: runs a command in a container (namespace, pod, container, command); None if no simulator runs containers
-        self.commands: Callable[[str, str, str, Sequence[str]], Awaitable[Ended]] | None = None
+        self.commands: Callable[[str, str, str, Sequence[str]], Awaitable[CommandResult]] | None = None
         #: connects to a pod's port (namespace, pod, port); None if no simulator runs containers
         self.connect_pod: Callable[[str, str, int], socket.socket | None] | None = None
         self.authority = CertificateAuthority(f"bevel-tui simulated cluster {name}")

@@ -60,7 +60,9 @@ def conform_object(
     unknown: list[str] = []
     try:
         return (
-            _prune_value(obj, type_, "", unknown) if custom else _conform_value(obj, type_, "", unknown, Go(kind))
+            _prune_value(obj, type_, "", unknown)
+            if custom
+            else _conform_value(obj, type_, "", unknown, DecoderPosition(kind))
         ), unknown
     except TypeError as error:
         message = f'{kind} in version "{version}" cannot be handled as a {kind}: {error}'
@@ -89,15 +91,15 @@ def strict_mode(query: str | None) -> str:
     return mode
 
 
-class Go(NamedTuple):
+class DecoderPosition(NamedTuple):
     """The position of Go's decoder, as in its messages: the struct, and the members from the top."""
 
     struct: str
     members: tuple[str, ...] = ()
 
-    def member(self, type_: Type, name: str) -> Go:
+    def member(self, type_: Type, name: str) -> DecoderPosition:
         """The position of a struct's member."""
-        return Go(type_.title.rpartition(".")[2] or self.struct, (*self.members, name))
+        return DecoderPosition(type_.title.rpartition(".")[2] or self.struct, (*self.members, name))
 
 
 def find_misfits(value: Any, type_: Type, path: str = "") -> list[str]:
@@ -150,7 +152,7 @@ def _normalize_base64(text: str) -> str:
         raise TypeError(f"illegal base64 data at input byte {error_offset}") from None
 
 
-def _conform_value(value: Any, type_: Type, path: str, unknown: list[str], go: Go) -> Any:
+def _conform_value(value: Any, type_: Type, path: str, unknown: list[str], go: DecoderPosition) -> Any:
     match type_.shape:
         case "struct":
             if not isinstance(value, dict):
@@ -217,7 +219,7 @@ def _prune_value(value: Any, type_: Type, path: str, unknown: list[str]) -> Any:
             place = f"{path}.{key}" if path else key
             field = type_.field(key)
             if place == "metadata" and field is not None:
-                out[key] = _conform_value(item, field, place, unknown, Go("ObjectMeta", ("metadata",)))
+                out[key] = _conform_value(item, field, place, unknown, DecoderPosition("ObjectMeta", ("metadata",)))
             elif field is not None:
                 out[key] = _prune_value(item, field, place, unknown)
             elif type_.open:
@@ -232,7 +234,7 @@ def _prune_value(value: Any, type_: Type, path: str, unknown: list[str]) -> Any:
     return value
 
 
-def _build_mismatch(value: Any, go: Go, expected_type: str) -> TypeError:
+def _build_mismatch(value: Any, go: DecoderPosition, expected_type: str) -> TypeError:
     json_type = _JSON.get(type(value), type(value).__name__)
     place = ".".join((go.struct, *go.members))
     return TypeError(f"json: cannot unmarshal {json_type} into Go struct field {place} of type {expected_type}")

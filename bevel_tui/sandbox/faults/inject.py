@@ -36,10 +36,10 @@ async def activate_fault(world: World, servers: Mapping[str, SimulatedCluster], 
     cluster (``CLUSTER``, or ``CLUSTER/NAMESPACE`` for faults of namespaces). Raises BevelError(usage)."""
     fault, target = parse_fault(text)
     if fault.trouble is not None:
-        world.troubles.strike(text, fault.trouble, target)
+        world.active_faults.strike(text, fault.trouble, target)
 
         async def heal() -> None:
-            world.troubles.heal(text)
+            world.active_faults.heal(text)
 
         return heal
     if fault.script in {"partition", "one_way"} and fnmatch.filter(world.sites, target):

@@ -33,7 +33,7 @@ def _act_on_each(site: Site, target: str, kind: str, act: Callable[[MutableObjec
         meta = obj["metadata"]
         place = str(meta.get("namespace") or meta["name"])
         if on and change == "ADDED" and place not in _OWN and fnmatch.fnmatch(place, target):
-            site.errands.do(act(obj))  # type: ignore[arg-type]
+            site.background_tasks.start(act(obj))  # type: ignore[arg-type]
 
     site.view.listen([kind], seen)
     for obj in site.view.all(kind):

@@ -26,7 +26,7 @@ class GatewayController:
 
         def schedule(*_: object) -> None:
             if site.view.all("Gateway"):
-                site.errands.do(self._reconcile(site))
+                site.background_tasks.start(self._reconcile(site))
 
         site.view.listen(("Gateway", "Service", "Namespace", *GATEWAY_API_ROUTES), schedule)
 

@@ -24,7 +24,7 @@ from aiohttp import web
 from bevel_tui.sandbox.gateway import routes
 from bevel_tui.sandbox.gateway.protocol_answers import (
     Grpc,
-    Silent,
+    SilentServer,
     alpn,
     http_answer,
     is_tls,
@@ -32,7 +32,7 @@ from bevel_tui.sandbox.gateway.protocol_answers import (
     server_name,
     speaks_http,
 )
-from bevel_tui.sandbox.gateway.routes import Door, RouteBackend
+from bevel_tui.sandbox.gateway.routes import OpenPort, RouteBackend
 from bevel_tui.sandbox.ledger_certificates import self_signed
 from bevel_tui.sandbox.server_certificates import server_context
 from bevel_tui.sandbox.workloads.connections import Accepts, is_hung
@@ -87,9 +87,9 @@ class Gateways:
     def __init__(self, world: World, changed: Callable[[], None]) -> None:
         self.world = world
         self._changed = changed
-        self._open: dict[tuple[str, Door], tuple[socket.socket, asyncio.Task[None]]] = {}
+        self._open: dict[tuple[str, OpenPort], tuple[socket.socket, asyncio.Task[None]]] = {}
         #: the ports that should be open, of the clusters that have not changed since they were found
-        self._doors: dict[str, list[Door]] = {}
+        self._open_ports: dict[str, list[OpenPort]] = {}
         self._wake = asyncio.Event()
         self._contexts = Contexts()
         self._connections: set[asyncio.Task[None]] = set()
@@ -100,7 +100,7 @@ class Gateways:
         """Watch a cluster's gateways."""
 
         def forget_doors(*_: object) -> None:
-            self._doors.pop(site.name, None)
+            self._open_ports.pop(site.name, None)
             self._wake.set()
 
         site.view.listen(_KINDS, forget_doors)
@@ -121,63 +121,63 @@ class Gateways:
 
     def _sync_ports(self) -> None:
         for site in self.world.sites.values():
-            if site.name not in self._doors:
-                self._doors[site.name] = routes.find_doors(site)
-        expected_doors = {(name, door) for name in self.world.sites for door in self._doors[name]}
-        if expected_doors == set(self._open):
+            if site.name not in self._open_ports:
+                self._open_ports[site.name] = routes.find_doors(site)
+        expected_ports = {(name, open_port) for name in self.world.sites for open_port in self._open_ports[name]}
+        if expected_ports == set(self._open):
             return
-        for key in set(self._open) - expected_doors:
+        for key in set(self._open) - expected_ports:
             listening, task = self._open.pop(key)
             task.cancel()
             listening.close()
-        for name, door in expected_doors - set(self._open):
+        for name, open_port in expected_ports - set(self._open):
             listening = socket.create_server(("127.0.0.1", 0), backlog=128)
             listening.setblocking(False)
-            accepting = self._accept_connections(self.world.sites[name], door, listening)
-            self._open[name, door] = (listening, asyncio.create_task(accepting, name=f"door {door}"))
+            accepting = self._accept_connections(self.world.sites[name], open_port, listening)
+            self._open[name, open_port] = (listening, asyncio.create_task(accepting, name=f"door {open_port}"))
         self.world.dial.clear()
-        for (_, door), (listening, _) in sorted(
+        for (_, open_port), (listening, _) in sorted(
             self._open.items(), key=lambda item: (item[0][1].address, item[0][1].port)
         ):
-            self.world.dial[f"{door.address}:{door.port}"] = f"127.0.0.1:{listening.getsockname()[1]}"
+            self.world.dial[f"{open_port.address}:{open_port.port}"] = f"127.0.0.1:{listening.getsockname()[1]}"
         self._changed()
 
-    async def _accept_connections(self, site: Site, door: Door, listening: socket.socket) -> None:
+    async def _accept_connections(self, site: Site, open_port: OpenPort, listening: socket.socket) -> None:
         loop = asyncio.get_running_loop()
         while True:
             connection, _ = await loop.sock_accept(listening)
             connection.setblocking(False)
-            task = asyncio.create_task(self._serve_connection(site, door, connection))
+            task = asyncio.create_task(self._serve_connection(site, open_port, connection))
             self._connections.add(task)
             task.add_done_callback(self._connections.discard)
 
-    async def _serve_connection(self, site: Site, door: Door, connection: socket.socket) -> None:
+    async def _serve_connection(self, site: Site, open_port: OpenPort, connection: socket.socket) -> None:
         """Handle a connection: find the route and pass the connection to the component or to an HTTP handler."""
         try:
-            if door.kind == "node":
-                await self._forward_connection(site, routes.node_target(site.view, door.target), connection)
-            elif door.kind == "ambassador":
-                await self._serve_ambassador(site, door, connection)
+            if open_port.kind == "node":
+                await self._forward_connection(site, routes.node_target(site.view, open_port.target), connection)
+            elif open_port.kind == "ambassador":
+                await self._serve_ambassador(site, open_port, connection)
             else:
-                await self._serve_routes(site, door, connection)
+                await self._serve_routes(site, open_port, connection)
         except (OSError, ValueError, Unreachable) as error:
-            log.debug("%s: %s", door, error)
+            log.debug("%s: %s", open_port, error)
             connection.close()
         except asyncio.CancelledError:
             connection.close()
             raise
         except Exception:
-            log.exception("%s", door)
+            log.exception("%s", open_port)
             connection.close()
 
     # ------------------------------------------------------------ HAProxy Ingress and Gateways
 
-    async def _serve_routes(self, site: Site, door: Door, connection: socket.socket) -> None:
-        handler = partial(self._route_request, site, door)
-        if door.target not in (80, 443):
-            await self._forward_connection(site, routes.find_stream_target(site.view, door), connection)
+    async def _serve_routes(self, site: Site, open_port: OpenPort, connection: socket.socket) -> None:
+        handler = partial(self._route_request, site, open_port)
+        if open_port.target not in (80, 443):
+            await self._forward_connection(site, routes.find_stream_target(site.view, open_port), connection)
             return
-        if door.target == 80:
+        if open_port.target == 80:
             await self._serve_http(connection, handler)
             return
         first = await peek(connection)
@@ -185,16 +185,16 @@ class Gateways:
             connection.close()
             return
         name = server_name(first) or ""
-        target = routes.find_stream_target(site.view, door, name)
+        target = routes.find_stream_target(site.view, open_port, name)
         if target is not None:
             await self._serve_component(connection, self._find_component(site, target))
             return
-        pair = routes.find_served_pair(site.view, door, name)
-        await self._serve_http(connection, handler, self._server_context(pair, door))
+        pair = routes.find_served_pair(site.view, open_port, name)
+        await self._serve_http(connection, handler, self._server_context(pair, open_port))
 
-    async def _route_request(self, site: Site, door: Door, request: web.BaseRequest) -> web.StreamResponse:
+    async def _route_request(self, site: Site, open_port: OpenPort, request: web.BaseRequest) -> web.StreamResponse:
         host = request.host.partition(":")[0]
-        target = routes.find_http_target(site.view, door, host, request.path)
+        target = routes.find_http_target(site.view, open_port, host, request.path)
         if target is None:
             return web.Response(status=404, text="default backend - 404")
         try:
@@ -209,21 +209,21 @@ class Gateways:
 
     # ------------------------------------------------------------ Ambassador
 
-    async def _serve_ambassador(self, site: Site, door: Door, connection: socket.socket) -> None:
-        listener = routes.find_listener(site.view, door.target)
+    async def _serve_ambassador(self, site: Site, open_port: OpenPort, connection: socket.socket) -> None:
+        listener = routes.find_listener(site.view, open_port.target)
         if listener is None:
             connection.close()
             return
         protocol = routes.listener_protocol(listener)
         if protocol in {"TCP", "TLS"}:
-            await self._forward_connection(site, routes.tcp_target(site.view, door.target), connection)
+            await self._forward_connection(site, routes.tcp_target(site.view, open_port.target), connection)
             return
         first = b"" if protocol == "HTTP" else await peek(connection)
         if not is_tls(first):
             await self._serve_http(connection, partial(self._ambassador_http, site, False))
             return
         name = server_name(first) or ""
-        context = self._server_context(routes.host_certificate(site.view, name), door)
+        context = self._server_context(routes.host_certificate(site.view, name), open_port)
         await self._serve_http(connection, partial(self._ambassador_http, site, True), context)
 
     async def _ambassador_http(self, site: Site, secure: bool, request: web.BaseRequest) -> web.StreamResponse:
@@ -268,17 +268,17 @@ class Gateways:
             return web.Response(status=504, text="upstream request timeout")
         return await http_answer(self.world, component, request, target.timeout)
 
-    def _server_context(self, pair: tuple[bytes, bytes] | None, door: Door) -> ssl.SSLContext:
-        certificate, key = _served_pair(pair, door)
+    def _server_context(self, pair: tuple[bytes, bytes] | None, open_port: OpenPort) -> ssl.SSLContext:
+        certificate, key = _served_pair(pair, open_port)
         try:
             return self._contexts.get(certificate, key, ("http/1.1",))
         except (ssl.SSLError, ValueError):
-            return self._contexts.get(*default_pair(_DEFAULT_NAMES[door.kind]), ("http/1.1",))
+            return self._contexts.get(*default_pair(_DEFAULT_NAMES[open_port.kind]), ("http/1.1",))
 
     async def _serve_component(self, connection: socket.socket, component: Component) -> None:
         """Pass a whole connection to a component (passthrough, raw TCP)."""
         if is_hung(self.world, component):
-            await asyncio.get_running_loop().connect_accepted_socket(Silent, connection)
+            await asyncio.get_running_loop().connect_accepted_socket(SilentServer, connection)
             return
         context = None
         if component.serves.tls is not None:
@@ -296,7 +296,7 @@ class Gateways:
             finally:
                 writer.transport.abort()
             return
-        factory = partial(Grpc, self.world, component) if protocol == "grpc" else Silent
+        factory = partial(Grpc, self.world, component) if protocol == "grpc" else SilentServer
         loop = asyncio.get_running_loop()
         await loop.connect_accepted_socket(
             factory, connection, ssl=context, ssl_handshake_timeout=10 if context else None
@@ -334,14 +334,14 @@ class Gateways:
     def tcp_component(self, address: str, port: int, host: str = "") -> Component | None:
         """The component behind an address and port of a load balancer or node, if the gateway forwards the connection
         without changes. `host` is the TLS server name, which HAProxy Ingress requires for such connections."""
-        for name, door in self._open:
-            if (door.address, door.port) != (address, port):
+        for name, open_port in self._open:
+            if (open_port.address, open_port.port) != (address, port):
                 continue
             view = self.world.sites[name].view
-            if door.kind not in ("node", "ambassador"):
-                target = routes.find_stream_target(view, door, host)
+            if open_port.kind not in ("node", "ambassador"):
+                target = routes.find_stream_target(view, open_port, host)
             else:
-                target = (routes.node_target if door.kind == "node" else routes.tcp_target)(view, door.target)
+                target = (routes.node_target if open_port.kind == "node" else routes.tcp_target)(view, open_port.target)
             with contextlib.suppress(Unreachable):
                 return self._find_component(self.world.sites[name], target) if target else None
         return None
@@ -349,18 +349,18 @@ class Gateways:
     def http_component(self, address: str, port: int, host: str, accepts: Accepts | None) -> Component | None:
         """The component to which Ambassador forwards an HTTP request for `host`. None if there is no route, if the
         client does not accept the gateway's certificate, or if the Host rejects requests without TLS."""
-        for name, door in self._open:
-            if (door.address, door.port, door.kind) != (address, port, "ambassador"):
+        for name, open_port in self._open:
+            if (open_port.address, open_port.port, open_port.kind) != (address, port, "ambassador"):
                 continue
             view = self.world.sites[name].view
-            listener = routes.find_listener(view, door.target)
+            listener = routes.find_listener(view, open_port.target)
             target = routes.mapping_target(view, host, "/")
             protocol = "TCP" if listener is None else routes.listener_protocol(listener)
             if target is None or protocol not in ({"HTTPS"} if accepts else {"HTTP", "HTTPS"}):
                 return None
             if accepts is None and routes.insecure_action(routes.best_host(view, host)) != "Route":
                 return None
-            if accepts is not None and not accepts(_served_pair(routes.host_certificate(view, host), door)[0]):
+            if accepts is not None and not accepts(_served_pair(routes.host_certificate(view, host), open_port)[0]):
                 return None
             with contextlib.suppress(Unreachable):
                 component = self._find_component(self.world.sites[name], target)
@@ -368,6 +368,6 @@ class Gateways:
         return None
 
 
-def _served_pair(pair: tuple[bytes, bytes] | None, door: Door) -> tuple[bytes, bytes]:
+def _served_pair(pair: tuple[bytes, bytes] | None, open_port: OpenPort) -> tuple[bytes, bytes]:
     """The certificate and key of a host, or else the gateway's own."""
-    return pair or default_pair(_DEFAULT_NAMES[door.kind])
+    return pair or default_pair(_DEFAULT_NAMES[open_port.kind])

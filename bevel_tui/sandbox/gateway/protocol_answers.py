@@ -149,7 +149,7 @@ class Grpc(asyncio.Protocol):
                 self._connection.send_headers(stream, [("grpc-status", "0")], end_stream=True)
 
 
-class Silent(asyncio.Protocol):
+class SilentServer(asyncio.Protocol):
     """Accepts connections and sends nothing (devp2p waits for the client's handshake, as do proxies of databases)."""
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:

@@ -52,7 +52,7 @@ class RouteBackend:
 
 
 @dataclass(frozen=True, slots=True)
-class Door:
+class OpenPort:
     """An open port of a load balancer that leads to a gateway controller, or of a node that leads to a Service.
 
     `target` is the controller's port, or the node port itself.
@@ -77,14 +77,14 @@ def controller_kind(pod: Object) -> Kind | None:
     return next((kind for image_word, kind in _WORDS if image_word in description), None)
 
 
-def find_doors(site: Site) -> list[Door]:
+def find_doors(site: Site) -> list[OpenPort]:
     """All open ports: those of LoadBalancer Services with an address and a Ready controller, and node ports."""
     open_doors = node_doors(site)
     for gateway in site.view.all("Gateway"):
         name = f"{gateway['metadata']['namespace']}/{gateway['metadata']['name']}"
         ports = {listener["port"] for listener in gateway["spec"]["listeners"]}
         for entry in get_status(gateway).get("addresses") or ():
-            open_doors += [Door(entry["value"], port, "gateway-api", port, name) for port in ports]
+            open_doors += [OpenPort(entry["value"], port, "gateway-api", port, name) for port in ports]
     for service in site.view.all("Service"):
         if service["spec"].get("type") != "LoadBalancer" or service["metadata"].get("deletionTimestamp"):
             continue
@@ -99,11 +99,11 @@ def find_doors(site: Site) -> list[Door]:
                 if entry.get("protocol", "TCP") != "TCP" or target is None:
                     continue
                 if find_listener(site.view, target) if kind == "ambassador" else target in haproxy_ports:
-                    open_doors.append(Door(address, entry["port"], kind, target, _ingress_class(pod)))
+                    open_doors.append(OpenPort(address, entry["port"], kind, target, _ingress_class(pod)))
     return open_doors
 
 
-def node_doors(site: Site) -> list[Door]:
+def node_doors(site: Site) -> list[OpenPort]:
     """The ports of Services of type NodePort with a ready pod, on every node with an external address."""
     ports = [
         int(entry["nodePort"])
@@ -119,7 +119,7 @@ def node_doors(site: Site) -> list[Door]:
         for entry in get_status(node).get("addresses") or ()
         if entry.get("type") == "ExternalIP"
     ]
-    return [Door(address, port, "node", port) for address in outer for port in ports]
+    return [OpenPort(address, port, "node", port) for address in outer for port in ports]
 
 
 def node_target(view: WatchCache, port: int) -> RouteBackend | None:
@@ -152,13 +152,13 @@ def _ingress_class(pod: Object) -> str:
 # ---------------------------------------------------------------- HAProxy Ingress and Gateways
 
 
-def _list_routes(view: WatchCache, door: Door) -> list[Route]:
+def _list_routes(view: WatchCache, open_port: OpenPort) -> list[Route]:
     """The routes of a port. Of several for the same traffic, controllers serve the oldest, so it comes first."""
     routes = [
         route
-        for kind in GATEWAYS[door.kind].route_kinds
+        for kind in GATEWAYS[open_port.kind].route_kinds
         for route in read_routes(kind, view.all(kind))
-        if route.gateway == door.name and door.target in _list_ports(view, route)
+        if route.gateway == open_port.name and open_port.target in _list_ports(view, route)
     ]
     return sorted(routes, key=lambda route: str(route.object["metadata"].get("creationTimestamp")))
 
@@ -176,30 +176,30 @@ def _make_target(route: Route | None) -> RouteBackend | None:
     return RouteBackend(backend.namespace, backend.service, backend.port) if backend else None
 
 
-def find_stream_target(view: WatchCache, door: Door, server_name: str = "") -> RouteBackend | None:
+def find_stream_target(view: WatchCache, open_port: OpenPort, server_name: str = "") -> RouteBackend | None:
     """The backend that gets a connection unchanged: by its port, or by its TLS server name."""
     routes = (
         each
-        for each in _list_routes(view, door)
+        for each in _list_routes(view, open_port)
         if each.is_tcp or (each.passthrough and server_name and each.serves(server_name))
     )
     return _make_target(next(routes, None))
 
 
-def find_http_target(view: WatchCache, door: Door, host: str, path: str) -> RouteBackend | None:
+def find_http_target(view: WatchCache, open_port: OpenPort, host: str, path: str) -> RouteBackend | None:
     """The backend of a request, from the route with the longest path."""
     routes = [
         route
-        for route in _list_routes(view, door)
+        for route in _list_routes(view, open_port)
         if route.serves(host) and not route.passthrough
         if (path == route.path if route.is_exact_path else path.startswith(route.path))
     ]
     return _make_target(max(routes, key=lambda route: len(route.path), default=None))
 
 
-def find_served_pair(view: WatchCache, door: Door, host: str) -> tuple[bytes, bytes] | None:
+def find_served_pair(view: WatchCache, open_port: OpenPort, host: str) -> tuple[bytes, bytes] | None:
     """Certificate and key for a host, from its route or its listener."""
-    for route in _list_routes(view, door):
+    for route in _list_routes(view, open_port):
         if route.serves(host) and (secret := route.certificate or find_certificate(view, route)):
             return secret_pair(view, *secret)
     return None

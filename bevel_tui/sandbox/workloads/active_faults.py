@@ -56,7 +56,7 @@ class FaultEffect:
 
 
 @dataclass(slots=True)
-class Troubles:
+class ActiveFaults:
     """The active troubles of one sandbox, by the fault that caused them."""
 
     active: dict[str, tuple[FaultEffect, str]] = field(default_factory=dict)

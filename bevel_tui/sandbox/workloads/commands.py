@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from bevel_tui.sandbox.apiserver.command_result import Ended
+from bevel_tui.sandbox.apiserver.command_result import CommandResult
 from bevel_tui.sandbox.workloads.pod_requirements import environment, files
 
 if TYPE_CHECKING:
@@ -20,7 +20,7 @@ _NO_PROGRAM = (
 
 async def run_command(
     world: World, cluster: str, namespace: str, pod: str, container: str, command: Sequence[str]
-) -> Ended:
+) -> CommandResult:
     """Run a command in a container. Commands that end the container's program (``kill 1``, ``quitquitquit`` of
     Istio's proxy) end the container."""
     container_run = next(
@@ -30,7 +30,7 @@ async def run_command(
     view = world.sites[cluster].view
     obj = view.get("Pod", namespace, pod)
     if obj is None or container_run is None or "running" not in container_run.status()["state"]:
-        return Ended(1, errors=f"container not found ({container!r})")
+        return CommandResult(1, errors=f"container not found ({container!r})")
     program, *arguments = [*command, ""][: len(command)] or [""]
     match program, *arguments:
         case ("pilot-agent", "request", "POST", "quitquitquit"):
@@ -40,19 +40,19 @@ async def run_command(
         case ("true",):
             pass
         case ("false",):
-            return Ended(1)
+            return CommandResult(1)
         case ("echo", *_):
-            return Ended(0, " ".join(arguments) + "\n")
+            return CommandResult(0, " ".join(arguments) + "\n")
         case ("env",):
-            return Ended(
+            return CommandResult(
                 0, "".join(f"{key}={value}\n" for key, value in environment(view, obj, container_run.spec).items())
             )
         case ("cat", path):
             # the files of a deleted Secret stay in a running container
             mounted = world.mounted.get(obj["metadata"]["uid"], {}) | files(view, obj, container_run.spec)
             file_content = mounted.get(path)
-            missing = Ended(1, errors=f"cat: {path}: No such file or directory\n")
-            return missing if file_content is None else Ended(0, file_content.decode(errors="replace"))
+            missing = CommandResult(1, errors=f"cat: {path}: No such file or directory\n")
+            return missing if file_content is None else CommandResult(0, file_content.decode(errors="replace"))
         case _:
-            return Ended(126, errors=_NO_PROGRAM.replace("{program}", program))
-    return Ended(0)
+            return CommandResult(126, errors=_NO_PROGRAM.replace("{program}", program))
+    return CommandResult(0)

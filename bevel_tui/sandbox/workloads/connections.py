@@ -53,7 +53,7 @@ def reached_by_http(world: World, site: Site, namespace: str, url: str, accepts:
 
 def is_hung(world: World, component: Component) -> bool:
     """Whether a component accepts connections without answering."""
-    return world.troubles.is_hung(component.site.name, component.pod, component.serves.port)
+    return world.active_faults.is_hung(component.site.name, component.pod, component.serves.port)
 
 
 def can_connect(source: Site, target: Site) -> bool:

@@ -209,7 +209,7 @@ class ContainerRun:
     async def _wait_for_pull(self, image: str) -> None:
         """Wait while a fault prevents the pull, with the kubelet's attempts, errors and back-off."""
         world, pod = self.pod.world, self.pod
-        while (trouble := world.troubles.at("pull", pod.site.name, pod.pod, image)) is not None:
+        while (trouble := world.active_faults.at("pull", pod.site.name, pod.pod, image)) is not None:
             message = trouble.words(pod.pod, image)
             if trouble.reason == "InvalidImageName":
                 pod.event("Warning", "InspectFailed", message)
@@ -226,7 +226,7 @@ class ContainerRun:
     async def _configure(self) -> None:
         view = self.pod.site.view
         world, pod = self.pod.world, self.pod
-        while (trouble := world.troubles.at("configure", pod.site.name, pod.pod)) is not None:
+        while (trouble := world.active_faults.at("configure", pod.site.name, pod.pod)) is not None:
             pod.event("Warning", "Failed", f"Error: {trouble.words(pod.pod)}")
             await self._wait(trouble.reason, trouble.words(pod.pod))
             await world.clock.sleep(BACKOFF_SECONDS)
@@ -285,7 +285,7 @@ class ContainerRun:
     async def _run_server(self) -> int:
         """Run a server until it is ended. A fault that was active at its start is logged repeatedly."""
         world, count = self.pod.world, 0
-        trouble = world.troubles.at("serve", self.pod.site.name, self.pod.pod)
+        trouble = world.active_faults.at("serve", self.pod.site.name, self.pod.pod)
         while trouble is not None and not self._end.done():
             for line in trouble.lines:
                 self._log(line.replace("{count}", str(count)))
@@ -302,13 +302,13 @@ class ContainerRun:
             view.get("PersistentVolumeClaim", self.pod.namespace, name) or {} for name in claim_names(self.pod.pod)
         ]
         sizes = [str((get_status(claim).get("capacity") or {}).get("storage")) for claim in claim_objects]
-        return not trouble.fills or self.pod.world.troubles.full.setdefault(key, sizes) == sizes
+        return not trouble.fills or self.pod.world.active_faults.full.setdefault(key, sizes) == sizes
 
     def _find_trouble(self) -> FaultEffect | None:
         """The trouble that ends this container. It affects init containers or the others. If a pod has no init
         containers, a trouble for them affects its first container. Without access to the name service, the first
         container of a known chart also ends."""
-        trouble = self.pod.world.troubles.at("run", self.pod.site.name, self.pod.pod)
+        trouble = self.pod.world.active_faults.at("run", self.pod.site.name, self.pod.pod)
         if trouble is not None and not self._is_volume_full(trouble):
             return None
         if trouble is None and self._find_part() is not None and not resolves(self.pod.site.view, self.pod.pod):
@@ -333,13 +333,13 @@ class ContainerRun:
     async def _do_work(self, part: ContainerBehaviourMatch | None) -> int | None:
         """Do the container's work. Returns an exit code, or None for a server that is now ready and keeps running."""
         from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed
-        from bevel_tui.sandbox.workloads.fake_probe_pod import is_probe, own_role, play
+        from bevel_tui.sandbox.workloads.fake_probe_pod import is_probe, own_role, simulate
 
         clock = self.pod.world.clock
         task = self._is_task(part)
         if part is None and is_probe(self.pod.pod):
             await clock.sleep(TASK_SECONDS)
-            return await play(self.pod.world, self.pod.site, self.spec, self._log)
+            return await simulate(self.pod.world, self.pod.site, self.spec, self._log)
         if part is None and (program := self.pod.world.programs.get(f"role {own_role(self.pod.pod)}")) is not None:
             await clock.sleep(TASK_SECONDS)
             await program(self._build_context({}))
@@ -352,9 +352,9 @@ class ContainerRun:
         if part.behaviour.waits_for and not await self._await_secrets(part):
             return 1
         await clock.sleep(part.behaviour.seconds)
-        if part.behaviour.player:
+        if part.behaviour.program:
             try:
-                await self.pod.world.programs[part.behaviour.player](self._build_context(part.groups))
+                await self.pod.world.programs[part.behaviour.program](self._build_context(part.groups))
             except ContainerFailed as error:
                 for line in error.message.splitlines():
                     self._log(line)

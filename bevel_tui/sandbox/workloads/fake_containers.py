@@ -94,7 +94,7 @@ class PodContext:
         """The exception for a failed container, to be raised by the caller."""
         return ContainerFailed(exit_code, message)
 
-    async def tell(self, text: str) -> None:
+    async def log_and_flush(self, text: str) -> None:
         """Write lines to the log immediately."""
         for line in text.splitlines():
             self.log(line)

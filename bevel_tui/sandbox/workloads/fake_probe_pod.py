@@ -34,7 +34,7 @@ def is_probe(pod: Object) -> bool:
     return own_role(pod) == ROLE_PROBE
 
 
-async def play(world: World, site: Site, spec: Object, log: Callable[[str], None]) -> int:
+async def simulate(world: World, site: Site, spec: Object, log: Callable[[str], None]) -> int:
     """Run the checks in the container's arguments. Writes the script's lines to `log` and returns its exit code."""
     timeout = next((float(e["value"]) for e in spec.get("env") or () if e["name"] == "PROBE_TIMEOUT"), 5.0)
     questions = [HostQuestion.parse(argument) for argument in spec.get("args") or ()]

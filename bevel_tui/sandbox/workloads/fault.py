@@ -20,6 +20,6 @@ class Fault(NamedTuple):
     target: str = "*"
 
 
-def says(name: str, code: str, what: str, *lines: str, part: str = "init") -> Fault:
+def make_log_fault(name: str, code: str, what: str, *lines: str, part: str = "init") -> Fault:
     """A fault in which a container logs these lines and ends with an error."""
     return Fault(name, code, what, FaultEffect("run", "Error", "", lines, 1, "init" if part == "init" else "main"))

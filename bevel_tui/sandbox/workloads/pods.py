@@ -160,7 +160,7 @@ class PodRun:
         view = self.site.view
         if not self.pod["spec"].get("nodeName") and self.scheduler:
             await self.world.clock.sleep(SCHEDULE_SECONDS)
-            while (trouble := self.world.troubles.at("schedule", self.site.name, self.pod)) is not None:
+            while (trouble := self.world.active_faults.at("schedule", self.site.name, self.pod)) is not None:
                 self.event("Warning", "FailedScheduling", trouble.message, "default-scheduler")
                 self._set_condition("PodScheduled", False, trouble.reason, trouble.message)
                 await self.publish()
@@ -199,7 +199,7 @@ class PodRun:
     async def _mount_volumes(self) -> None:
         view = self.site.view
         delay = MOUNT_SECONDS
-        while (trouble := self.world.troubles.at("mount", self.site.name, self.pod)) is not None:
+        while (trouble := self.world.active_faults.at("mount", self.site.name, self.pod)) is not None:
             self.event("Warning", trouble.reason, trouble.words(self.pod))
             await self.world.clock.sleep(RETRY_SECONDS if trouble.reason == "FailedCreatePodSandBox" else delay)
             delay = min(delay * 2, MOUNT_LIMIT)

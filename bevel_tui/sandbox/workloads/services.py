@@ -19,7 +19,7 @@ LB_SECONDS = 1.5
 RETRY_SECONDS = 10.0
 #: the zone with the host names of load balancers, which contain their addresses; the test that labels the nodes adds it
 BALANCER_ZONE = "elb.example.net"
-Troubled = Callable[[MutableObject], FaultEffect | None]
+FindFault = Callable[[MutableObject], FaultEffect | None]
 
 
 def selected_pods(view: WatchCache, service: Object) -> list[MutableObject]:
@@ -186,7 +186,7 @@ class LoadBalancers:
         clock: Clock,
         number: int,
         *,
-        trouble: Troubled | None = None,
+        trouble: FindFault | None = None,
     ) -> None:
         self.view = view
         self.cluster_writer = cluster_writer

@@ -15,7 +15,7 @@ from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import ServedPort
 from bevel_tui.sandbox.clock import Clock
 from bevel_tui.sandbox.name_server import NameServer
-from bevel_tui.sandbox.workloads.active_faults import Troubles
+from bevel_tui.sandbox.workloads.active_faults import ActiveFaults
 from bevel_tui.sandbox.workloads.api_writes import ClusterWriter
 from bevel_tui.sandbox.workloads.behaviour_lookup import Catalogue, ContainerBehaviourMatch
 from bevel_tui.sandbox.workloads.watch_cache import WatchCache
@@ -25,14 +25,14 @@ L = TypeVar("L")
 log = logging.getLogger(__name__)
 
 
-class Errands:
+class BackgroundTasks:
     """Background tasks without a waiting caller. References to them are kept, because asyncio may otherwise drop
     them."""
 
     def __init__(self) -> None:
         self._tasks: set[asyncio.Task[Any]] = set()
 
-    def do(self, work: Coroutine[Any, Any, Any]) -> None:
+    def start(self, work: Coroutine[Any, Any, Any]) -> None:
         """Start a task in the background."""
         task = asyncio.create_task(work)
         self._tasks.add(task)
@@ -64,7 +64,7 @@ class Site:
     view: WatchCache
     cluster_writer: ClusterWriter
     logs: LogSink
-    errands: Errands = field(default_factory=Errands)
+    background_tasks: BackgroundTasks = field(default_factory=BackgroundTasks)
     #: the scheduler's decisions, by the uid of a pod
     chosen_nodes: dict[str, str] = field(default_factory=dict)
 
@@ -173,7 +173,7 @@ class World:
     dial: dict[str, str] = field(default_factory=dict)
     unpullable: set[str] = field(default_factory=set)
     #: active faults
-    troubles: Troubles = field(default_factory=Troubles)
+    active_faults: ActiveFaults = field(default_factory=ActiveFaults)
     #: the platforms' state of their ledgers in all clusters, by its class (see `ledger`)
     ledgers: dict[type, Any] = field(default_factory=dict)
     #: files from ConfigMaps and Secrets at the start of a server container, by the pod's uid

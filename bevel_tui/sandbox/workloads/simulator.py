@@ -72,7 +72,7 @@ class Simulator:
         self.world.sites[site.name] = site
         version = str((await site.client.version()).get("gitVersion", ""))
         port = await self._kubelets.start(node_addresses(site.number)) if self._kubelets else 10250
-        troubles = self.world.troubles
+        troubles = self.world.active_faults
         volumes = Volumes(
             site.view,
             site.cluster_writer,

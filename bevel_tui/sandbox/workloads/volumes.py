@@ -32,7 +32,7 @@ COMPONENT = "persistentvolume-controller"
 BIND_SECONDS = 0.2
 #: seconds between retries of a provisioner that fails
 RETRY_SECONDS = 10.0
-Troubled = Callable[[MutableObject], FaultEffect | None]
+FindFault = Callable[[MutableObject], FaultEffect | None]
 
 
 class Volumes:
@@ -46,7 +46,7 @@ class Volumes:
         clock: Clock,
         *,
         binder: bool = True,
-        trouble: Troubled | None = None,
+        trouble: FindFault | None = None,
     ) -> None:
         self.view = view
         self.cluster_writer = cluster_writer

@@ -134,7 +134,7 @@ class WatchCache:
                 self.drop(obj)
                 return
         self._objects[kind][key] = obj
-        self._tell("ADDED" if old is None else "MODIFIED", kind, obj)
+        self._notify("ADDED" if old is None else "MODIFIED", kind, obj)
 
     def drop(self, obj: MutableObject) -> None:
         """Remove a deleted object from the cache."""
@@ -144,9 +144,9 @@ class WatchCache:
         old = self._objects[kind].get(key)
         if old is not None and old["metadata"].get("uid") == meta.get("uid", old["metadata"].get("uid")):
             del self._objects[kind][key]
-            self._tell("DELETED", kind, old)
+            self._notify("DELETED", kind, old)
 
-    def _tell(self, change: str, kind: str, obj: MutableObject) -> None:
+    def _notify(self, change: str, kind: str, obj: MutableObject) -> None:
         for listener in list(self._listeners[kind]):
             try:
                 listener(change, kind, obj)

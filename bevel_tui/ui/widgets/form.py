@@ -181,7 +181,7 @@ class FieldRow(Widget):
 
     def shown(self) -> str:
         """The user's answer as text."""
-        return self.field.show(self._draft.said(self.field.path))
+        return self.field.show(self._draft.find_answer(self.field.path))
 
     def _effective_answer(self) -> str:
         """The answer, else the proposal, else the default of the model, as text."""
@@ -388,7 +388,7 @@ class Form(VerticalScroll, can_focus=False):
         ]
 
     def _is_answered(self, field: Field) -> bool:
-        return self._draft.said(field.path) is not None
+        return self._draft.find_answer(field.path) is not None
 
     def _form_shape(self) -> Any:
         """Decides whether rows can be reused: the kinds and labels of the visible fields."""
@@ -461,7 +461,7 @@ class Form(VerticalScroll, can_focus=False):
         """Check a field when the user leaves it. An empty field shows its proposal again."""
         row = next((node for node in event.widget.ancestors if isinstance(node, FieldRow)), None)
         if row is not None:
-            if row.field.path not in self._touched and self._draft.said(row.field.path) is None:
+            if row.field.path not in self._touched and self._draft.find_answer(row.field.path) is None:
                 return
             row.follow()
             self.judge()
@@ -482,7 +482,7 @@ class Form(VerticalScroll, can_focus=False):
 
     def _problems_at(self, judgement: Judgement, path: YamlPath) -> list[PresetProblem]:
         problems = sorted(judgement.at(path), key=lambda p: p.severity != "error")
-        if self.strict or path in self._touched or self._draft.said(path) is not None:
+        if self.strict or path in self._touched or self._draft.find_answer(path) is not None:
             return problems
         return [p for p in problems if p.code != "missing" and "missing" not in p.code]
 

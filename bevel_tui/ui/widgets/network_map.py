@@ -9,7 +9,7 @@ from textual.binding import Binding, BindingType
 from textual.message import Message
 
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.drawing import Drawing, DrawingPart, Picture, draw
+from bevel_tui.views.drawing import Drawing, DrawingPart, RenderedDrawing, draw
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_filter import is_match
 from bevel_tui.views.text_width import Canvas
@@ -53,7 +53,7 @@ class NetworkMap(Lines):
         #: empty lines above the drawing
         self._top = 0
         self._drawing, self._most_lines = Drawing(), 1
-        self._picture = Picture([], {})
+        self._picture = RenderedDrawing([], {})
         self._chosen: DrawingPart | None = None
         self._drawn: tuple[object, ...] = ()
 
@@ -90,7 +90,7 @@ class NetworkMap(Lines):
     def _make_canvas(self) -> Canvas:
         return Canvas(max(20, (self.outer_size.width or self.app.size.width) - 2), self._most_lines)
 
-    def _lay_out(self, canvas: Canvas, marked: DrawingPart | None) -> Picture:
+    def _lay_out(self, canvas: Canvas, marked: DrawingPart | None) -> RenderedDrawing:
         return draw(self._drawing, canvas, marked)
 
     def _take_height(self, lines: int) -> None:

@@ -21,7 +21,7 @@ from bevel_tui import api
 from bevel_tui.network.wizard import choices as platforms
 from bevel_tui.network.wizard import questions
 from bevel_tui.network.wizard.answers import Judgement, place
-from bevel_tui.network.wizard.choices import WAYS
+from bevel_tui.network.wizard.choices import START_ENTRIES
 from bevel_tui.network.wizard.fields import Field
 from bevel_tui.network.wizard.labels import join_names
 from bevel_tui.network.wizard.summary import summarize_section
@@ -35,7 +35,7 @@ from bevel_tui.views.state_labels import clean, plural
 #: a choice: value, label, and the reason why it is not possible (None: it is)
 Choice = tuple[str, str, str | None]
 Validate = Callable[[str], bool | str]
-Way = Literal["deploy", "saved", "left"]
+WizardExit = Literal["deploy", "saved", "left"]
 
 #: the fields of the first pass, by the names in their paths. A field that lacks a valid answer is asked, too
 _ESSENTIAL = frozenset({"name", "platform.type", "gateway.type", "~.names", "~.reach", "dns.mode"})
@@ -44,7 +44,7 @@ _ESSENTIAL = frozenset({"name", "platform.type", "gateway.type", "~.names", "~.r
 class Prompter(Protocol):
     """Asks questions and prints text. Every question raises KeyboardInterrupt when the user leaves."""
 
-    def say(self, text: str = "") -> None: ...
+    def write_line(self, text: str = "") -> None: ...
     def choice(self, question: str, choices: Sequence[Choice], default: str) -> str: ...
     def several(self, question: str, choices: Sequence[tuple[str, str, bool]]) -> list[str]: ...
     def text(self, question: str, default: str, validate: Validate) -> str: ...
@@ -55,7 +55,7 @@ class Prompter(Protocol):
 class WizardOutcome:
     """The result: the saved preset (`path`), whether to deploy it, and whether on simulated clusters."""
 
-    way: Way
+    way: WizardExit
     path: Path | None = None
     sandbox: bool = False
 
@@ -66,7 +66,7 @@ class TerminalPrompts:
     Enter alone accepts the answer in brackets. Lines are wrapped between words.
     """
 
-    def say(self, text: str = "") -> None:
+    def write_line(self, text: str = "") -> None:
         """Print text. Line breaks in it stay."""
         for line in text.split("\n"):
             for piece in wrap_line(line):
@@ -75,12 +75,12 @@ class TerminalPrompts:
     def choice(self, question: str, choices: Sequence[Choice], default: str) -> str:
         """Ask for one choice, by number or name."""
         possible = [(value, title) for value, title, reason in choices if reason is None]
-        self.say(question)
+        self.write_line(question)
         for number, (_, title) in enumerate(possible, start=1):
             self._write_item(number, title)
         for _, title, reason in choices:
             if reason is not None:
-                self.say(f"  not possible: {title.partition(':')[0]}, {reason}")
+                self.write_line(f"  not possible: {title.partition(':')[0]}, {reason}")
         values = [value for value, _ in possible]
         proposed = str(values.index(default) + 1) if default in values else ""
         while True:
@@ -89,11 +89,11 @@ class TerminalPrompts:
                 return answer
             if answer.isdecimal() and 1 <= int(answer) <= len(values):
                 return values[int(answer) - 1]
-            self.say(f"Type a number from 1 to {len(values)}.")
+            self.write_line(f"Type a number from 1 to {len(values)}.")
 
     def several(self, question: str, choices: Sequence[tuple[str, str, bool]]) -> list[str]:
         """Ask for one or more choices."""
-        self.say(question)
+        self.write_line(question)
         for number, (_, title, _) in enumerate(choices, start=1):
             self._write_item(number, title)
         proposed = " ".join(str(number) for number, (_, _, checked) in enumerate(choices, start=1) if checked)
@@ -101,7 +101,7 @@ class TerminalPrompts:
             answers = self._read_line("Numbers, separated by spaces", proposed).replace(",", " ").split()
             if answers and all(answer.isdecimal() and 1 <= int(answer) <= len(choices) for answer in answers):
                 return [choices[int(answer) - 1][0] for answer in dict.fromkeys(answers)]
-            self.say(f"Type one or more numbers from 1 to {len(choices)}.")
+            self.write_line(f"Type one or more numbers from 1 to {len(choices)}.")
 
     def text(self, question: str, default: str, validate: Validate) -> str:
         """Ask for a line of text. A single minus sign removes the proposed answer."""
@@ -110,7 +110,7 @@ class TerminalPrompts:
             verdict = validate("" if answer == "-" else answer)
             if verdict is True:
                 return "" if answer == "-" else answer
-            self.say(f"Error: {verdict}")
+            self.write_line(f"Error: {verdict}")
 
     def confirm(self, question: str, default: bool) -> bool:
         """Ask yes or no."""
@@ -118,7 +118,7 @@ class TerminalPrompts:
             answer = self._read_line(f"{question} yes or no", "yes" if default else "no").lower()
             if answer in ("y", "yes", "n", "no"):
                 return answer.startswith("y")
-            self.say("Type yes or no.")
+            self.write_line("Type yes or no.")
 
     def _write_item(self, number: int, title: str) -> None:
         lead = f"  {number}. "
@@ -186,13 +186,13 @@ class PlainWizard:
         try:
             contexts = api.contexts(self.setup.kubeconfig)
         except BevelError as error:
-            self.ask.say(f"Note: {error.message}")
+            self.ask.write_line(f"Note: {error.message}")
             contexts = ()
         ways = ["new", "open", *(["adopt"] if contexts else []), "import"]
         if self._offer:
             position = 1 if contexts else 0
             ways[position:position] = ["sandbox", "local"]
-        choices: list[Choice] = [(way, f"{_name_way(way)}: {WAYS[way].help}", None) for way in ways]
+        choices: list[Choice] = [(way, f"{_name_way(way)}: {START_ENTRIES[way].help}", None) for way in ways]
         if not contexts:
             new_index = ways.index("new")
             choices[new_index] = ("new", _name_way("new"), "no kubeconfig contexts were found")
@@ -230,20 +230,20 @@ class PlainWizard:
 
     def _adopt_network(self) -> None:
         """The network that others deployed; the first question again where there is none."""
-        self.ask.say("Reading your clusters. This takes a few seconds.")
+        self.ask.write_line("Reading your clusters. This takes a few seconds.")
         try:
             networks = asyncio.run(api.running_networks(kubeconfig=self.setup.kubeconfig))
             choices: list[Choice] = [(str(i), network.label, None) for i, network in enumerate(networks)]
             chosen = int(self.ask.choice("Which network?", choices, "0")) if len(networks) > 1 else 0
             description = networks[chosen].describe()
         except BevelError as error:
-            self.ask.say(format_problem(from_error(error)))
+            self.ask.write_line(format_problem(from_error(error)))
             self._choose_start()
             return
         self.setup.begin(description.network)
         self._opened = True
         for path, sentence in description.unknown:
-            self.ask.say(f"Complete {path}: {sentence}")
+            self.ask.write_line(f"Complete {path}: {sentence}")
 
     def _import_network(self) -> None:
         def validate(text: str) -> bool | str:
@@ -258,21 +258,21 @@ class PlainWizard:
         self.setup.begin(imported.network)
         self._opened = True
         for note in imported.notes:
-            self.ask.say(f"note: {note}")
+            self.ask.write_line(f"note: {note}")
 
     # ------------------------------------------------------------ a section
 
     def chapter(self, section: questions.Section, *, is_brief: bool = False) -> None:
         """Ask the questions of a section. With `is_brief`, the others keep their proposals."""
         number = next(i for i, s in enumerate(questions.SECTIONS, start=1) if s.id == section.id)
-        self.ask.say(f"\nStep {number} of {len(questions.SECTIONS)}. {section.title}")
+        self.ask.write_line(f"\nStep {number} of {len(questions.SECTIONS)}. {section.title}")
         if section.id == "clusters" and not (self._sandbox or self.setup.is_local):
             self._pick_clusters()
         if section.id == "organizations":
             self._ask_organization_count()
         if is_brief:
             self._ask_fields(section, self._is_essential)
-            self.ask.say(f"  {summarize_section(self.setup.draft, section.id)}")
+            self.ask.write_line(f"  {summarize_section(self.setup.draft, section.id)}")
             return
         self._ask_fields(section, lambda field: not field.advanced)
         rare = [f for g in section.groups(self.setup.draft) for f in g.fields if f.advanced]
@@ -299,7 +299,7 @@ class PlainWizard:
             if group.title != title:
                 title = group.title
                 if title:
-                    self.ask.say(f"{title}{f' ({group.note})' if group.note else ''}")
+                    self.ask.write_line(f"{title}{f' ({group.note})' if group.note else ''}")
             self._asked.add(field.path)
             self._ask_field(section, field)
 
@@ -310,7 +310,7 @@ class PlainWizard:
         is_of_section = field.path == (section.id, "type")
         label = f"  {section.sentence if is_of_section else field.question or field.label}"
         if field.help and field.kind == "choice" and not (field.question or is_of_section):
-            self.ask.say(f"  {field.help}")
+            self.ask.write_line(f"  {field.help}")
         if field.kind == "flag":
             draft.set(field.path, self.ask.confirm(f"{label}: {field.help}", current_answer == "yes"))
         elif field.kind == "choice":
@@ -327,7 +327,7 @@ class PlainWizard:
     def _store_answer(self, section: questions.Section, field: Field, current_answer: str, text: str) -> bool | str:
         """Store the answer. Returns True, or a text that says why it is invalid."""
         draft = self.setup.draft
-        if text.strip() != current_answer or draft.said(field.path) is not None:
+        if text.strip() != current_answer or draft.find_answer(field.path) is not None:
             draft.set(field.path, field.read(text))
         errors = self._field_errors(draft.judge(), section, field)
         return errors[0] if errors else True
@@ -370,7 +370,7 @@ class PlainWizard:
 
     async def _survey_clusters(self) -> list[SurveyRow]:
         rows_by_context: dict[str, SurveyRow] = {row.context: row for row in api.contexts(self.setup.kubeconfig)}
-        self.ask.say(f"Checking {plural(len(rows_by_context), 'cluster')}...")
+        self.ask.write_line(f"Checking {plural(len(rows_by_context), 'cluster')}...")
         async with aclosing(api.look(self.setup.kubeconfig)) as rows:
             async for row in rows:
                 rows_by_context[row.context] = row
@@ -397,17 +397,17 @@ class PlainWizard:
         setup = self.setup
         judgement = setup.draft.judge()
         count = len(questions.SECTIONS)
-        self.ask.say(f"\nStep {count} of {count}. {questions.SECTIONS[-1].title}")
+        self.ask.write_line(f"\nStep {count} of {count}. {questions.SECTIONS[-1].title}")
         if judgement.network is not None:
-            self.ask.say(self._preset_text())
+            self.ask.write_line(self._preset_text())
             plan = api.plan(judgement.network)
-            self.ask.say(f"The plan has {len(plan.steps)} steps in {' and '.join(plan.clusters)}.")
+            self.ask.write_line(f"The plan has {len(plan.steps)} steps in {' and '.join(plan.clusters)}.")
         file_settings = questions.unasked(setup.draft)
         if file_settings:
-            self.ask.say(f"Settings that you can change in the file: {', '.join(file_settings)}")
+            self.ask.write_line(f"Settings that you can change in the file: {', '.join(file_settings)}")
         for problem in judgement.problems:
             severity = "Error" if problem.severity == "error" else "Note"
-            self.ask.say(f"{severity}: {format_path(place(problem))}: {problem.message}")
+            self.ask.write_line(f"{severity}: {format_path(place(problem))}: {problem.message}")
         choices: list[Choice] = []
         if judgement.network is not None:
             choices += [("deploy", "Save the preset and deploy", None), ("save", "Save the preset", None)]
@@ -424,8 +424,8 @@ class PlainWizard:
             return None
         path = self._save_preset()
         command = setup.command() + (" --sandbox" if self._sandbox else "")
-        self.ask.say(f"Saved {path}. To deploy it later:")
-        self.ask.say(f"  {command}")
+        self.ask.write_line(f"Saved {path}. To deploy it later:")
+        self.ask.write_line(f"  {command}")
         return WizardOutcome("deploy" if way == "deploy" else "saved", path, self._sandbox)
 
     def _preset_text(self) -> str:
@@ -448,22 +448,22 @@ class PlainWizard:
             if is_other_file and not self.ask.confirm(f"{path} exists. Replace it?", False):
                 continue
             if path == self.setup.saved and self.setup.file is not None and self.setup.file.has_changed():
-                self.ask.say(f"{path} was edited in the meantime. These edits are kept.")
+                self.ask.write_line(f"{path} was edited in the meantime. These edits are kept.")
             try:
                 self.setup.save(path)
             except BevelError as error:
-                self.ask.say("\n".join((f"Error: {error.message}", *error.details)))
+                self.ask.write_line("\n".join((f"Error: {error.message}", *error.details)))
                 if self.ask.confirm("Save only your answers, without the file's text?", False):
                     self.setup.file = None
                 continue
             except OSError as error:
-                self.ask.say(f"Error: {path}: {error.strerror}")
+                self.ask.write_line(f"Error: {path}: {error.strerror}")
                 continue
             return path
 
 
 def _name_way(way: str) -> str:
-    entry = WAYS[way]
+    entry = START_ENTRIES[way]
     return "Adopt a running network" if way == "adopt" else f"{entry.heading} {entry.title[0].lower()}{entry.title[1:]}"
 
 

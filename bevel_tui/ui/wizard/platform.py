@@ -49,7 +49,7 @@ class PlatformScreen(StepScreen):
     def on_option_list_option_highlighted(self, event: OptionList.OptionHighlighted) -> None:
         """Choose the platform under the cursor."""
         name = str(event.option_id)
-        if name == self.draft.platform and self.draft.said(_TYPE) is not None:
+        if name == self.draft.platform and self.draft.find_answer(_TYPE) is not None:
             return
         self.draft.set(_TYPE, name)
         self.call_later(self.answered, _TYPE)

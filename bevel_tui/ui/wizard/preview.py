@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bevel_tui.ui.widgets.network_map import NetworkMap
-from bevel_tui.views.drawing import Drawing, DrawingPart, Picture, draw
+from bevel_tui.views.drawing import Drawing, DrawingPart, RenderedDrawing, draw
 from bevel_tui.views.text_width import Canvas, wrap
 
 #: the width of a terminal from which the drawing is beside the questions
@@ -35,7 +35,7 @@ class NetworkPreview(NetworkMap):
             return super()._make_canvas()
         return Canvas(max(20, self.content_region.width), max(1, self.content_region.height))
 
-    def _lay_out(self, canvas: Canvas, marked: DrawingPart | None) -> Picture:
+    def _lay_out(self, canvas: Canvas, marked: DrawingPart | None) -> RenderedDrawing:
         clusters = self._drawing.clusters
         facts = [*self._drawing.caption.split(" · "), *dict.fromkeys(cluster.gateway for cluster in clusters)]
         caption = [
@@ -45,7 +45,7 @@ class NetworkPreview(NetworkMap):
         if not self._is_beside or not clusters or share < 3:
             return super()._lay_out(canvas, marked)
         has_links = share > 4
-        picture = Picture([*caption, ()], {})
+        picture = RenderedDrawing([*caption, ()], {})
         for index, cluster in enumerate(clusters):
             if index and has_links:
                 picture.lines.append((("↕".center(canvas.width), "dim"),))

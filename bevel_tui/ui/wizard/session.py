@@ -211,7 +211,7 @@ class Setup:
         found = {
             name for context in self.draft.contexts if context in self.rows for name in self.rows[context].networks
         }
-        return self.draft.said(("name",)) in found | self.deployed.keys()
+        return self.draft.find_answer(("name",)) in found | self.deployed.keys()
 
     def forget(self, name: str) -> None:
         """A network of this name is being destroyed. The answers that lead to it are of no use any more."""

@@ -21,7 +21,7 @@ from textual.content import Content
 from textual.widgets import OptionList, Static
 from textual.widgets.option_list import Option
 
-from bevel_tui.network.wizard.choices import WAYS, Way
+from bevel_tui.network.wizard.choices import START_ENTRIES, StartEntry
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.base import BaseScreen
@@ -115,9 +115,9 @@ class StartScreen(BaseScreen):
             ways.append("restore")
         return [*ways, *(["demo"] if hooks.demo is not None else [])]
 
-    def _describe_way(self, name: str) -> Way:
+    def _describe_way(self, name: str) -> StartEntry:
         has_no_clusters = name == "new" and not self._clusters and self.setup.simulated is None
-        return WAYS[name]._replace(help="No kubeconfig was found") if has_no_clusters else WAYS[name]
+        return START_ENTRIES[name]._replace(help="No kubeconfig was found") if has_no_clusters else START_ENTRIES[name]
 
     def _draw_entry(self, title: Content, help_text: str) -> Content:
         """A narrow terminal has no preview, so the help is beside the title."""
@@ -199,7 +199,7 @@ class StartScreen(BaseScreen):
             canvas = Canvas(max(40, preview.room), preview.content_region.height)
             if network is not None:
                 title, lines = clean(network.facts.name), start_preview.draw_network(network, canvas)
-            elif name in WAYS:
+            elif name in START_ENTRIES:
                 way = self._describe_way(str(name))
                 title, lines = f"{way.title} · {way.help}", start_preview.draw_way(way, canvas)
             else:
@@ -343,7 +343,7 @@ class StartScreen(BaseScreen):
                 clean(network.facts.name), f"network {network.details}", partial(self._open_network, network)
             )
         for way in self._possible_ways():
-            entry = WAYS[way]
+            entry = START_ENTRIES[way]
             yield PaletteCommand(f"{entry.heading}: {entry.title}", entry.help, partial(self._open_way, way))
 
     def _open_way(self, way: str) -> None:

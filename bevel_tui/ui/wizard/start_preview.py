@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from bevel_tui.network.wizard.choices import WAYS, Way
+from bevel_tui.network.wizard.choices import START_ENTRIES, StartEntry
 from bevel_tui.views.drawing import ClusterBox, Drawing, DrawnNode, OrganizationBox, draw
 from bevel_tui.views.state_labels import Line, glyph, style
 from bevel_tui.views.text_width import Canvas, wrap
@@ -13,7 +13,7 @@ from bevel_tui.views.text_width import Canvas, wrap
 if TYPE_CHECKING:
     from bevel_tui.views.network_list import NetworkSummary
 
-_MOST_STEPS = max(len(way.steps) for way in WAYS.values())
+_MOST_STEPS = max(len(way.steps) for way in START_ENTRIES.values())
 
 
 def _sketch_network() -> Drawing:
@@ -36,7 +36,7 @@ def _draw_fact(canvas: Canvas, label: str, text: str, kind: str = "") -> list[Li
     return wrap(canvas, (f"{label:<10}", "dim"), (text, kind), hang=10)
 
 
-def draw_way(way: Way, canvas: Canvas) -> list[Line]:
+def draw_way(way: StartEntry, canvas: Canvas) -> list[Line]:
     """The steps of the way, what it needs, its command, and an example network."""
     lines: list[Line] = [()]
     for number, step in enumerate(way.steps, start=1):

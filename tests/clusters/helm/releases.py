@@ -10,7 +10,7 @@ from contextlib import contextmanager
 import pytest
 
 from bevel_tui.clusters.helm import bevel_release
-from bevel_tui.clusters.helm.bevel_release import Pin, Release
+from bevel_tui.clusters.helm.bevel_release import BevelRelease, Pin
 from bevel_tui.records.chart_files import digest
 from tests.web import Web
 
@@ -57,7 +57,7 @@ def serve_release(monkeypatch: pytest.MonkeyPatch, charts: Mapping[str, Pin] | N
     for name in ("tag", "commit"):
         web.pages[f"/{name}.tar.gz"] = lambda _, name=name: (302, {"Location": f"/{name}"}, b"")
         web.pages[f"/{name}"] = make_archive(FILES, f"bevel-{name}/")
-    release = Release(
+    release = BevelRelease(
         "v1.3.0",
         [f"http://{web.host}/tag.tar.gz", f"http://{web.host}/commit.tar.gz"],
         charts or {"node": Pin("1.1.0", digest(GATHERED), ["templates/_names.tpl"])},

@@ -16,7 +16,7 @@ import pytest
 from bevel_tui.clusters.helm.child_process import child_environment, stop
 from bevel_tui.clusters.helm.choose_driver import choose
 from bevel_tui.clusters.helm.cli_driver import HelmCli
-from bevel_tui.clusters.helm.driver import Operation
+from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.clusters.helm.sdk_driver import HelmWorker, is_available
 from bevel_tui.records.errors import BevelError, Code
 
@@ -37,7 +37,7 @@ async def test_flags_are_those_that_helm_knows(tmp_path: Path, version: str, fla
     path = binary(tmp_path / "bin", version)
     path.write_text(f"#!/bin/sh\necho '{version}'\necho \"$@\" > {said}\n")
     driver = await HelmCli.open(path, environ={"PATH": "/bin"})
-    operation = Operation(
+    operation = HelmOperation(
         verb="install", release="r", namespace="n", kubeconfig=tmp_path / "k", context="c", chart=tmp_path
     )
     assert (await driver.run(operation)).ok
@@ -146,7 +146,7 @@ sleep 30
     path.write_text(script)
     driver = await HelmCli.open(path, environ={"PATH": "/usr/bin:/bin"})
     cancel = asyncio.Event()
-    operation: Any = Operation(
+    operation: Any = HelmOperation(
         verb="uninstall", release="r", namespace="n", kubeconfig=tmp_path / "k", context="c", hook_timeout=5
     )
     running = asyncio.create_task(driver.run(operation, cancel=cancel))
@@ -165,7 +165,7 @@ sleep 30
 async def test_a_wheel_that_does_not_load(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """On an old glibc pip installs it, and loading fails (engineering notes 1.1)."""
     monkeypatch.setenv("HELM_C_LIB", str(binary(tmp_path / "bin", "no library")))
-    operation = Operation(verb="uninstall", release="r", namespace="n", kubeconfig=tmp_path / "k", context="c")
+    operation = HelmOperation(verb="uninstall", release="r", namespace="n", kubeconfig=tmp_path / "k", context="c")
     driver = await choose("sdk", environ=os.environ)
     with pytest.raises(BevelError) as caught:
         await driver.run(operation)

@@ -21,7 +21,7 @@ import pytest
 import yaml
 
 from bevel_tui.clusters.helm.cli_driver import HelmCli
-from bevel_tui.clusters.helm.driver import HelmDriver, Operation
+from bevel_tui.clusters.helm.driver import HelmDriver, HelmOperation
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.plan.running.release_records import ReleaseRecord, newest, objects
 from bevel_tui.records.chart_files import pack, read_archive
@@ -88,9 +88,9 @@ class Site:
         self.namespace = namespace
         self.folder = folder
 
-    def operation(self, verb: Any, chart: Path | None = None, **more: Any) -> Operation:
+    def operation(self, verb: Any, chart: Path | None = None, **more: Any) -> HelmOperation:
         more = {"kubeconfig": self.kubeconfig, "context": "east", "hook_timeout": 30, **more}
-        return Operation(verb=verb, release="demo", namespace=self.namespace, chart=chart, **more)
+        return HelmOperation(verb=verb, release="demo", namespace=self.namespace, chart=chart, **more)
 
     async def run(
         self, verb: Any, chart: Path | None = None, *, cancel: asyncio.Event | None = None, **more: Any
@@ -367,7 +367,7 @@ async def test_a_cluster_that_refuses_connections(site: Site) -> None:
 
 
 async def test_a_namespace_that_is_not_there(site: Site) -> None:
-    operation = Operation(
+    operation = HelmOperation(
         verb="install",
         release="demo",
         namespace="nothing-here",

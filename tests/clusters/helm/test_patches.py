@@ -13,7 +13,7 @@ import yaml
 from bevel_tui.clusters.helm import private_copy as patches
 from bevel_tui.clusters.helm.chart_sources import ChartLocator, parse
 from bevel_tui.clusters.helm.choose_driver import choose
-from bevel_tui.clusters.helm.driver import Operation
+from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.clusters.helm.private_copy import prepare
 from bevel_tui.clusters.helm.source_chart import SourceChart
 from bevel_tui.plan.running.release_records import objects
@@ -63,7 +63,7 @@ async def render(
 ) -> dict[tuple[str, str], dict[str, object]]:
     """What the installed Helm makes of a chart."""
     chart = prepare(SourceChart("node", "1.1.0", tree, "test", digest(tree)), folder)
-    operation = Operation(
+    operation = HelmOperation(
         verb="install",
         release="demo",
         namespace="ns",
@@ -167,7 +167,7 @@ async def test_bevels_own_charts(chart: str, patch: str, tmp_path: Path) -> None
     before = len(found.tree)
     prepared = prepare(found, tmp_path, patches=[patch])
     assert prepared.digest == found.digest and len(found.tree) == before
-    operation = Operation(
+    operation = HelmOperation(
         verb="install",
         release="rel",
         namespace="ns",

@@ -13,7 +13,7 @@ from hypothesis import given
 from hypothesis import settings as hypothesis_settings
 from hypothesis import strategies as st
 
-from bevel_tui.clusters.helm.driver import HelmDriver, Operation
+from bevel_tui.clusters.helm.driver import HelmDriver, HelmOperation
 from bevel_tui.clusters.helm.generated_charts import PLACEHOLDER_ANNOTATION, chart_of, template
 from bevel_tui.clusters.helm.private_copy import prepare
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
@@ -51,7 +51,7 @@ def test_handed_off_files_have_their_place(path: str, tmp_path: Path) -> None:
 
 async def rendered(driver: HelmDriver, chart: SourceChart, folder: Path, **files: bytes) -> list[dict[str, Any]]:
     prepared = prepare(chart, folder, files={f"files/{name}": content for name, content in files.items()})
-    operation = Operation(
+    operation = HelmOperation(
         verb="install",
         release="r",
         namespace="n",

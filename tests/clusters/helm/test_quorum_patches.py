@@ -12,7 +12,7 @@ import pytest
 from bevel_tui.clusters.helm import private_copy as patches
 from bevel_tui.clusters.helm.chart_sources import ChartLocator, parse
 from bevel_tui.clusters.helm.choose_driver import choose
-from bevel_tui.clusters.helm.driver import Operation
+from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.clusters.helm.private_copy import prepare
 from bevel_tui.plan.running.release_records import objects
 from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import (
@@ -125,7 +125,7 @@ async def render(folder: Path, names: list[str], **values: Any) -> dict[tuple[st
     found = await ChartLocator().find("quorum-node", "1.1.0", parse(os.environ["BEVEL_CHARTS"]))
     prepared = prepare(found, folder, patches=names)
     proxy = {"provider": "ambassador", "externalUrlSuffix": "example.com", "p2p": 15010, "tmport": 443}
-    operation = Operation(
+    operation = HelmOperation(
         verb="install",
         release="member-x-0",
         namespace="ns",

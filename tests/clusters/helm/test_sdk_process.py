@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from bevel_tui.clusters.helm import sdk_process
-from bevel_tui.clusters.helm.driver import Operation
+from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.clusters.helm.sdk_driver import HelmWorker, is_available
 from bevel_tui.records.errors import BevelError
 from tests.clusters.helm.test_drivers_contract import chart, children
@@ -19,7 +19,7 @@ pytestmark = pytest.mark.skipif(not is_available(), reason="helm-python-sdk is n
 
 
 async def render(driver: HelmWorker, archive: Path) -> None:
-    operation = Operation(
+    operation = HelmOperation(
         verb="install", release="r", namespace="n", kubeconfig=archive.parent / "k", context="c", chart=archive
     )
     await driver.render(operation)

@@ -9,7 +9,7 @@ import pytest
 
 import bevel_tui
 from bevel_tui.clusters.connect_clusters import connect_client
-from bevel_tui.clusters.helm.driver import Operation
+from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.clusters.helm.guarded_driver import require_permits
 from bevel_tui.clusters.kube.client import ref_of
 from bevel_tui.operations.watch.decide_repair import describe_helm_rollback
@@ -54,7 +54,9 @@ async def test_keys_need_a_permit_for_their_place(tmp_path: Path) -> None:
     ("verb", "keep_hooks"), [("install", True), ("rollback", True), ("uninstall", True), ("uninstall", False)]
 )
 def test_only_a_removal_without_hooks_keeps_the_data(verb, keep_hooks: bool) -> None:
-    operation = Operation(verb=verb, release="r", namespace="n", kubeconfig=None, context="c", keep_hooks=keep_hooks)
+    operation = HelmOperation(
+        verb=verb, release="r", namespace="n", kubeconfig=None, context="c", keep_hooks=keep_hooks
+    )
     with pytest.raises(BevelError):
         require_permits(operation)
     with PERMIT.use("node", "c", "n"):

@@ -8,40 +8,40 @@ from typing import Any
 import yaml
 
 from bevel_tui.clusters.survey.permissions import find_missing_rights
-from bevel_tui.plan.running.rights import Need, describe_needs, render_roles
+from bevel_tui.plan.running.rights import Permission, describe_needs, render_roles
 
 NEEDS = (
-    Need("org", "apps", "statefulsets", "create"),
-    Need("org", "apps", "statefulsets", "patch"),
-    Need("org", "", "secrets", "create"),
-    Need("other", "batch", "jobs", "create"),
-    Need(None, "", "namespaces", "create"),
+    Permission("org", "apps", "statefulsets", "create"),
+    Permission("org", "apps", "statefulsets", "patch"),
+    Permission("org", "", "secrets", "create"),
+    Permission("other", "batch", "jobs", "create"),
+    Permission(None, "", "namespaces", "create"),
 )
 
 
 class Reviewer:
     """An API server that allows what `allowed` says, and counts."""
 
-    def __init__(self, *allowed: Need) -> None:
+    def __init__(self, *allowed: Permission) -> None:
         self.allowed = set(allowed)
-        self.asked: list[Need] = []
+        self.asked: list[Permission] = []
 
     async def create(self, obj: Mapping[str, Any]) -> dict[str, Any]:
         want = obj["spec"]["resourceAttributes"]
-        need = Need(want.get("namespace"), want["group"], want["resource"], want["verb"])
+        need = Permission(want.get("namespace"), want["group"], want["resource"], want["verb"])
         self.asked.append(need)
         return {**obj, "status": {"allowed": need in self.allowed}}
 
 
 async def test_an_administrator_is_asked_one_question() -> None:
-    reviewer = Reviewer(Need(None, "*", "*", "*"))
+    reviewer = Reviewer(Permission(None, "*", "*", "*"))
     assert await find_missing_rights(reviewer, NEEDS) == ()
     assert len(reviewer.asked) == 1
 
 
 async def test_a_namespaces_administrator_is_asked_about_the_rest_only() -> None:
-    reviewer = Reviewer(Need("org", "*", "*", "*"), Need("other", "batch", "jobs", "create"))
-    assert await find_missing_rights(reviewer, NEEDS) == (Need(None, "", "namespaces", "create"),)
+    reviewer = Reviewer(Permission("org", "*", "*", "*"), Permission("other", "batch", "jobs", "create"))
+    assert await find_missing_rights(reviewer, NEEDS) == (Permission(None, "", "namespaces", "create"),)
     assert not any(need.namespace == "org" and need.verb != "*" for need in reviewer.asked)
 
 
@@ -64,7 +64,7 @@ def test_roles_are_yaml_that_grants_exactly_the_needs() -> None:
         assert role["kind"] == ("Role" if role["metadata"].get("namespace") else "ClusterRole")
         for rule in role["rules"]:
             granted |= {
-                Need(role["metadata"].get("namespace"), group, resource, verb)
+                Permission(role["metadata"].get("namespace"), group, resource, verb)
                 for group in rule["apiGroups"]
                 for resource in rule["resources"]
                 for verb in rule["verbs"]

@@ -101,7 +101,7 @@ async def test_external_dns_and_bevel_tui_understand_each_other(
     async with running(tmp_path, *contexts) as box:
         # the product asks the real name server, as external-dns does
         box.world.names.address = server.where
-        box.conductor.descriptions.changed()
+        box.runtime.descriptions.changed()
         for context in contexts:
             where = {"name": "dns-credentials", "namespace": "external-dns"}
             await box.apply(
@@ -239,7 +239,7 @@ async def test_deployment_shows_that_the_key_is_wrong(program: Path, server: Rea
     key = {"tsig-secret": base64.b64encode(base64.b64encode(b"another key")).decode()}
     async with running(tmp_path, context) as box:
         box.world.names.address = server.where
-        box.conductor.descriptions.changed()
+        box.runtime.descriptions.changed()
         where = {"name": "dns-credentials", "namespace": "external-dns"}
         await box.apply(
             context,

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from bevel_tui.clusters.helm.choose_driver import choose
-from bevel_tui.clusters.helm.driver import Operation
+from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.clusters.helm.generated_charts import chart_of
 from bevel_tui.clusters.helm.private_copy import prepare
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
@@ -125,7 +125,7 @@ class Person:
             chart = replace(chart, tree={**chart.tree, "values.yaml": dump_yaml(DEFAULTS.get(step.chart, {}))})
         prepared = prepare(chart, folder, files=files)
         outcome = await driver.run(
-            Operation(
+            HelmOperation(
                 verb="install",
                 release=step.release,
                 namespace=str(step.namespace),

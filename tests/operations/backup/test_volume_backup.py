@@ -90,7 +90,7 @@ async def test_volumes_come_back_in_an_empty_cluster_with_other_storage(
         pods_at_once: list[int] = []
 
         def count_pods(message: str) -> None:
-            pods = empty.conductor.world.sites[CONTEXT].view.all("Pod")
+            pods = empty.runtime.world.sites[CONTEXT].view.all("Pod")
             pods_at_once.append(sum(pod["metadata"]["name"].startswith("bevel-tui-volume") for pod in pods))
 
         filled = await api.restore_volumes(backup, CONTEXT, tmp_path, PRIVATE, kubeconfig=kubeconfig, tell=count_pods)

@@ -22,8 +22,8 @@ from typing import Any
 import pytest
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.helm.driver import Operation, Outcome
-from bevel_tui.clusters.interfaces import Located
+from bevel_tui.clusters.helm.driver import HelmOperation, HelmOutcome
+from bevel_tui.clusters.interfaces import LocatedChart
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.stop_pause_retry import Cancellation
@@ -370,10 +370,10 @@ class RecordingHelm:
 
     def __init__(self, world: World) -> None:
         self.world = world
-        self.operations: list[Operation] = []
+        self.operations: list[HelmOperation] = []
         self.spans: list[tuple[str, float, float]] = []
         self.seconds = 1.0
-        self.answers: dict[str, Outcome] = {}
+        self.answers: dict[str, HelmOutcome] = {}
         self.kill: set[str] = set()
         #: how often the last change of a release's record is lost, by name: Helm calls it done all the same
         self.unrecorded: Counter[str] = Counter()
@@ -382,7 +382,7 @@ class RecordingHelm:
         self.lost: dict[str, list[str]] = {}
         self.away = 30.0
 
-    async def run(self, operation: Operation, *, cancel: asyncio.Event | None = None) -> Outcome:
+    async def run(self, operation: HelmOperation, *, cancel: asyncio.Event | None = None) -> HelmOutcome:
         self.operations.append(operation)
         loop = asyncio.get_running_loop()
         began = loop.time()
@@ -391,7 +391,7 @@ class RecordingHelm:
         finally:
             self.spans.append((f"{operation.context}/{operation.namespace}/{operation.release}", began, loop.time()))
 
-    async def _run(self, operation: Operation, cancel: asyncio.Event) -> Outcome:
+    async def _run(self, operation: HelmOperation, cancel: asyncio.Event) -> HelmOutcome:
         cluster = self.world.clusters[operation.context]
         if operation.release in self.answers:
             await asyncio.sleep(self.seconds)
@@ -418,19 +418,19 @@ class RecordingHelm:
         if operation.verb == "uninstall":
             await asyncio.sleep(self.seconds)
             if not records:
-                return Outcome(ok=False, error="release: not found", reason="other")
+                return HelmOutcome(ok=False, error="release: not found", reason="other")
             for record in records:
                 cluster._remove(cluster._key(record))
             for item in step.expects:
                 key = (item.ref.api_version, item.ref.kind, item.ref.namespace, item.ref.name)
                 if not item.hook and key in cluster.objects:
                     cluster._remove(key)
-            return Outcome(ok=True)
+            return HelmOutcome(ok=True)
         statuses = {r["metadata"]["labels"]["status"] for r in records}
         if any(s.startswith("pending") for s in statuses):
-            return Outcome(ok=False, error="another operation is in progress", reason="pending")
+            return HelmOutcome(ok=False, error="another operation is in progress", reason="pending")
         if operation.verb == "install" and records:
-            return Outcome(ok=False, error="cannot reuse a name that is still in use", reason="other")
+            return HelmOutcome(ok=False, error="cannot reuse a name that is still in use", reason="other")
         revision = newest + 1
         self.record(operation, step, revision, f"pending-{operation.verb}")
         if operation.release in self.kill:
@@ -442,7 +442,7 @@ class RecordingHelm:
                 for obj in self.manifest(step, operation):
                     cluster.apply(obj)
             except ApiError as error:
-                failed = Outcome(ok=False, error=error.message, reason="api")
+                failed = HelmOutcome(ok=False, error=error.message, reason="api")
         if failed is None:
             failed = await self._hooks(cluster, step, f"post-{operation.verb}", cancel)
         if failed is not None:
@@ -450,20 +450,20 @@ class RecordingHelm:
             return failed
         if self.unrecorded[operation.release] > 0:
             self.unrecorded[operation.release] -= 1
-            return Outcome(ok=True, revision=revision)
+            return HelmOutcome(ok=True, revision=revision)
         for record in records:
             record["metadata"]["labels"]["status"] = "superseded"
         self.record(operation, step, revision, "deployed")
-        return Outcome(ok=True, revision=revision)
+        return HelmOutcome(ok=True, revision=revision)
 
     @staticmethod
-    def silent() -> Outcome:
+    def silent() -> HelmOutcome:
         words = 'Get "https://east/api/v1/secrets": dial tcp: connect: connection refused'
-        return Outcome(ok=False, error=words, reason="silent")
+        return HelmOutcome(ok=False, error=words, reason="silent")
 
     async def _hooks(
         self, cluster: MemoryCluster, step: ReleaseStep, moment: str, cancel: asyncio.Event
-    ) -> Outcome | None:
+    ) -> HelmOutcome | None:
         """Run what is due at that moment; how the first one failed that did."""
         for item in step.expects:
             if item.hook and moment in item.hook.split(","):
@@ -472,20 +472,20 @@ class RecordingHelm:
                     return failed
         return None
 
-    async def _hook(self, cluster: MemoryCluster, ref: ObjectRef, cancel: asyncio.Event) -> Outcome | None:
+    async def _hook(self, cluster: MemoryCluster, ref: ObjectRef, cancel: asyncio.Event) -> HelmOutcome | None:
         key = (ref.api_version, ref.kind, ref.namespace, ref.name)
         cluster.objects.pop(key, None)
         cluster.apply(_object(ref, spec={}))
         for _ in range(600):
             if cancel.is_set():
-                return Outcome(ok=False, error="cancelled", reason="cancelled")
+                return HelmOutcome(ok=False, error="cancelled", reason="cancelled")
             conditions = cluster.objects[key].get("status", {}).get("conditions", ())
             if any(c["type"] == "Complete" for c in conditions):
                 return None
             await asyncio.sleep(0.5)
-        return Outcome(ok=False, error="timed out waiting for the condition", reason="hook")
+        return HelmOutcome(ok=False, error="timed out waiting for the condition", reason="hook")
 
-    def manifest(self, step: ReleaseStep, operation: Operation) -> list[dict[str, Any]]:
+    def manifest(self, step: ReleaseStep, operation: HelmOperation) -> list[dict[str, Any]]:
         values = json.dumps(operation.values, sort_keys=True)
         made = []
         for item in step.expects:
@@ -502,7 +502,7 @@ class RecordingHelm:
             made.append(obj)
         return made
 
-    def record(self, operation: Operation, step: ReleaseStep, revision: int, status: str) -> None:
+    def record(self, operation: HelmOperation, step: ReleaseStep, revision: int, status: str) -> None:
         cluster = self.world.clusters[operation.context]
         manifest = self._text(step, operation)
         packed = base64.b64encode(
@@ -529,10 +529,10 @@ class RecordingHelm:
             }
         )
 
-    async def render(self, operation: Operation) -> str:
+    async def render(self, operation: HelmOperation) -> str:
         return self._text(self.world.release(operation.context, operation.namespace, operation.release), operation)
 
-    def _text(self, step: ReleaseStep, operation: Operation) -> str:
+    def _text(self, step: ReleaseStep, operation: HelmOperation) -> str:
         """The manifest as Helm keeps it; JSON is YAML, and quicker to write."""
         return "".join(f"---\n{json.dumps(obj)}\n" for obj in self.manifest(step, operation))
 
@@ -549,8 +549,8 @@ class MemoryCharts:
         self.prepared: list[tuple[str, dict[str, bytes]]] = []
         self.is_placeholder = True
 
-    async def locate(self, step: ReleaseStep) -> Located:
-        return Located(self.digests.get(step.chart, "sha256:1"), "memory", step.chart_version, self.is_placeholder)
+    async def locate(self, step: ReleaseStep) -> LocatedChart:
+        return LocatedChart(self.digests.get(step.chart, "sha256:1"), "memory", step.chart_version, self.is_placeholder)
 
     async def prepare(self, step: ReleaseStep, folder: Path, files: Mapping[str, bytes]) -> Path:
         assert folder.stat().st_mode & 0o777 == 0o700

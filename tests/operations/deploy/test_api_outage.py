@@ -9,7 +9,7 @@ import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
 from bevel_tui import cli
-from bevel_tui.clusters.helm.driver import Outcome
+from bevel_tui.clusters.helm.driver import HelmOutcome
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.state.lease import lease_ref
 from bevel_tui.clusters.stop_pause_retry import Cancellation
@@ -141,7 +141,7 @@ async def test_run_with_expired_login_says_to_log_in_again(world: Any, command: 
     if command == "destroy":
         await world.run()
     error = "Kubernetes cluster unreachable: the server has asked for the client to provide credentials"
-    world.helm.answers["validator-1"] = Outcome(ok=False, error=error, reason="silent")
+    world.helm.answers["validator-1"] = HelmOutcome(ok=False, error=error, reason="silent")
     last = (await world.run(command))[-1]
     assert (last.exit_code, last.remedy) == (
         3,

@@ -9,11 +9,11 @@ from typing import Any
 import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
-from bevel_tui.clusters.helm.driver import Outcome
+from bevel_tui.clusters.helm.driver import HelmOutcome
 from bevel_tui.clusters.stop_pause_retry import RunControl
 from bevel_tui.operations.deploy.entry_points import deploy
 from bevel_tui.operations.deploy.install.release_logs import count_overlap
-from bevel_tui.operations.deploy.run.task_scheduler import Hold, Result, Task, execute
+from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, TaskHold, execute
 from bevel_tui.records.events import AnyEvent
 from bevel_tui.records.problem import Problem
 from bevel_tui.views.state import RunView
@@ -47,7 +47,7 @@ def chain(*names: str) -> list[Task]:
 async def test_a_paused_run_finishes_what_runs_and_starts_nothing() -> None:
     control, told, starts = RunControl(), Told(), []
 
-    async def perform(task: Task, hold: Hold) -> Result:
+    async def perform(task: Task, hold: TaskHold) -> Result:
         starts.append((task.id, asyncio.get_running_loop().time()))
         await asyncio.sleep(10)
         return Result("ok")
@@ -65,7 +65,7 @@ async def test_a_paused_run_finishes_what_runs_and_starts_nothing() -> None:
 async def test_paused_run_is_held_after_its_running_steps_end() -> None:
     control, told = RunControl(), Told()
 
-    async def perform(task: Task, hold: Hold) -> Result:
+    async def perform(task: Task, hold: TaskHold) -> Result:
         await asyncio.sleep(10)
         return Result("failed" if task.id == "x" else "ok")
 
@@ -80,7 +80,7 @@ async def test_paused_run_is_held_after_its_running_steps_end() -> None:
 
 
 async def test_a_stop_ends_a_paused_and_a_held_run() -> None:
-    async def fails(task: Task, hold: Hold) -> Result:
+    async def fails(task: Task, hold: TaskHold) -> Result:
         return Result("failed", problem=Problem("told to"))
 
     for act in ("pause", "hold"):
@@ -97,7 +97,7 @@ async def test_a_stop_ends_a_paused_and_a_held_run() -> None:
 async def test_retried_step_unblocks_its_dependants() -> None:
     control, told, tries = RunControl(), Told(), []
 
-    async def perform(task: Task, hold: Hold) -> Result:
+    async def perform(task: Task, hold: TaskHold) -> Result:
         tries.append(task.id)
         await asyncio.sleep(1)
         bad = (task.id == "b" and tries.count("b") < 3) or (task.id == "x" and tries.count("x") < 2)
@@ -121,7 +121,7 @@ async def test_retried_step_unblocks_its_dependants() -> None:
 
 
 async def test_failed_run_ends_without_a_user_or_retry() -> None:
-    async def perform(task: Task, hold: Hold) -> Result:
+    async def perform(task: Task, hold: TaskHold) -> Result:
         return Result("failed", problem=Problem("no"))
 
     loop = asyncio.get_running_loop()
@@ -136,7 +136,7 @@ async def test_failed_run_ends_without_a_user_or_retry() -> None:
 async def test_a_running_step_gets_more_time_once_and_again() -> None:
     control, told = RunControl(), Told()
 
-    async def perform(task: Task, hold: Hold) -> Result:
+    async def perform(task: Task, hold: TaskHold) -> Result:
         await asyncio.sleep(1000)
         return Result("ok")
 
@@ -172,7 +172,7 @@ def of(events: list[AnyEvent], kind: str) -> list[Any]:
 
 
 async def test_retry_repairs_a_failed_release(world: Any) -> None:
-    world.helm.answers["member"] = Outcome(ok=False, error="the server is busy", reason="api")
+    world.helm.answers["member"] = HelmOutcome(ok=False, error="the server is busy", reason="api")
 
     def act(control: RunControl, event: AnyEvent) -> None:
         if event.type == "run-held" and event.steps:

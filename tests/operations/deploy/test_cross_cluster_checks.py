@@ -18,7 +18,7 @@ from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.load import load
 from bevel_tui.network.model import Probe
 from bevel_tui.operations.deploy.probe.cross_cluster_checks import final_check_steps
-from bevel_tui.operations.deploy.probe.reachability import LiveReach
+from bevel_tui.operations.deploy.probe.reachability import LiveReachability
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
 from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, execute
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
@@ -286,7 +286,7 @@ async def test_failed_probe_pod_checks_are_repeated_until_the_timeout(
     access = ConnectedCluster("east", "east", Path("kubeconfig"), world.clusters["east"])
     # its nodes are asked by pods only
     network = world.network.model_copy(update={"platform": load("substrate-one-cluster").platform})
-    reach = LiveReach(network, RunOptions())
+    reach = LiveReachability(network, RunOptions())
     results = [r async for r in reach.inside(access, "east/check", rounds, retry)]
     assert looked == pytest.approx(at) and not left
     assert {r.code for r in results} == codes

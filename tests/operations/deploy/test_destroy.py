@@ -12,7 +12,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from bevel_tui.clusters.helm.driver import Outcome
+from bevel_tui.clusters.helm.driver import HelmOutcome
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.operations.deploy.remove.destroy import (
@@ -133,9 +133,9 @@ async def test_a_removal_hook_that_fails_does_not_stop_a_purge(world: Any) -> No
     await world.run()
     run = world.helm.run
 
-    async def broken(operation: Any, *, cancel: Any = None) -> Outcome:
+    async def broken(operation: Any, *, cancel: Any = None) -> HelmOutcome:
         if operation.verb == "uninstall" and operation.keep_hooks and operation.release == "member":
-            return Outcome(ok=False, error="hook timed out", reason="hook")
+            return HelmOutcome(ok=False, error="hook timed out", reason="hook")
         return await run(operation, cancel=cancel)
 
     world.helm.run = broken
@@ -188,7 +188,7 @@ async def test_releases_of_gitops_programs_stay(world: Any, program: str) -> Non
 
 async def test_what_fails_keeps_the_inventory_and_what_it_needs(world: Any) -> None:
     await world.run()
-    world.helm.answers["member"] = Outcome(ok=False, error="forbidden", reason="api")
+    world.helm.answers["member"] = HelmOutcome(ok=False, error="forbidden", reason="api")
     done = len(world.helm.operations)
     events = await world.run("destroy")
     assert events[-1].exit_code == 1

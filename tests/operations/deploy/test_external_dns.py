@@ -18,7 +18,7 @@ from bevel_tui.operations.deploy.plan_diff import find_changes
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.steps.permissions import needed_permissions
 from bevel_tui.plan.removal_order import removal_needs
-from bevel_tui.plan.running.rights import Need
+from bevel_tui.plan.running.rights import Permission
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS, NEW_ANNOTATION, OLD_ANNOTATION, announced
 from bevel_tui.records.steps import DnsStep, ObjectRef
 
@@ -191,7 +191,7 @@ def test_rights_for_a_gateway_that_is_there(edge: Any) -> None:
     services = {need.verb for need in asked["east"] if need.resource == "services"}
     assert services == {"get", "list", "watch", "update"}
     other = needed_permissions(steps, {**idle, "east/alpha": Decision("create", "")})
-    assert Need("gateway-ns", "", "services", "update") not in other["east"], "only where it is written"
+    assert Permission("gateway-ns", "", "services", "update") not in other["east"], "only where it is written"
 
 
 # ---------------------------------------------------------------- what stays behind

@@ -12,7 +12,7 @@ from typing import Any
 import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
-from bevel_tui.clusters.helm.driver import Operation
+from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.plan.decide.removals import is_removable
 from bevel_tui.plan.decide.shared_gateways import OtherNetworks
 from bevel_tui.plan.decide.steps.gitops_releases import ApplyingProgram, staying_releases
@@ -31,7 +31,7 @@ def install(world: Any, release: str = "gateway", namespace: str = "gateway-ns",
     """``helm install`` by somebody else."""
     east = world.clusters["east"]
     east.put({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}})
-    operation = Operation(verb="install", release=release, namespace=namespace, kubeconfig=None, context="east")  # type: ignore[arg-type]
+    operation = HelmOperation(verb="install", release=release, namespace=namespace, kubeconfig=None, context="east")  # type: ignore[arg-type]
     step = world.release("east", namespace, release)
     world.helm.record(operation, step, 1, status)
     for obj in world.helm.manifest(step, operation):

@@ -152,17 +152,17 @@ async def test_second_deployment_with_domain_auto_writes_nothing(name: str, tmp_
         await assert_option_need_not_be_repeated(api.load(name), options)
 
         # the service blocks the address
-        running.conductor.world.names.block_address("sslip.io", "127.101.1.1", "127.101.9.9")
+        running.runtime.world.names.block_address("sslip.io", "127.101.1.1", "127.101.9.9")
         checks = await run(api.check(network, options))
         assert "dns-address-blocked" in {event.result.code for event in checks if event.type == "check-done"}
         blocked = await run(api.deploy(network, options))
         assert blocked[-1].exit_code == 1
         assert "127.101.9.9" in blocked[-1].error
         assert "another address" in blocked[-1].remedy
-        running.conductor.world.names.block_address("sslip.io", "127.101.1.1", "127.101.1.1")
+        running.runtime.world.names.block_address("sslip.io", "127.101.1.1", "127.101.1.1")
 
         # the load balancer gets another address, which the names in the ledger do not contain
-        site = running.conductor.world.sites[network.clusters[0].context]
+        site = running.runtime.world.sites[network.clusters[0].context]
         status = {"status": {"loadBalancer": {"ingress": [{"ip": "127.101.1.9", "ipMode": "VIP"}]}}}
         await site.cluster_writer.patch("Service", "ambassador", "emissary-ingress", status, subresource="status")
         moved = await run(api.deploy(network, options))

@@ -9,7 +9,7 @@ import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
 from bevel_tui.operations.deploy.install.release_milestones import ReleaseParts
-from bevel_tui.operations.deploy.run.task_scheduler import Hold
+from bevel_tui.operations.deploy.run.task_scheduler import TaskHold
 from bevel_tui.records.steps import Expected, ObjectRef, StepNeed
 
 pytestmark = pytest.mark.looptime(start=0)
@@ -98,7 +98,7 @@ async def test_objects_of_a_former_installation_are_no_parts() -> None:
 
     need = StepNeed(GENESIS, "made", (MAP,))
     told: list[Any] = []
-    parts = ReleaseParts((need,), Hold(lambda: None, told.append))
+    parts = ReleaseParts((need,), TaskHold(lambda: None, told.append))
     parts.remember(found("old"))
     parts.report_existing(found("old"))
     assert told == []
@@ -110,7 +110,7 @@ async def test_objects_of_a_former_installation_are_no_parts() -> None:
 async def test_a_part_has_the_data_keys_that_come_later() -> None:
     need = StepNeed(GENESIS, "made", (MAP,))
     told: list[Any] = []
-    parts = replace(ReleaseParts((need,), Hold(lambda: None, told.append)), later={MAP: ("peers",)})
+    parts = replace(ReleaseParts((need,), TaskHold(lambda: None, told.append)), later={MAP: ("peers",)})
     parts.report_existing(lambda ref: {"metadata": {}, "data": {}})
     assert told == []
     parts.report_existing(lambda ref: {"metadata": {}, "data": {"peers": ""}})

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from bevel_tui.clusters.helm.driver import Operation
+from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.plan.decide.repair_table import (
     FOREIGN_PENDING,
     TABLE,
@@ -166,7 +166,7 @@ async def test_each_repair_ends_with_a_deployed_release_and_its_hooks(
     labels = dict(secret["metadata"]["labels"])
     east.remove("v1", "Secret", "alpha", secret["metadata"]["name"])
     statuses, how = HISTORY[found]
-    operation = Operation(
+    operation = HelmOperation(
         verb="install",
         release="validator-1",
         namespace="alpha",

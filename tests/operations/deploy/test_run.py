@@ -14,7 +14,7 @@ import pytest
 
 from bevel_tui import locations
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.helm.driver import Outcome
+from bevel_tui.clusters.helm.driver import HelmOutcome
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.read_answers import begin_observation
@@ -498,7 +498,7 @@ async def test_releases_of_one_lane_never_overlap(world: Any) -> None:
 
 
 async def test_helm_refusing_a_chart_is_exit_2(world: Any) -> None:
-    world.helm.answers["genesis"] = Outcome(ok=False, error="template: no such function", reason="render")
+    world.helm.answers["genesis"] = HelmOutcome(ok=False, error="template: no such function", reason="render")
     events = await world.run()
     assert events[-1].exit_code == 2
     assert "no such function" in events[-1].error

@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from bevel_tui.clusters.stop_pause_retry import Cancellation
-from bevel_tui.operations.deploy.run.task_scheduler import DONE, Hold, Result, Task, execute
+from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, Task, TaskHold, execute
 from bevel_tui.records.problem import Problem
 
 
@@ -43,7 +43,7 @@ def test_executor_respects_needs_and_skips_only_dependants(graph) -> None:  # ty
     starts: dict[str, float] = {}
     ends: dict[str, float] = {}
 
-    async def perform(task: Task, hold: Hold) -> Result:
+    async def perform(task: Task, hold: TaskHold) -> Result:
         now = asyncio.get_running_loop().time
         starts[task.id] = now()
         await asyncio.sleep(durations[task.id])
@@ -81,7 +81,7 @@ def test_a_part_that_is_enough_starts_dependants_and_outlives_failures(graph, ra
     tasks = [Task(t.id, t.needs, parts={need: "half" for need in t.needs if random.random() < 0.5}) for t in plain]
     starts: dict[str, float] = {}
 
-    async def perform(task: Task, hold: Hold) -> Result:
+    async def perform(task: Task, hold: TaskHold) -> Result:
         starts[task.id] = asyncio.get_running_loop().time()
         await asyncio.sleep(durations[task.id] / 2)
         hold.reached("half")
@@ -106,7 +106,7 @@ def test_a_part_that_is_enough_starts_dependants_and_outlives_failures(graph, ra
 
 @pytest.mark.looptime(start=0)
 async def test_skipped_task_names_the_failed_need() -> None:
-    async def perform(task: Task, hold: Hold) -> Result:
+    async def perform(task: Task, hold: TaskHold) -> Result:
         if task.id == "node":
             hold.reached("keys")
             await asyncio.sleep(1)
@@ -126,7 +126,7 @@ def test_slots_are_never_overbooked_and_nothing_is_lost(graph, limit: int) -> No
     tasks = [Task(task.id, task.needs, slots=("helm",)) for task in tasks]
     inside = 0
 
-    async def perform(task: Task, hold: Hold) -> Result:
+    async def perform(task: Task, hold: TaskHold) -> Result:
         nonlocal inside
         inside += 1
         assert inside <= limit
@@ -148,7 +148,7 @@ def test_after_a_stop_no_task_starts_and_each_ends_once(graph, moment: int) -> N
     endings: list[str] = []
     starts: dict[str, float] = {}
 
-    async def perform(task: Task, hold: Hold) -> Result:
+    async def perform(task: Task, hold: TaskHold) -> Result:
         starts[task.id] = asyncio.get_running_loop().time()
         await asyncio.sleep(durations[task.id])
         return Result("failed") if task.id in failing else Result("ok")
@@ -171,7 +171,7 @@ def test_after_a_stop_no_task_starts_and_each_ends_once(graph, moment: int) -> N
 async def test_slots_given_back_early_let_the_next_one_start() -> None:
     log: list[tuple[str, float]] = []
 
-    async def perform(task: Task, hold: Hold) -> Result:
+    async def perform(task: Task, hold: TaskHold) -> Result:
         log.append((task.id, asyncio.get_running_loop().time()))
         await asyncio.sleep(2)
         hold.release()
@@ -186,7 +186,7 @@ async def test_slots_given_back_early_let_the_next_one_start() -> None:
 
 @pytest.mark.looptime(start=0)
 async def test_timeout_or_exception_fails_only_its_task() -> None:
-    async def perform(task: Task, hold: Hold) -> Result:
+    async def perform(task: Task, hold: TaskHold) -> Result:
         if task.id == "raises":
             raise RuntimeError("no")
         if task.id == "own-timeout":
@@ -217,7 +217,7 @@ async def test_timeout_or_exception_fails_only_its_task() -> None:
 
 @pytest.mark.looptime(start=0)
 async def test_second_cancel_ends_the_run_within_two_seconds() -> None:
-    async def perform(task: Task, hold: Hold) -> Result:
+    async def perform(task: Task, hold: TaskHold) -> Result:
         try:
             await asyncio.sleep(100)
         except asyncio.CancelledError:
@@ -238,7 +238,7 @@ async def test_second_cancel_ends_the_run_within_two_seconds() -> None:
 
 @pytest.mark.looptime(start=0)
 async def test_total_timeout_ends_running_tasks_and_skips_others() -> None:
-    async def perform(task: Task, hold: Hold) -> Result:
+    async def perform(task: Task, hold: TaskHold) -> Result:
         await asyncio.sleep(10)
         return Result("ok")
 
@@ -248,7 +248,7 @@ async def test_total_timeout_ends_running_tasks_and_skips_others() -> None:
 
 
 async def test_a_need_that_does_not_come_before_is_refused() -> None:
-    async def perform(task: Task, hold: Hold) -> Result:
+    async def perform(task: Task, hold: TaskHold) -> Result:
         return Result("ok")
 
     with pytest.raises(ValueError, match="a needs b"):

@@ -5,11 +5,11 @@ from bevel_tui.clusters.observe import evaluate
 from bevel_tui.operations.deploy.step_readers import unpack_record
 from bevel_tui.plan.running.running import Running
 from bevel_tui.plan.running.running_cluster import RunningCluster
-from bevel_tui.plan.running.step_questions import Unpacked
+from bevel_tui.plan.running.step_questions import UnpackedRecord
 
 
 async def apply_rule(cluster, rule):
     clusters = {"east": ConnectedCluster("east", "east", None, cluster)}
     return await evaluate(
-        lambda now: rule(RunningCluster(now, "east")), Running(""), clusters, {Unpacked: unpack_record}
+        lambda now: rule(RunningCluster(now, "east")), Running(""), clusters, {UnpackedRecord: unpack_record}
     )

@@ -9,16 +9,16 @@ import yaml
 
 from bevel_tui.network.load import parse
 from bevel_tui.operations.export.prometheus_files import render_rule_files
-from bevel_tui.operations.export.releases import Work
+from bevel_tui.operations.export.releases import ExportPlan
 from bevel_tui.plan.build import build
 from bevel_tui.records.errors import BevelError
 
 PRESET = Path("presets/besu-two-clusters.yaml").read_text()
 
 
-def work(text: str) -> Work:
+def work(text: str) -> ExportPlan:
     network = parse(text)
-    return Work(network, build(network))
+    return ExportPlan(network, build(network))
 
 
 def test_each_cluster_has_rules_for_its_own_nodes() -> None:

@@ -25,7 +25,7 @@ from bevel_tui.operations.export import argocd, flux, prerequisites
 from bevel_tui.operations.export.files import ENGINES, ExportTarget, render_texts
 from bevel_tui.operations.export.handoffs import slug
 from bevel_tui.operations.export.manual_steps import find_holds
-from bevel_tui.operations.export.releases import FILL_IN, Gap, Work, export_values, release_folder
+from bevel_tui.operations.export.releases import FILL_IN, ExportPlan, MissingValue, export_values, release_folder
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.ethereum.expected.expected_objects import QUORUM_KEYS
 from bevel_tui.records.steps import KeysStep, ReleaseStep, SecretValue
@@ -109,7 +109,7 @@ def test_a_schema_finds_a_wrong_field() -> None:
 def test_every_release_once_and_no_secret(engine: str, case: str) -> None:
     network = network_of(case)
     plan = build(network)
-    work = Work(network, plan)
+    work = ExportPlan(network, plan)
     files = render_texts(network, plan, ExportTarget(engine))
     whole = "\n".join(files.values())
     for step in work.releases:
@@ -122,7 +122,7 @@ def test_every_release_once_and_no_secret(engine: str, case: str) -> None:
     assert "README.md" in files
 
 
-def present(tree: Any, gap: Gap) -> bool:
+def present(tree: Any, gap: MissingValue) -> bool:
     for part in gap.path:
         try:
             tree = tree[part]
@@ -136,7 +136,7 @@ def test_order(name: str) -> None:
     """Flux: dependsOn within clusters; Argo CD: waves that rise; helmfile: needs over all clusters."""
     network = load(name)
     plan = build(network)
-    work = Work(network, plan)
+    work = ExportPlan(network, plan)
     flux = {
         (p.split("/")[1], d["metadata"]["namespace"], d["metadata"]["name"]): d["spec"]
         for p, d in objects(render_texts(network, plan, ExportTarget("flux")))
@@ -178,7 +178,7 @@ class ReadmeFollower:
         )
 
 
-def scripts_that_work(work: Work, ready: set[str]) -> set[str]:
+def scripts_that_work(work: ExportPlan, ready: set[str]) -> set[str]:
     """The scripts whose source is there: all releases before their handoff are."""
     steps = {step.id: step for step in work.plan.steps}
     return {
@@ -194,7 +194,7 @@ def test_flux_installs_nothing_before_what_it_needs(name: str, store: str | None
     """Every cluster's Flux installs at once all that dependsOn and suspend let it; a person follows the README."""
     network = load(name)
     plan = build(network)
-    work = Work(network, plan)
+    work = ExportPlan(network, plan)
     files = render_texts(network, plan, ExportTarget("flux", store=store))
     releases = {
         f"{p.split('/')[1]}/{d['metadata']['namespace']}/{d['metadata']['name']}": d["spec"]
@@ -224,7 +224,7 @@ def test_argocd_installs_nothing_before_what_it_needs(name: str) -> None:
     """Waves one after the other, all of a wave at once; what does not sync by itself is synced as the README says."""
     network = load(name)
     plan = build(network)
-    work = Work(network, plan)
+    work = ExportPlan(network, plan)
     files = render_texts(network, plan, ExportTarget("argocd"))
     follower = ReadmeFollower(files["README.md"])
     waves: dict[int, list[str]] = {}
@@ -267,7 +267,7 @@ def test_values_that_argo_cd_cannot_take_are_listed() -> None:
     network = secretive("besu-two-clusters")
     plan = build(network)
     readme = render_texts(network, plan, ExportTarget("argocd"))["README.md"]
-    for step in Work(network, plan).releases:
+    for step in ExportPlan(network, plan).releases:
         for gap in export_values(step)[1]:
             if isinstance(gap.value, SecretValue):
                 assert f"- {release_folder(step)}: `{gap.dotted}`: {gap.value}" in readme
@@ -297,7 +297,7 @@ def filled(value: Any) -> Any:
 def test_flux_gives_charts_secret_values_as_they_are(case: str) -> None:
     """Commas, braces and backslashes are no syntax, digits stay text, and lists are whole."""
     network = network_of(case)
-    work = Work(network, build(network))
+    work = ExportPlan(network, build(network))
     for step in work.releases:
         if not prerequisites.secret_gaps(step):
             continue
@@ -318,7 +318,7 @@ def test_the_proposed_command_makes_the_secret_that_flux_reads() -> None:
     # only an open organization has passwords in its values
     members = tuple(member.model_copy(update={"exposure": "open"}) for member in closed.organizations)
     network = closed.model_copy(update={"organizations": members})
-    work = Work(network, build(network))
+    work = ExportPlan(network, build(network))
     line = next(line for line in prerequisites.list_commands(work) if "bevel-tui-values-" in line)
     made = subprocess.run(
         ["bash", "-c", line.partition(" | kubectl")[0]],

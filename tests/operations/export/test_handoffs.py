@@ -18,7 +18,7 @@ from bevel_tui.network.load import load
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.operations.export.files import ExportTarget, render_texts
 from bevel_tui.operations.export.handoffs import outgoing_file, render_script, slug
-from bevel_tui.operations.export.releases import Work
+from bevel_tui.operations.export.releases import ExportPlan
 from bevel_tui.plan.build import build
 from bevel_tui.plan.private_material_filter import extract, recode_data
 from bevel_tui.records.steps import HandoffStep
@@ -56,7 +56,9 @@ def sample(handoff: HandoffStep) -> dict[str, Any]:
     return {"apiVersion": "v1", "kind": handoff.source.kind, "metadata": about, "data": data}
 
 
-CASES = {f"{name}: {h.id}": (name, h) for name in shipped.names() for h in Work(load(name), build(load(name))).handoffs}
+CASES = {
+    f"{name}: {h.id}": (name, h) for name in shipped.names() for h in ExportPlan(load(name), build(load(name))).handoffs
+}
 #: one of each shape: sources and targets differ in kind, key, member, fields
 SHAPES = {
     (
@@ -76,7 +78,7 @@ SHAPES = {
 @pytest.mark.parametrize("case", sorted(SHAPES.values()))
 def test_scripts_take_what_the_engine_takes(case: str, tmp_path: Path) -> None:
     name, handoff = CASES[case]
-    work = Work(load(name), build(load(name)))
+    work = ExportPlan(load(name), build(load(name)))
     play, folder = tmp_path / "play", tmp_path / "export"
     (folder / "handoffs").mkdir(parents=True)
     play.mkdir()
@@ -140,7 +142,7 @@ def test_between_operators_a_file_goes(preset: str, tmp_path: Path) -> None:
     for own in (founder, other):
         network = seen_by(whole, [own])
         plan = build(network)
-        work = Work(network, plan)
+        work = ExportPlan(network, plan)
         for handoff in work.handoffs:
             assert handoff.crossing is not None
             play, folder = tmp_path / own / "play", tmp_path / own / slug(handoff)

@@ -50,7 +50,7 @@ NETWORK = Network.model_validate(
 async def running(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[RunningSandbox]:
     async with serve([ClusterSpec("east")], speed=8, state_dir=tmp_path_factory.mktemp("ca")) as up:
         await deployed(up)
-        up.conductor.world.clock.speed = 8  # type: ignore[attr-defined]  # an ended Job stays for 60 s of this clock
+        up.runtime.world.clock.speed = 8  # type: ignore[attr-defined]  # an ended Job stays for 60 s of this clock
         yield up
 
 
@@ -73,7 +73,7 @@ async def data(running: RunningSandbox, space: str, name: str, kind: str = "Secr
 
 
 def ledgers(running: RunningSandbox) -> Ledgers:
-    found: Ledgers = running.conductor.world.ledger(Ledgers)  # type: ignore[attr-defined]
+    found: Ledgers = running.runtime.world.ledger(Ledgers)  # type: ignore[attr-defined]
     return found
 
 
@@ -139,7 +139,7 @@ async def test_channels_learn_the_new_certificate_of_an_administrator(running: R
 
 
 async def test_a_vault_that_refuses_leaves_secrets_as_they_are(running: RunningSandbox) -> None:
-    world = running.conductor.world  # type: ignore[attr-defined]
+    world = running.runtime.world  # type: ignore[attr-defined]
     before, bound = await data(running, "council-net", "fabric-ca-server-certs"), dict(world.vault)
     world.vault.clear()
     with pytest.raises(BevelError, match="Vault did not accept"):
@@ -150,7 +150,7 @@ async def test_a_vault_that_refuses_leaves_secrets_as_they_are(running: RunningS
 
 async def test_a_ca_without_its_database_still_renews(running: RunningSandbox) -> None:
     ca = await data(running, "carrier-net", "fabric-ca-server-certs")
-    find_database(running.conductor.world, ca["tls.crt"]).passwords.clear()  # type: ignore[attr-defined]
+    find_database(running.runtime.world, ca["tls.crt"]).passwords.clear()  # type: ignore[attr-defined]
     before = x509.load_pem_x509_certificate((await data(running, "carrier-net", "peer0-msp"))["signcerts"])
     told = [one async for one in api.renew(NETWORK, 400 * DAY, kubeconfig=str(running.kubeconfig))]
     assert told[-1].state == "renewed"

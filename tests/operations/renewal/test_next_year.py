@@ -84,7 +84,7 @@ async def test_one_command_brings_certificates_to_next_year(
         options = RunOptions(kubeconfig=kubeconfig, journal=False, check=False)
         last = [event async for event in api.deploy(network, options)][-1]
         assert isinstance(last, RunFinished) and last.exit_code == 0, last
-        up.conductor.world.clock.speed = 10  # type: ignore[attr-defined]  # an ended Job stays for 60 s of this clock
+        up.runtime.world.clock.speed = 10  # type: ignore[attr-defined]  # an ended Job stays for 60 s of this clock
         before = await api.certificates([network], kubeconfig=kubeconfig)
         assert before.within(2 * DAY)
         command = [

@@ -40,7 +40,7 @@ async def running(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[Run
         options = RunOptions(kubeconfig=str(up.kubeconfig), journal=False, check=False)
         last = [event async for event in api.deploy(NETWORK, options)][-1]
         assert isinstance(last, RunFinished) and last.exit_code == 0, last
-        up.conductor.world.clock.speed = 10  # type: ignore[attr-defined]  # an ended Job stays for 60 s of this clock
+        up.runtime.world.clock.speed = 10  # type: ignore[attr-defined]  # an ended Job stays for 60 s of this clock
         yield up
 
 
@@ -57,7 +57,7 @@ async def secret(running: RunningSandbox, name: str) -> dict[str, str]:
 
 
 async def test_no_orderer_restarts_while_another_is_out_of_consensus(running: RunningSandbox) -> None:
-    channel = running.conductor.world.ledger(Ledgers).channels["allchannel"]  # type: ignore[attr-defined]
+    channel = running.runtime.world.ledger(Ledgers).channels["allchannel"]  # type: ignore[attr-defined]
     joined = set(channel.orderers)
     before = await secret(running, "orderer1-tls")
     channel.orderers.pop()
@@ -116,7 +116,7 @@ async def test_orderers_restart_one_at_a_time_and_keep_their_keys(running: Runni
 async def test_failed_node_gets_its_old_certificate_back(
     running: RunningSandbox, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    troubles = running.conductor.world.troubles  # type: ignore[attr-defined]
+    troubles = running.runtime.world.active_faults  # type: ignore[attr-defined]
     before = await secret(running, "peer0-tls")
     states = []
 

@@ -40,7 +40,7 @@ async def deployed(network: Network, folder: Path, age: float) -> AsyncIterator[
         options = RunOptions(kubeconfig=str(up.kubeconfig), journal=False, check=False)
         last = [event async for event in api.deploy(network, options)][-1]
         assert isinstance(last, RunFinished) and last.exit_code == 0, last
-        up.conductor.world.clock.speed = 10  # type: ignore[attr-defined]  # an ended Job stays for 60 s of this clock
+        up.runtime.world.clock.speed = 10  # type: ignore[attr-defined]  # an ended Job stays for 60 s of this clock
         yield up
 
 

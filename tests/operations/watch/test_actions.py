@@ -12,14 +12,14 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.helm.choose_driver import choose
-from bevel_tui.clusters.helm.driver import Operation
+from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.network.save import dump
 from bevel_tui.records.actions import Action
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.sandbox.assembly import Conductor
+from bevel_tui.sandbox.assembly import SandboxRuntime
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.process import ClusterSpec, serve
 
@@ -89,7 +89,7 @@ class Ground(NamedTuple):
 @pytest.fixture
 async def ground(tmp_path: Path) -> AsyncIterator[Ground]:
     async with serve([ClusterSpec("east")], speed=50, state_dir=tmp_path / "state") as running:
-        world = cast("Conductor", running.conductor).world
+        world = cast("SandboxRuntime", running.runtime).world
         heal = await activate_fault(world, cast("Any", running.clusters), "crash:certs*")
         async with await KubeClient.connect("east", str(running.kubeconfig)) as client:
             await client.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "org"}})
@@ -177,11 +177,11 @@ async def test_release_is_rolled_back_unless_its_data_may_be_newer(ground: Groun
         assert told is not None
         return str(told["data"]["tag"])
 
-    assert (await driver.run(Operation(verb="install", values={"tag": "one", "version": "1.0"}, **common))).ok
+    assert (await driver.run(HelmOperation(verb="install", values={"tag": "one", "version": "1.0"}, **common))).ok
     assert "rollback" not in {
         a.kind for a in api.actions(await ground.snapshot(), Subject("east", "Release", "org", "demo"))
     }
-    assert (await driver.run(Operation(verb="upgrade", values={"tag": "two", "version": "1.0"}, **common))).ok
+    assert (await driver.run(HelmOperation(verb="upgrade", values={"tag": "two", "version": "1.0"}, **common))).ok
     action = await ground.offered("Release", "demo", "rollback")
     assert action.command.endswith("-n org rollback demo 1") and f"--kubeconfig {ground.kubeconfig}" in action.command
     ground.client.manager = "kubectl"
@@ -198,7 +198,7 @@ async def test_release_is_rolled_back_unless_its_data_may_be_newer(ground: Groun
     live = await ground.client.get(deployment)
     assert live is not None and live["spec"]["replicas"] == 1
 
-    assert (await driver.run(Operation(verb="upgrade", values={"tag": "three", "version": "2.0"}, **common))).ok
+    assert (await driver.run(HelmOperation(verb="upgrade", values={"tag": "three", "version": "2.0"}, **common))).ok
     await ground.until(
         "Pod", "ledger-", lambda pod: ready(pod) and pod["spec"]["containers"][0]["image"].endswith("2.0")
     )

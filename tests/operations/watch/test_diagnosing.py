@@ -20,7 +20,7 @@ from bevel_tui.diagnosis.relations.network_presence import at_work
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot_file import load, save
-from bevel_tui.sandbox.assembly import Conductor
+from bevel_tui.sandbox.assembly import SandboxRuntime
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.views.checks import ledgers
 
@@ -64,7 +64,7 @@ async def test_a_broken_network_is_told_from_its_root_and_mended(tmp_path: Path)
         with pytest.raises(BevelError) as refused:
             await api.act(rerun, kubeconfig=kubeconfig, readonly=True)
         assert refused.value.code is Code.READONLY
-        cast("Conductor", running.conductor).world.troubles.heal(FAULT)
+        cast("SandboxRuntime", running.runtime).world.active_faults.heal(FAULT)
         done = await api.act(rerun, kubeconfig=kubeconfig)
         assert done.ok, done.message
 

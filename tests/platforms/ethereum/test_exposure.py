@@ -15,7 +15,7 @@ import pytest
 from bevel_tui.network import rules
 from bevel_tui.network.model import Network
 from bevel_tui.operations.export.prerequisites import list_commands
-from bevel_tui.operations.export.releases import Work
+from bevel_tui.operations.export.releases import ExportPlan
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.steps.release_digests import expected_digest, release_digest
@@ -122,7 +122,7 @@ def test_settings_without_an_effect_are_refused(network: Network, code: str) -> 
 @pytest.mark.skipif(not (shutil.which("jq") and shutil.which("openssl")), reason="the command needs jq and openssl")
 def test_exports_say_how_to_make_the_certificate() -> None:
     network = besu(exposure={"rpc": "token"})
-    command = next(line for line in list_commands(Work(network, build(network))) if "bevel-rpc-tls" in line)
+    command = next(line for line in list_commands(ExportPlan(network, build(network))) if "bevel-rpc-tls" in line)
     kubectl = 'kubectl() { case "$*" in *create*) cat ;; *) return 1 ;; esac; }'
     secret = json.loads(subprocess.run(["sh", "-c", f"{kubectl}; {command}"], capture_output=True, check=True).stdout)
     certificate, key = (base64.b64decode(secret["data"][name]) for name in ("tls.crt", "tls.key"))

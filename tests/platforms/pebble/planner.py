@@ -22,7 +22,7 @@ behaviours = {
     "pebble-node": describe_pods(
         VERSION,
         init_container("{release}", "keys", 1.0, "pebble-keys"),
-        server_container("{release}", "pebble", 1.0, ServedPort(PORT, "pebble"), player="pebble-node"),
+        server_container("{release}", "pebble", 1.0, ServedPort(PORT, "pebble"), program="pebble-node"),
     )
 }
 

@@ -11,7 +11,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.sandbox.assembly import Conductor
+from bevel_tui.sandbox.assembly import SandboxRuntime
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.ui.terminal import terminal
 
@@ -49,7 +49,7 @@ async def test_a_broken_network_is_mended_from_the_dashboard(tmp_path: Path) -> 
                 person.keys("1")
                 person.wait("bevel-tui deletes the Job and its pods")
                 # a thread of its own types; the sandbox belongs to the loop
-                loop.call_soon_threadsafe(cast("Conductor", running.conductor).world.troubles.heal, FAULT)
+                loop.call_soon_threadsafe(cast("SandboxRuntime", running.runtime).world.active_faults.heal, FAULT)
                 person.keys("d")
                 person.wait("✓ resolved")
                 person.keys("Escape")

@@ -12,7 +12,7 @@ from bevel_tui.operations.backup.decide.volume_nodes import VolumeNode, list_vol
 from bevel_tui.operations.backup.encrypted_backup_file import SavedVolume
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running import volume_marks
-from bevel_tui.plan.running.rights import MissingRights, Need, describe_needs, render_roles
+from bevel_tui.plan.running.rights import MissingRights, Permission, describe_needs, render_roles
 from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError, Code
@@ -95,16 +95,17 @@ def _find_nodes(proposal: Proposal, organization: Organization) -> list[VolumeNo
 
 def require_rights(running: Running, cluster: str, namespace: str, method: Method) -> None:
     """Raises BevelError with a Role if the user may not save the volumes in a namespace."""
-    required = {Need(namespace, *resource, verb) for resource, verbs in _RIGHTS.items() for verb in verbs}
-    useful = {Need(None, "storage.k8s.io", "storageclasses", "get")}
+    required = {Permission(namespace, *resource, verb) for resource, verbs in _RIGHTS.items() for verb in verbs}
+    useful = {Permission(None, "storage.k8s.io", "storageclasses", "get")}
     if method == "snapshot" and _find_snapshot_classes(running, cluster):
         required |= {
-            Need(namespace, SNAPSHOTS, "volumesnapshots", verb) for verb in ("create", "get", "list", "watch", "delete")
+            Permission(namespace, SNAPSHOTS, "volumesnapshots", verb)
+            for verb in ("create", "get", "list", "watch", "delete")
         }
         required.add(
-            Need(None, SNAPSHOTS, "volumesnapshotcontents", "patch")
+            Permission(None, SNAPSHOTS, "volumesnapshotcontents", "patch")
         )  # to keep them when their cluster is gone
-        useful.add(Need(None, "", "persistentvolumes", "get"))  # without it, files are copied
+        useful.add(Permission(None, "", "persistentvolumes", "get"))  # without it, files are copied
     denied = running.answer(MissingRights(cluster, frozenset(required | useful)))
     if not required.isdisjoint(denied):
         raise BevelError(

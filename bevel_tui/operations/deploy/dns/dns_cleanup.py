@@ -16,7 +16,7 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.operations.deploy.dns import external_dns
-from bevel_tui.operations.deploy.run.reachability_interface import Reach
+from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.removals import find_gateway
@@ -34,7 +34,9 @@ BLIND = 75.0
 ROUND = 3.0
 
 
-async def has_dns_records(reach: Reach, step: DnsStep, gateway: AddressStep | None, access: ConnectedCluster) -> bool:
+async def has_dns_records(
+    reach: Reachability, step: DnsStep, gateway: AddressStep | None, access: ConnectedCluster
+) -> bool:
     """Whether there are records to remove. If the name server cannot be queried, returns True. Raises ApiError."""
     if step.update is None:
         if gateway is None:

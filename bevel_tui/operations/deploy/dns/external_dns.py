@@ -176,7 +176,7 @@ async def check_external_dns(
         others={
             owner: cluster
             for owner, (cluster, other_domain) in owners.items()
-            if cluster != access.name and controller is not None and controller.looks_after(other_domain)
+            if cluster != access.name and controller is not None and controller.manages_domain(other_domain)
         },
         metadata=metadata,
         is_private=is_private_zone,

@@ -24,7 +24,7 @@ from bevel_tui.network.save import dump_record
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.dns.addresses import find_address
 from bevel_tui.operations.deploy.install.handoff_step import source_object
-from bevel_tui.operations.deploy.run.reachability_interface import Reach
+from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.plan.decide.steps.step_actions import inspect_objects
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import acting_in, facts_of, owed_steps, owners_of
@@ -196,7 +196,7 @@ def _is_ready(running: Running, name: str, step: ReleaseStep | NamespaceStep | S
 class _ClusterReader:
     """Reads the state of this operator's clusters."""
 
-    def __init__(self, plan: Plan, clusters: Mapping[str, ConnectedCluster], reach: Reach) -> None:
+    def __init__(self, plan: Plan, clusters: Mapping[str, ConnectedCluster], reach: Reachability) -> None:
         self.plan = plan
         self.clusters = clusters
         self.reach = reach

@@ -14,7 +14,7 @@ from typing import Protocol
 
 from bevel_tui.clusters.connect_clusters import LOG_IN_AGAIN
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.helm.driver import Outcome
+from bevel_tui.clusters.helm.driver import HelmOutcome
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.state.lease import Lease
 from bevel_tui.clusters.stop_pause_retry import Cancellation
@@ -63,7 +63,7 @@ def is_silence(error: ApiError | BevelError) -> bool:
     return error.status in _SILENT or "not yet ready to handle request" in error.message
 
 
-def check_response(outcome: Outcome) -> Outcome:
+def check_response(outcome: HelmOutcome) -> HelmOutcome:
     """Return the outcome of a Helm operation.
 
     Raises ApiError if the cluster did not respond, so that the result is unknown, or if it refused the login.

@@ -8,7 +8,7 @@ import time
 from dataclasses import replace
 
 from bevel_tui.clusters.cluster_values import fill_cluster_values, fill_object_values
-from bevel_tui.clusters.helm.driver import Operation, Outcome
+from bevel_tui.clusters.helm.driver import HelmOperation, HelmOutcome
 from bevel_tui.clusters.read_revisions import installed_objects, release_records
 from bevel_tui.clusters.stop_pause_retry import GRACE
 from bevel_tui.clusters.volume_expansion import expand_claims, read_planned_claims
@@ -145,7 +145,7 @@ def _report_repair(ctx: RunContext, step: ReleaseStep, decision: Decision) -> No
 
 async def _prepare_operation(
     ctx: RunContext, step: ReleaseStep, decision: Decision, digest: str, hook_timeout: int
-) -> Operation:
+) -> HelmOperation:
     """Write the chart's private copy, and fill in the values that only the cluster knows. Raises ApiError, BevelError."""
     access = ctx.access(step)
     values = await fill_cluster_values(step.values, access.client, in_plan(ctx, step.cluster))
@@ -158,7 +158,7 @@ async def _prepare_operation(
     folder.mkdir(mode=0o700, parents=True, exist_ok=True)
     # A placeholder's manifests are made from the values, so they need the cluster's values. Secrets are never added.
     chart = await ctx.tools.charts.prepare(replace(step, values=values), folder, ctx.handoffs.files_of(step.id))
-    return Operation(
+    return HelmOperation(
         verb="install" if decision.repair is None or decision.repair.verb is None else decision.repair.verb,
         release=step.release,
         namespace=str(step.namespace),
@@ -188,7 +188,9 @@ async def _record_labels(ctx: RunContext, step: ReleaseStep, decision: Decision,
     return labels
 
 
-async def _run_helm(ctx: RunContext, operation: Operation, waiting: ReleaseWait) -> tuple[Outcome, Finding | None]:
+async def _run_helm(
+    ctx: RunContext, operation: HelmOperation, waiting: ReleaseWait
+) -> tuple[HelmOutcome, Finding | None]:
     """Run Helm and watch its hooks. A terminal finding, or the end of the run, cancels Helm cleanly."""
     stop = asyncio.Event()
     helm_ended = asyncio.Event()
@@ -271,7 +273,7 @@ async def _follow_rendered_objects(
     await waiting.follow()
 
 
-def _failure_result(ctx: RunContext, step: ReleaseStep, outcome: Outcome, finding: Finding | None) -> Result:
+def _failure_result(ctx: RunContext, step: ReleaseStep, outcome: HelmOutcome, finding: Finding | None) -> Result:
     if outcome.reason in {"cancelled", "killed"} and finding is None and ctx.cancel.stopping.is_set():
         return Result("cancelled", "stopped while Helm was running; the next run repairs the release")
     if finding is not None:

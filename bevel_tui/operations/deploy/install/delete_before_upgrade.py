@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from bevel_tui.clusters.helm.driver import Operation
+from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.clusters.read_revisions import installed_objects
 from bevel_tui.operations.deploy.install import aggregated_roles, changed_workloads, immutable_fields
 from bevel_tui.operations.deploy.install.api_outage import check_response
@@ -22,7 +22,7 @@ from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 
 async def remove_obstacles(
-    ctx: RunContext, step: ReleaseStep, operation: Operation, records: tuple[Record, ...], repair: Repair
+    ctx: RunContext, step: ReleaseStep, operation: HelmOperation, records: tuple[Record, ...], repair: Repair
 ) -> None:
     """Remove obsolete records, an incomplete removal, and Jobs that cannot be changed, as `repair` says.
 

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
-from bevel_tui.operations.deploy.run.task_scheduler import Hold
+from bevel_tui.operations.deploy.run.task_scheduler import TaskHold
 from bevel_tui.records.kubernetes.readiness import is_being_deleted, judge_readiness
 from bevel_tui.records.steps import ObjectRef, StepNeed
 
@@ -25,7 +25,7 @@ class ReleaseParts:
     """
 
     wanted: tuple[StepNeed, ...] = ()
-    hold: Hold | None = None
+    hold: TaskHold | None = None
     #: data keys that are added after the creation of the object
     later: Mapping[ObjectRef, tuple[str, ...]] = field(default_factory=dict)
     _former: frozenset[str] = field(default_factory=frozenset)

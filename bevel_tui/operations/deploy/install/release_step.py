@@ -19,7 +19,7 @@ from bevel_tui.operations.deploy.install.wait_for_ledger import take_ledger
 from bevel_tui.operations.deploy.install.wait_for_return import wait_for_return
 from bevel_tui.operations.deploy.install.wait_until_ready import ReleaseWait
 from bevel_tui.operations.deploy.run.run_context import RunContext
-from bevel_tui.operations.deploy.run.task_scheduler import Hold, Result
+from bevel_tui.operations.deploy.run.task_scheduler import Result, TaskHold
 from bevel_tui.plan.decide import gateway_users, loss_gate
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.repair_table import TABLE, hooks_of
@@ -35,7 +35,7 @@ _EXTENDABLE = 86400.0
 _HOOK_TIMEOUT = 900
 
 
-async def perform(ctx: RunContext, step: ReleaseStep, hold: Hold, budget: float | None) -> Result:
+async def perform(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: float | None) -> Result:
     """Carry out the decision and wait until the release is ready. `budget` is in seconds. Raises ApiError or BevelError."""
     deadline = None if budget is None else asyncio.get_running_loop().time() + budget
     decision = _decide_with_files(ctx, step, ctx.decisions[step.id])

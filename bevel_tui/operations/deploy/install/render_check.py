@@ -14,7 +14,7 @@ from typing import NoReturn
 from bevel_tui.clusters import cluster_values
 from bevel_tui.clusters.cluster_values import fill_object_values
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.helm.driver import Operation
+from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.plan.decide.proposal import Proposal
@@ -57,7 +57,7 @@ async def render_releases(tools: StepTools, steps: Iterable[ReleaseStep]) -> dic
         async with bound:
             folder = tools.folder / "rehearsal" / step.id.replace("/", "_")
             folder.mkdir(mode=0o700, parents=True, exist_ok=True)
-            operation = Operation(
+            operation = HelmOperation(
                 verb="install",
                 release=step.release,
                 namespace=str(step.namespace),

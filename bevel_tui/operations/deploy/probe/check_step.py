@@ -21,7 +21,7 @@ from bevel_tui.operations.deploy.probe.crashing_pods import report_crashing_pods
 from bevel_tui.operations.deploy.probe.grown_rounds import end_grown_rounds
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
 from bevel_tui.operations.deploy.run.event_log import Emitter
-from bevel_tui.operations.deploy.run.reachability_interface import Reach
+from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, skip_for
 from bevel_tui.plan.graph import Plan
@@ -50,7 +50,7 @@ class CheckSettings:
     - `judge`: returns the last line for all results, in place of their summary
     """
 
-    reach: Reach
+    reach: Reachability
     plan: Plan
     emit: Emitter
     cancel: Cancellation
@@ -170,22 +170,22 @@ async def run_checks(asking: CheckSettings, access: ConnectedCluster, step: Chec
         asking.rounds.here.leave(step.id)
         await asking.rounds.here.wait()
         for result in asking.reach.agreement(step.cluster, asking.rounds):
-            asking.rounds.told(result)
+            asking.rounds.add_result(result)
             if asking.here:
                 tell(result)
         if asking.inside:
             async for result in asking.reach.inside(access, step.id, asking.rounds, asking.retry):
-                asking.rounds.told(result)
+                asking.rounds.add_result(result)
                 tell(result)
         if asking.transaction and asking.rounds.first(step.cluster):
             for sent in await asking.reach.transactions(asking.rounds):
-                asking.rounds.told(sent)
+                asking.rounds.add_result(sent)
                 tell(sent)
         asking.rounds.end.leave(step.id)
         await asking.rounds.end.wait()
         line = asking.rounds.proof(step.cluster, asking.plan.network_name)
         if asking.judge is not None and asking.rounds.first(step.cluster):
-            line = await asking.judge([*asking.rounds.list_told(), *([line] if line else [])]) or line
+            line = await asking.judge([*asking.rounds.list_results(), *([line] if line else [])]) or line
         if line is not None:
             tell(line)
         return summarize_results(results)
@@ -197,7 +197,7 @@ async def run_checks(asking: CheckSettings, access: ConnectedCluster, step: Chec
             asking.rounds.leave(step.id)
 
 
-async def ask_elsewhere(reach: Reach, near: ConnectedCluster, step: CheckStep, emit: Emitter) -> Result:
+async def ask_elsewhere(reach: Reachability, near: ConnectedCluster, step: CheckStep, emit: Emitter) -> Result:
     """Check another operator's cluster from here: its names, and the services behind them. Raises ApiError.
 
     Endpoints whose addresses only that operator can look up are left out.

@@ -27,7 +27,7 @@ from bevel_tui.operations.deploy.probe import check_step
 from bevel_tui.operations.deploy.probe.check_step import STOPPED, choose_retry_time, summarize_results
 from bevel_tui.operations.deploy.probe.ledger_verdict import judge_ledger
 from bevel_tui.operations.deploy.run.check_barriers import CheckProgress, CheckRounds
-from bevel_tui.operations.deploy.run.reachability_interface import Reach
+from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.proposal import Proposal
@@ -169,7 +169,7 @@ async def _check_network(ctx: RunContext, step: CheckStep) -> Result:
         rounds.here.leave(step.id)
         await rounds.here.wait()
         for result in reach.agreement(step.cluster, rounds):
-            rounds.told(result)
+            rounds.add_result(result)
             report(result)
         further = await (early.get("inside") or _results_from_inside(ctx, step)) if from_inside else []
         if sends_transaction:
@@ -177,7 +177,7 @@ async def _check_network(ctx: RunContext, step: CheckStep) -> Result:
         if ctx.options.close:
             further += await _check_after_closing(ctx, step)
         for result in further:
-            rounds.told(result)
+            rounds.add_result(result)
             report(result)
         rounds.end.leave(step.id)
         await rounds.end.wait()
@@ -204,12 +204,12 @@ async def _judge_ledger(ctx: RunContext, step: CheckStep) -> CheckResult | None:
     total = ctx.checks.results.proof(step.cluster, ctx.plan.network_name)
     if total is None:
         return None
-    results, retry = [*ctx.checks.results.list_told(), total], choose_retry_time(ctx.network)
+    results, retry = [*ctx.checks.results.list_results(), total], choose_retry_time(ctx.network)
     return await judge_ledger(ctx.proposal, ctx.clusters, results, retry, holds_lease=True) or total
 
 
 async def _send_transactions(
-    reach: Reach, rounds: CheckRounds, early: asyncio.Future[list[CheckResult]] | None
+    reach: Reachability, rounds: CheckRounds, early: asyncio.Future[list[CheckResult]] | None
 ) -> list[CheckResult]:
     """The results of the transactions that were sent early, or else of new ones.
 

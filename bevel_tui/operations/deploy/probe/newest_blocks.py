@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.operations.deploy.run.reachability_interface import Reach
+from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.plan.decide.lost_volumes import list_transaction_endpoints
 from bevel_tui.plan.running.questions import NewestBlocks
 from bevel_tui.records.steps import (
@@ -17,7 +17,7 @@ from bevel_tui.records.steps import (
 
 
 async def read_newest_blocks(
-    reach: Reach, clusters: Mapping[str, ConnectedCluster], question: NewestBlocks
+    reach: Reachability, clusters: Mapping[str, ConnectedCluster], question: NewestBlocks
 ) -> dict[str, int]:
     """Ask the nodes from this machine."""
     network, steps = question.network, question.steps

@@ -26,7 +26,7 @@ from bevel_tui.reachability.checks import SOCKETS, Ready, check_cluster
 from bevel_tui.reachability.connection_probes import CONNECTIONS
 from bevel_tui.reachability.dns.private_zones import PROBE_LABEL, PodNames
 from bevel_tui.reachability.dns.resolver import Resolver
-from bevel_tui.reachability.dns.updates import Key, Updater, UpdateResult
+from bevel_tui.reachability.dns.updates import TsigKey, Updater, UpdateResult
 from bevel_tui.reachability.dns.wait import PATIENCE, GateState, gate
 from bevel_tui.reachability.dns.zone_changes import read_changes
 from bevel_tui.reachability.dns_records import is_ip, normalize_address, records, zone_lines
@@ -51,7 +51,7 @@ FORESEE = 2.0
 _AGAIN = 5.0
 
 
-class LiveReach:
+class LiveReachability:
     """Implements `Reach` with a resolver and a dialer for each cluster. Simulated clusters provide the routes to
     their names and ports."""
 
@@ -165,7 +165,7 @@ class LiveReach:
             raise ValueError(f"{step.id} has no server that accepts updates")
         if access.simulation is not None:
             return Updater(make_dialer(access), access.simulation.dns, None, timeout)
-        key = Key(step.update.key_name, step.update.key_algorithm, secret)
+        key = TsigKey(step.update.key_name, step.update.key_algorithm, secret)
         return Updater(make_dialer(access), step.update.server, key, timeout)
 
     async def leads(self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...]) -> bool | None:

@@ -21,7 +21,7 @@ from typing import Literal
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.helm.driver import HelmDriver, Operation, Outcome
+from bevel_tui.clusters.helm.driver import HelmDriver, HelmOperation, HelmOutcome
 from bevel_tui.clusters.kube.client import ApiError, ref_of
 from bevel_tui.clusters.kube.guarded_client import may_identify_ledger
 from bevel_tui.clusters.observe import evaluate
@@ -38,7 +38,7 @@ from bevel_tui.operations.deploy.install.api_outage import (
     retry_after_outage,
 )
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
-from bevel_tui.operations.deploy.run.task_scheduler import Hold, Result, Task, execute
+from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, TaskHold, execute
 from bevel_tui.plan.decide.removals import is_removable, records_id
 from bevel_tui.plan.decide.steps.gitops_releases import release_of
 from bevel_tui.plan.decide.steps.staying_releases import (
@@ -157,7 +157,7 @@ class Removal:
         )
         self.run.emit(Notice(level="warning", cluster=cluster, text=text, code="claim-stays"))
 
-    async def _remove_step(self, task: Task, hold: Hold) -> Result:
+    async def _remove_step(self, task: Task, hold: TaskHold) -> Result:
         step = self.run.progress.steps[task.id]
         if not self.permit.allows("uninstall", step.id):
             shares = (v for v in self.run.proposal.refusals if v.row.outcome == "share" and step.id in v.effect.steps)
@@ -267,8 +267,8 @@ class Removal:
         )
         return None
 
-    def _uninstall_operation(self, step: ReleaseStep, access: ConnectedCluster, hooks: bool) -> Operation:
-        return Operation(
+    def _uninstall_operation(self, step: ReleaseStep, access: ConnectedCluster, hooks: bool) -> HelmOperation:
+        return HelmOperation(
             verb="uninstall",
             release=step.release,
             namespace=str(step.namespace),
@@ -370,7 +370,7 @@ async def _delete_replaced_config_maps(step: ReleaseStep, access: ConnectedClust
                 await access.client.delete(item.ref, uid=config_map["metadata"].get("uid"))
 
 
-async def _run_helm(driver: HelmDriver, operation: Operation) -> Outcome:
+async def _run_helm(driver: HelmDriver, operation: HelmOperation) -> HelmOutcome:
     """Run one Helm operation, and end it cleanly if this task is cancelled."""
     stop = asyncio.Event()
     task = asyncio.create_task(driver.run(operation, cancel=stop))

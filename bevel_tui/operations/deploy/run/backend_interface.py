@@ -11,7 +11,7 @@ from bevel_tui.clusters.helm.driver import HelmDriver
 from bevel_tui.clusters.interfaces import ChartProvider
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.run.reachability_interface import Reach
+from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.plan.running.ledger_members import LedgerMembers
 
 MemberSource = Callable[[Mapping[str, ConnectedCluster], LedgerMembers], Awaitable[Mapping[str, Mapping[str, str]]]]
@@ -33,7 +33,7 @@ class BackendFactories(Protocol):
         """Makes the source of charts."""
 
     @property
-    def reach(self) -> Callable[[Network, RunOptions], Reach]:
+    def reach(self) -> Callable[[Network, RunOptions], Reachability]:
         """Makes the checks."""
 
     @property

@@ -73,13 +73,13 @@ class CheckRounds:
     def answered(self, result: CheckResult) -> None:
         """Add a result. It replaces an earlier result of the same check."""
         self._results[result.id, result.cluster, result.target] = result
-        self.told(result)
+        self.add_result(result)
 
-    def told(self, result: CheckResult) -> None:
+    def add_result(self, result: CheckResult) -> None:
         """Add a result or a comparison to the summary of the ledger."""
         self._ledger[result.id, result.cluster, result.target, result.vantage] = result
 
-    def list_told(self) -> list[CheckResult]:
+    def list_results(self) -> list[CheckResult]:
         """Return the newest result of every check, from this machine and from pods."""
         return list(self._ledger.values())
 

@@ -1,4 +1,4 @@
-"""Interface of the reachability checks and the DNS records. `operations.deploy.probe.reachability.LiveReach` implements it."""
+"""Interface of the reachability checks and the DNS records. `operations.deploy.probe.reachability.LiveReachability` implements it."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 
 
-class Reach(Protocol):
+class Reachability(Protocol):
     """DNS records and checks of the endpoints."""
 
     def gate(

@@ -14,7 +14,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state.lease import Lease
-from bevel_tui.clusters.stop_pause_retry import Budget, Cancellation, RunControl
+from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl, TimeBudget
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.operations.deploy.run.event_log import Emitter
@@ -53,10 +53,10 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import CheckStep, Step
 
 
-class RunAttendance:
+class RunCallbacks:
     """The executor's `Attendance` for a run. The run's timeout does not count while the run is paused or held."""
 
-    def __init__(self, run: Run, budget: Budget) -> None:
+    def __init__(self, run: Run, budget: TimeBudget) -> None:
         self._run = run
         self._budget = budget
         self._paused = self._held = False
@@ -86,9 +86,9 @@ class RunAttendance:
 
     def _update_countdown(self) -> None:
         if self._paused or self._held:
-            self._budget.stand()
+            self._budget.pause()
         else:
-            self._budget.go()
+            self._budget.resume()
 
 
 T = TypeVar("T")
@@ -133,9 +133,9 @@ class Run:
         self.leases: dict[str, Lease] = {}
         #: channel for the user's commands; None: the run is not attended
         self.control = control
-        self.attended: RunAttendance | None = None
+        self.attended: RunCallbacks | None = None
         self._started = False
-        self._told: list[Notice] = []
+        self._reported_notices: list[Notice] = []
         self._open_tools = contextlib.AsyncExitStack()
 
     @property
@@ -153,13 +153,13 @@ class Run:
         self.proposal = proposal
         self.progress.replace_steps(proposal.plan.steps)
         if self._started:
-            self.tell(proposal.notices)
+            self.emit_notices(proposal.notices)
 
-    def tell(self, notices: Iterable[Notice]) -> None:
+    def emit_notices(self, notices: Iterable[Notice]) -> None:
         """Send those of the notices that are new. A run can decide more than once."""
         for notice in notices:
-            if notice not in self._told:
-                self._told.append(notice)
+            if notice not in self._reported_notices:
+                self._reported_notices.append(notice)
                 self.emit(notice)
 
     def select_steps(self, steps: Iterable[Step]) -> tuple[Step, ...]:
@@ -202,7 +202,7 @@ class Run:
         for access in self.clusters.values():
             if access.unverified:
                 self.emit(Notice(level="warning", cluster=access.name, text=_UNVERIFIED))
-        self.tell(self.proposal.notices)
+        self.emit_notices(self.proposal.notices)
 
     async def open(self, names: Iterable[str]) -> None:
         """Connect to these clusters, except those that the user has given up. Raises BevelError."""
@@ -229,8 +229,8 @@ class Run:
     async def _run_body(self, body: Callable[[Run], Awaitable[bool]]) -> None:
         loop = asyncio.get_running_loop()
         began = loop.time()
-        budget = Budget(self.options.timeout or None, self.cancel.expire)
-        self.attended = RunAttendance(self, budget) if self.control is not None else None
+        budget = TimeBudget(self.options.timeout or None, self.cancel.expire)
+        self.attended = RunCallbacks(self, budget) if self.control is not None else None
         watch = asyncio.create_task(self._report_stops())
         complete = False
         error: BevelError | None = None
@@ -248,7 +248,7 @@ class Run:
         except Exception as bug:  # the last event must report any error
             crash = bug
         finally:
-            budget.stand()
+            budget.pause()
             watch.cancel()
             await asyncio.gather(watch, return_exceptions=True)
             self.started(self.progress.steps.values())

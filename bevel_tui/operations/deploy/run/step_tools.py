@@ -17,7 +17,7 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
 from bevel_tui.clusters.state.received_bundles import Inbox
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
-from bevel_tui.operations.deploy.run.reachability_interface import Reach
+from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.workdir import workdir
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.graph import Plan
@@ -33,7 +33,7 @@ class StepTools:
     options: RunOptions
     driver: HelmDriver
     charts: ChartProvider
-    reach: Reach
+    reach: Reachability
     secrets: Secrets
     inbox: Inbox
     watcher: Watcher

@@ -33,7 +33,7 @@ class Task:
       them or the task ends.
     - `budget`: timeout in seconds. None means no limit.
     - `parts`: by the id of a need, the part of it that is enough. The need's performer reports it with
-      `Hold.reached`.
+      `TaskHold.reached`.
     """
 
     id: str
@@ -75,7 +75,7 @@ def skip_for(need: str, *, is_foreign: bool = False) -> Result:
     return Result("skipped", f"needs {need}", blocked_by=need, is_foreign=is_foreign)
 
 
-class Hold:
+class TaskHold:
     """Reports of a running task before its end.
 
     `release` returns its slots early (Helm has finished, but pods are still starting). `reached` starts tasks that
@@ -102,12 +102,12 @@ class Hold:
 
 
 #: carries out a task and returns its result; an exception means that the task has failed
-Performer = Callable[[Task, Hold], Awaitable[Result]]
+Performer = Callable[[Task, TaskHold], Awaitable[Result]]
 #: called for every task that starts (without a result), and for every task that ended or was skipped
 Observer = Callable[[Task, Result | None], None]
 
 
-class Attendance(Protocol):
+class ControlCallbacks(Protocol):
     """Callbacks for the effects of a `RunControl`'s orders."""
 
     def paused(self, paused: bool) -> None:
@@ -132,7 +132,7 @@ async def execute(
     timeout: float | None = None,  # noqa: ASYNC109 - the budget of the whole graph
     observe: Observer = lambda task, result: None,
     control: RunControl | None = None,
-    attend: Attendance | None = None,
+    attend: ControlCallbacks | None = None,
 ) -> dict[str, Result]:
     """Run the graph to its end, and return a result for each task in the given order.
 
@@ -142,11 +142,11 @@ async def execute(
     for slots. `capacity` limits slots by name. Slots without an entry have capacity 1. `timeout` is the limit for the
     whole run in seconds.
     """
-    run = _Run(tuple(tasks), perform, dict(capacity or {}), cancel or Cancellation(), observe, control, attend)
+    run = _Scheduler(tuple(tasks), perform, dict(capacity or {}), cancel or Cancellation(), observe, control, attend)
     return await run.run(timeout)
 
 
-class _Run:
+class _Scheduler:
     def __init__(
         self,
         tasks: tuple[Task, ...],
@@ -155,7 +155,7 @@ class _Run:
         cancel: Cancellation,
         observe: Observer,
         control: RunControl | None = None,
-        attend: Attendance | None = None,
+        attend: ControlCallbacks | None = None,
     ) -> None:
         self.tasks = tasks
         self.control = control
@@ -181,7 +181,7 @@ class _Run:
             waiting[:] = list(dict.fromkeys(waiting))
         self.reached: set[tuple[str, Hashable]] = set()
         self.ready: list[int] = []  # heap of task indexes, waiting for slots only
-        self.running: dict[asyncio.Task[Result], tuple[Task, Hold]] = {}
+        self.running: dict[asyncio.Task[Result], tuple[Task, TaskHold]] = {}
         self.wake = asyncio.Event()  # set when slots are returned
 
     async def run(self, timeout: float | None) -> dict[str, Result]:  # noqa: ASYNC109
@@ -336,7 +336,7 @@ class _Run:
                 continue
             for slot in task.slots:
                 self.free[slot] -= 1
-            hold = Hold(
+            hold = TaskHold(
                 lambda slots=task.slots: self._return_slots(slots),  # type: ignore[misc]
                 lambda part, name=task.id: self._mark_part_done(name, part),  # type: ignore[misc]
             )
@@ -350,7 +350,7 @@ class _Run:
             self.free[slot] += 1
         self.wake.set()
 
-    async def _run_task(self, task: Task, hold: Hold) -> Result:
+    async def _run_task(self, task: Task, hold: TaskHold) -> Result:
         loop = asyncio.get_running_loop()
         started = loop.time()
         deadline = asyncio.timeout(task.budget)

@@ -135,7 +135,7 @@ def _decide_due_certificates(
         for identity in identities_to_renew
         if identity.role == "administrator" and not identity.cut_off and identity.held[0].ends < current_time
     ]
-    if org.own.stands_in_ledger(org.organization):
+    if org.own.is_administrator_in_ledger(org.organization):
         org.left += tuple((identity, _EXPIRED) for identity in expired_administrators)
     org.due = tuple(
         identity for identity in identities_to_renew if identity not in [unrenewable for unrenewable, _ in org.left]

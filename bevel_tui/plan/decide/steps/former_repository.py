@@ -17,7 +17,7 @@ from bevel_tui.plan.running.step_questions import (
     ChartPin,
     GivenSecrets,
 )
-from bevel_tui.records.located_chart import Located
+from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.objects import get_metadata
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import EarlierForm, ReleaseStep
@@ -28,7 +28,7 @@ def find_installed_form(
     cluster: RunningCluster,
     step: ReleaseStep,
     record: Record,
-    located: Located,
+    located: LocatedChart,
     followed: Mapping[str, bytes],
 ) -> EarlierForm | None:
     """Return the form of `step` that is installed with the repository's chart, or None. Raises BevelError."""

@@ -19,7 +19,7 @@ from bevel_tui.plan.running.step_questions import (
     PatchedDigest,
     UncorrectedChart,
 )
-from bevel_tui.records.located_chart import Located
+from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Correction, ReleaseStep
 
@@ -36,7 +36,7 @@ class Comparison:
     """
 
     uncorrected: ReleaseStep
-    located: Located
+    located: LocatedChart
     digest: str | None = None
     defect: str = ""
     corrections: tuple[Correction, ...] = ()
@@ -47,7 +47,7 @@ def compare_release(
     cluster: RunningCluster,
     step: ReleaseStep,
     records: tuple[Record, ...],
-    located: Located,
+    located: LocatedChart,
     files: Mapping[str, bytes] | None,
 ) -> Comparison:
     """Compare the release's newest record with the plan. `files` are its followed files. Raises BevelError."""
@@ -74,7 +74,7 @@ def _find_expected_digest(
     cluster: RunningCluster,
     step: ReleaseStep,
     installed: Record,
-    located: Located,
+    located: LocatedChart,
     files: Mapping[str, bytes],
 ) -> tuple[str, str]:
     digest, defect = expected_digest(step, located.digest, files, installed.digest)
@@ -96,7 +96,7 @@ def _is_permanent(proposal: Proposal, step: ReleaseStep, installed: Record) -> b
 
 
 def _is_revised(
-    proposal: Proposal, step: ReleaseStep, installed: Record, located: Located, files: Mapping[str, bytes]
+    proposal: Proposal, step: ReleaseStep, installed: Record, located: LocatedChart, files: Mapping[str, bytes]
 ) -> bool:
     """Whether a release that the preset does not change would get another chart."""
     if not takes_corrections(step):

@@ -10,7 +10,13 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.running.rights import MissingRights, Need, describe_needs, find_probe_namespace, list_job_rights
+from bevel_tui.plan.running.rights import (
+    MissingRights,
+    Permission,
+    describe_needs,
+    find_probe_namespace,
+    list_job_rights,
+)
 from bevel_tui.plan.running.running import Running, apply_to_each
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
@@ -33,13 +39,13 @@ from bevel_tui.records.steps import (
 _WRITE = ("get", "list", "create", "patch", "delete")
 _WATCH = ("get", "list", "watch")
 _WATCHED = ("Pod", "Event", "Job", "StatefulSet", "PersistentVolumeClaim", "Secret", "ConfigMap")
-CREATE_NAMESPACES = Need(None, "", "namespaces", "create")
+CREATE_NAMESPACES = Permission(None, "", "namespaces", "create")
 _VERSION = {"Job": "batch/v1", "StatefulSet": "apps/v1"}
 
 
-def needed_permissions(steps: Iterable[Step], decisions: Mapping[str, Decision]) -> dict[str, set[Need]]:
+def needed_permissions(steps: Iterable[Step], decisions: Mapping[str, Decision]) -> dict[str, set[Permission]]:
     """Return the permissions for the steps that change something, by cluster."""
-    permissions: dict[str, set[Need]] = {}
+    permissions: dict[str, set[Permission]] = {}
     steps = tuple(steps)
     for step in steps:
         decision = decisions.get(step.id)
@@ -59,50 +65,53 @@ def needed_permissions(steps: Iterable[Step], decisions: Mapping[str, Decision])
     for cluster, rights in permissions.items():
         permissions[cluster] = (
             rights
-            | {Need(HOME, "", "configmaps", verb) for verb in ("get", "list", "create", "update")}
-            | {Need(HOME, "coordination.k8s.io", "leases", verb) for verb in ("get", "create", "update", "delete")}
+            | {Permission(HOME, "", "configmaps", verb) for verb in ("get", "list", "create", "update")}
+            | {
+                Permission(HOME, "coordination.k8s.io", "leases", verb)
+                for verb in ("get", "create", "update", "delete")
+            }
         )
     return permissions
 
 
-def _permissions_of(step: Step) -> Iterator[Need]:
+def _permissions_of(step: Step) -> Iterator[Permission]:
     if isinstance(step, NamespaceStep):
         yield CREATE_NAMESPACES
     elif isinstance(step, SecretStep | PasswordsStep):
-        yield from (Need(step.namespace, "", "secrets", verb) for verb in ("get", "create", "update"))
+        yield from (Permission(step.namespace, "", "secrets", verb) for verb in ("get", "create", "update"))
     elif isinstance(step, KeysStep):
-        yield from (Need(step.namespace, "", "secrets", verb) for verb in ("get", "create"))
+        yield from (Permission(step.namespace, "", "secrets", verb) for verb in ("get", "create"))
     elif isinstance(step, HandoffStep) and step.target_object is not None:
         yield from _permissions_on(step.target_object, ("get", "create", "update"))
     elif isinstance(step, ReleaseStep):
         for item in step.expects:
             yield from _permissions_on(item.ref, _WRITE)
         # Helm stores its records in Secrets, and the engine watches them.
-        yield from (Need(step.namespace, "", "secrets", verb) for verb in ("list", "update", *_WRITE))
+        yield from (Permission(step.namespace, "", "secrets", verb) for verb in ("list", "update", *_WRITE))
         for kind in _WATCHED:
             yield from _permissions_on(ObjectRef(_VERSION.get(kind, "v1"), kind, "", step.namespace), _WATCH)
-        yield Need(step.namespace, "", "pods/log", "get")
+        yield Permission(step.namespace, "", "pods/log", "get")
         yield from _permissions_in_roles(step)
 
 
-def _permissions_in_roles(step: ReleaseStep) -> Iterator[Need]:
+def _permissions_in_roles(step: ReleaseStep) -> Iterator[Permission]:
     """Yield what the release's Roles grant, because Kubernetes lets users grant only permissions that they have."""
     if step.origin == "gateways" or not any(item.ref.kind == "Role" for item in step.expects):
         return
     for manifest in manifests(step):
         for rule in manifest.get("rules") or () if manifest["kind"] == "Role" else ():
             for group, resource, verb in product(rule["apiGroups"], rule["resources"], rule["verbs"]):
-                yield Need(step.namespace, group, resource, verb)
+                yield Permission(step.namespace, group, resource, verb)
 
 
-def _permissions_on(ref: ObjectRef, verbs: Iterable[str]) -> Iterator[Need]:
+def _permissions_on(ref: ObjectRef, verbs: Iterable[str]) -> Iterator[Permission]:
     resource = known_resource(ref.api_version, ref.kind)
     # The plural of an unknown kind is nearly always its name in lower case with an "s". For a wrong guess, the review
     # is only denied if the user lacks most permissions.
     plural = resource.plural if resource is not None else f"{ref.kind.lower()}s"
     group = ref.api_version.rpartition("/")[0]
     namespace = ref.namespace if resource is None or resource.namespaced else None
-    yield from (Need(namespace, group, plural, verb) for verb in verbs)
+    yield from (Permission(namespace, group, plural, verb) for verb in verbs)
 
 
 def judge_permissions(proposal: Proposal) -> Proposal:
@@ -134,12 +143,12 @@ def judge_permissions(proposal: Proposal) -> Proposal:
     return replace(proposal, notices=(*proposal.notices, *_describe_skipped_checks(proposal, checked)))
 
 
-def _find_denied(running: Running, needs: Mapping[str, Iterable[Need]]) -> dict[str, tuple[Need, ...]]:
+def _find_denied(running: Running, needs: Mapping[str, Iterable[Permission]]) -> dict[str, tuple[Permission, ...]]:
     questions = [MissingRights(cluster, frozenset(own_needs)) for cluster, own_needs in needs.items()]
     return dict(zip(needs, apply_to_each(running.answer, questions), strict=True))
 
 
-def _list_alternatives(network: Network, name: str, denied: Iterable[Need]) -> Iterator[str]:
+def _list_alternatives(network: Network, name: str, denied: Iterable[Permission]) -> Iterator[str]:
     """Yield the settings with which the deployment needs fewer of the denied permissions."""
     cluster = next((cluster for cluster in network.clusters if cluster.name == name), None)
     if cluster is None:  # the network is leaving it

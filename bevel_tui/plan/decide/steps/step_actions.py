@@ -35,7 +35,7 @@ from bevel_tui.records.kubernetes.readiness import (
     is_complete,
     judge_readiness,
 )
-from bevel_tui.records.located_chart import Located
+from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import (
     ReleaseStep,
@@ -44,7 +44,7 @@ from bevel_tui.records.steps import (
 
 
 @dataclass(frozen=True, slots=True)
-class PlannedCharts(Question[Mapping[str, Located]]):
+class PlannedCharts(Question[Mapping[str, LocatedChart]]):
     """The chart of each of these releases, by step. It is the first question that needs Helm, charts and passwords."""
 
     is_large = True
@@ -79,7 +79,7 @@ def add_decisions(proposal: Proposal, only: str | None = None) -> Proposal:
 
 
 def _decide_release(
-    proposal: Proposal, observed: Mapping[str, RunningCluster], step: ReleaseStep, located: Located
+    proposal: Proposal, observed: Mapping[str, RunningCluster], step: ReleaseStep, located: LocatedChart
 ) -> Decision:
     cluster = observed[step.cluster]
     records = cluster.records(str(step.namespace), step.release)
@@ -147,7 +147,7 @@ def _decide_release(
 
 
 def _decide_kept_release(
-    proposal: Proposal, observed: RunningCluster, step: ReleaseStep, records: tuple[Record, ...], located: Located
+    proposal: Proposal, observed: RunningCluster, step: ReleaseStep, records: tuple[Record, ...], located: LocatedChart
 ) -> Decision:
     """Return the decision for a release of an existing organization, which another program deployed."""
     kept_release = decide_kept_release(proposal, observed, step, records, located.version)

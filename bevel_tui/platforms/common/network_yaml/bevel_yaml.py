@@ -221,7 +221,7 @@ class ImportedPlatform:
 
 
 @dataclass(slots=True)
-class Reading:
+class YamlReading:
     """A network.yaml that is being converted to a Network."""
 
     source: YamlDocument
@@ -273,7 +273,7 @@ def default_subject(name: str) -> str:
 
 
 @dataclass(slots=True)
-class Writing:
+class YamlWriting:
     """A Network that is being converted to a network.yaml."""
 
     network: Network
@@ -284,7 +284,7 @@ class Writing:
         """Record a setting that the network.yaml cannot hold, so that an import would give another Network."""
         self.lost.append(warning("not-in-network-yaml", path, why))
 
-    def tell(self, path: YamlPath, what: str) -> None:
+    def add_note(self, path: YamlPath, what: str) -> None:
         """Record a difference between Bevel's playbooks and bevel-tui for a setting that the file can hold."""
         self.lost.append(warning("playbooks", path, what))
 
@@ -327,11 +327,11 @@ class Writing:
 class BevelYaml:
     """A platform's part of a network.yaml. Pure."""
 
-    read: Callable[[Reading], ImportedPlatform]
+    read: Callable[[YamlReading], ImportedPlatform]
     """Read the settings of the network."""
-    network: Callable[[Writing], dict[str, Any]]
+    network: Callable[[YamlWriting], dict[str, Any]]
     """Write the version, and the keys below `network`."""
-    organization: Callable[[Writing, int], dict[str, Any]]
+    organization: Callable[[YamlWriting, int], dict[str, Any]]
     """Write the keys below an organization."""
     images: str = IMAGES
     """The registry for a written file if the preset has none."""
@@ -339,9 +339,9 @@ class BevelYaml:
     """The registry of the charts' images, if Bevel builds them; None: their vendors build them."""
     canonical: Callable[[Network], PlatformSettings] = lambda network: network.platform
     """The canonical form of the platform's settings."""
-    urls: Callable[[Reading], list[YamlValue]] = lambda reading: []
+    urls: Callable[[YamlReading], list[YamlValue]] = lambda reading: []
     """Values that contain URLs of an organization's components."""
-    contradictions: Sequence[Callable[[Reading], Iterator[Note]]] = ()
+    contradictions: Sequence[Callable[[YamlReading], Iterator[Note]]] = ()
     """Check rules across fields that Bevel's schema does not have."""
     ignored: Mapping[tuple[str, ...], str] = field(default_factory=dict)
     """End of a path (* for list positions) -> reason for ignoring the key."""

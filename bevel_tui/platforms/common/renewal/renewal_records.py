@@ -229,7 +229,7 @@ class RenewalResults:
 
 
 @dataclass(frozen=True, slots=True)
-class Withdrawal:
+class RevocationRequest:
     """What a CA must revoke. `users` get their stored password and these attributes; an empty value removes one.
     `identities` are names at the CA, which can never log in again."""
 
@@ -287,14 +287,14 @@ class RenewalModule(Protocol):
         labels: Mapping[str, str],
         network: Network,
         organization: Organization,
-        withdrawal: Withdrawal,
+        withdrawal: RevocationRequest,
         ca: bytes,
         pod: Mapping[str, Any],
     ) -> dict[str, Any]:
         """The Job that revokes at the CA. It reports each certificate as ``issued`` (DER in Base64), or ``refused``."""
         ...
 
-    def stands_in_ledger(self, organization: Organization) -> bool:
+    def is_administrator_in_ledger(self, organization: Organization) -> bool:
         """Whether the ledger contains the administrators' certificates, and not only their role."""
         ...
 

@@ -37,7 +37,7 @@ QUORUM_KEYS = (
 
 
 @dataclass(frozen=True, slots=True)
-class Flavour:
+class ChartVariant:
     """The differences between the two platforms' copies of the same charts. `name` is the prefix of their names and a
     pod label."""
 
@@ -54,8 +54,8 @@ class Flavour:
         return f"{self.name}-node"
 
 
-BESU = Flavour("besu", "quorumengineering/tessera:23.4.0", "mysql/mysql-server:8.0.32", "tls")
-QUORUM = Flavour("quorum", "quorumengineering/tessera:22.1.7", "mysql/mysql-server:5.7", "ambassador-tls-gen")
+BESU = ChartVariant("besu", "quorumengineering/tessera:23.4.0", "mysql/mysql-server:8.0.32", "tls")
+QUORUM = ChartVariant("quorum", "quorumengineering/tessera:22.1.7", "mysql/mysql-server:5.7", "ambassador-tls-gen")
 
 
 def fullname(chart: str, release: str) -> str:
@@ -91,7 +91,7 @@ def tessera_url(chart: Chart) -> str:
 
 def genesis(
     chart: Chart,
-    flavour: Flavour,
+    variant: ChartVariant,
     *,
     script: Sequence[str],
     handed: Mapping[str, Mapping[str, str | ChartFile]],
@@ -108,12 +108,12 @@ def genesis(
         objects += [manifest_builders.config_map(name, namespace, content) for name, content in handed.items()]
     mounts = {volume["name"]: f"/{volume['name']}" for volume in volumes}
     init = manifest_builders.job(
-        f"{flavour.name}-genesis-init",
+        f"{variant.name}-genesis-init",
         namespace,
         manifest_builders.pod(
             {
                 "app": chart.release,
-                "app.kubernetes.io/name": f"{flavour.name}-genesis-job",
+                "app.kubernetes.io/name": f"{variant.name}-genesis-job",
                 "app.kubernetes.io/component": "genesis-job",
                 "app.kubernetes.io/namespace": namespace,
             },
@@ -137,10 +137,10 @@ def genesis(
         if chart.on("settings.removeGenesisOnDelete", True)
     ]
     cleanup = manifest_builders.job(
-        f"{flavour.name}-genesis-cleanup",
+        f"{variant.name}-genesis-cleanup",
         namespace,
         manifest_builders.pod(
-            {"app.kubernetes.io/name": f"{flavour.name}-genesis-job-cleanup", "app.kubernetes.io/namespace": namespace},
+            {"app.kubernetes.io/name": f"{variant.name}-genesis-job-cleanup", "app.kubernetes.io/namespace": namespace},
             chart.account,
             [manifest_builders.container("delete-genesis", HOOKS_IMAGE, script=remove or ["true"])],
             restart="Never",
@@ -247,13 +247,13 @@ def service(chart: Chart, name: str) -> MutableObject:
 
 
 def node_set(
-    chart: Chart, flavour: Flavour, name: str, container: MutableObject, volumes: Sequence[MutableObject]
+    chart: Chart, variant: ChartVariant, name: str, container: MutableObject, volumes: Sequence[MutableObject]
 ) -> MutableObject:
     """The StatefulSet of a node. For some providers, an init container corrects the volume's permissions."""
     release, namespace = chart.release, chart.namespace
     fix = chart.text("global.cluster.provider", "aws") in chart.value("volumePermissionsFix", ["minikube", "aws"])
     permission = manifest_builders.container(
-        f"volume-permission-{flavour.name}", "busybox", script=["true"], mounts={"data": "/data"}
+        f"volume-permission-{variant.name}", "busybox", script=["true"], mounts={"data": "/data"}
     )
     containers = [container]
     if has_proxy(chart):
@@ -268,8 +268,8 @@ def node_set(
             manifest_builders.labels(
                 release,
                 namespace,
-                name=f"{flavour.name}-statefulset",
-                component=flavour.name,
+                name=f"{variant.name}-statefulset",
+                component=variant.name,
                 part_of=name,
                 app=release,
             ),

@@ -10,7 +10,7 @@ from bevel_tui.platforms.ethereum.expected.expected_objects import (
     ALPINE_EXT,
     BESU,
     HOOKS_IMAGE,
-    Flavour,
+    ChartVariant,
     mapping,
     tessera_name,
     tessera_url,
@@ -34,18 +34,18 @@ THIRD_PARTY_PORT = 9080
 # ---------------------------------------------------------------- (besu|quorum)-tessera-node, alias tessera
 
 
-def tessera(chart: Chart, flavour: Flavour) -> list[MutableObject]:
+def tessera(chart: Chart, variant: ChartVariant) -> list[MutableObject]:
     """The objects of the Tessera subchart."""
     release, namespace = chart.release, chart.namespace
     name = tessera_name(release)
     port = int(chart.value("tessera.tessera.port", 9000))
     pod_labels = manifest_builders.labels(
-        release, namespace, name="tessera-statefulset", component=flavour.name, part_of=name, app=name
+        release, namespace, name="tessera-statefulset", component=variant.name, part_of=name, app=name
     )
     objects = [
         *([shared_charts.storage_class(chart)] if chart.on("tessera.storage.enabled", True) else []),
         manifest_builders.config_map(
-            f"{name}-tessera-config", namespace, {"tessera-config.json.tmpl": _tessera_config(chart, flavour)}
+            f"{name}-tessera-config", namespace, {"tessera-config.json.tmpl": _tessera_config(chart, variant)}
         ),
         manifest_builders.hook(_tessera_job(chart, name, "pre-delete"), "pre-delete", delete="hook-succeeded"),
         manifest_builders.hook(_tessera_job(chart, name, "pre-install"), "pre-install"),
@@ -67,7 +67,7 @@ def tessera(chart: Chart, flavour: Flavour) -> list[MutableObject]:
         manifest_builders.stateful_set(
             name,
             namespace,
-            _tessera_pod(chart, flavour, pod_labels, name, port),
+            _tessera_pod(chart, variant, pod_labels, name, port),
             service=name,
             claims=[
                 manifest_builders.claim(
@@ -80,11 +80,11 @@ def tessera(chart: Chart, flavour: Flavour) -> list[MutableObject]:
     return [*objects, *_tessera_routes(chart, name, port)]
 
 
-def _tessera_pod(chart: Chart, flavour: Flavour, pod_labels: MutableObject, name: str, port: int) -> MutableObject:
+def _tessera_pod(chart: Chart, variant: ChartVariant, pod_labels: MutableObject, name: str, port: int) -> MutableObject:
     # quorum-tessera-node mounts the script only with Vault, but always needs it
-    script = flavour is BESU or chart.hashicorp or TESSERA_SCRIPT in chart.step.patches
+    script = variant is BESU or chart.hashicorp or TESSERA_SCRIPT in chart.step.patches
     mounts = {"tessera-keys": "/keys", "data-mysql": "/var/lib/mysql"}
-    database = manifest_builders.container("mysql-db", flavour.mysql, mounts=mounts, ports={"mysql": 3306})
+    database = manifest_builders.container("mysql-db", variant.mysql, mounts=mounts, ports={"mysql": 3306})
     if PRIVATE_DATABASE in chart.step.patches:
         database["args"] = ["--bind-address=127.0.0.1"]
     return manifest_builders.pod(
@@ -94,7 +94,7 @@ def _tessera_pod(chart: Chart, flavour: Flavour, pod_labels: MutableObject, name
             database,
             manifest_builders.container(
                 "tessera",
-                flavour.tessera,
+                variant.tessera,
                 script=["/tessera/bin/tessera --configfile /data/tessera/tm/tessera-config-with-hosts.json"],
                 mounts={"tessera-keys": "/keys", "data": "/data/tessera", "tessera-config": "/config"},
                 ports={"tessera": port, "tessera-tp": THIRD_PARTY_PORT, "tessera-q2t": 9101},
@@ -120,8 +120,8 @@ def _tessera_pod(chart: Chart, flavour: Flavour, pod_labels: MutableObject, name
     )
 
 
-def _tessera_config(chart: Chart, flavour: Flavour) -> str:
-    has_password = flavour is BESU and PRIVATE_DATABASE not in chart.step.patches
+def _tessera_config(chart: Chart, variant: ChartVariant) -> str:
+    has_password = variant is BESU and PRIVATE_DATABASE not in chart.step.patches
     password = chart.text("tessera.tessera.password", "password") if has_password else ""
     mode = "" if TESSERA_MODE in chart.step.patches else '"mode": "orion", '
     peers = [tessera_url(chart), *(peer["url"] for peer in chart.value("tessera.tessera.peerNodes", ()))]
@@ -216,11 +216,11 @@ def _member_names(chart: Chart) -> Iterator[str]:
         yield f"DNS.{5 + 2 * number} = tessera-{prefix}{number}.{chart.namespace}"
 
 
-def tls(chart: Chart, flavour: Flavour) -> list[MutableObject]:
+def tls(chart: Chart, variant: ChartVariant) -> list[MutableObject]:
     """The objects of the subchart for certificates. GoQuorum's charts use it only with Vault."""
     release, namespace = chart.release, chart.namespace
-    name = chart.text("tls.nameOverride", flavour.tls_name)
-    ours = flavour is BESU or TLS_HOST in chart.step.patches
+    name = chart.text("tls.nameOverride", variant.tls_name)
+    ours = variant is BESU or TLS_HOST in chart.step.patches
     host = f"{release if ours else name}.{chart.suffix}"
     pod_labels = {"app": name, "app.kubernetes.io/name": name, "app.kubernetes.io/instance": release}
     mounts = {"certificates": "/certificates", "scripts-volume": "/scripts"}
@@ -274,7 +274,7 @@ def tls(chart: Chart, flavour: Flavour) -> list[MutableObject]:
         namespace,
         manifest_builders.pod(
             {
-                "app.kubernetes.io/name": f"{flavour.name}-tlscert-gen-job-cleanup",
+                "app.kubernetes.io/name": f"{variant.name}-tlscert-gen-job-cleanup",
                 "app.kubernetes.io/namespace": namespace,
             },
             chart.account,

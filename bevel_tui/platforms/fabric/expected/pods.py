@@ -63,7 +63,7 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
             1.0,
             ServedPort(7054, "fabric-ca", tls=CA_TLS),
             ServedPort(9443, "fabric-operations"),
-            player="fabric-ca-server",
+            program="fabric-ca-server",
         ),
         job_container(r"fabric-ca-server-cleanup", r"delete-secrets", 0.3, "fabric-ca-cleanup"),
         *VAULT_MGMT,
@@ -87,7 +87,7 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
             ServedPort(7050, "grpc", tls=NODE_TLS),
             ServedPort(7055, "tls", tls=NODE_TLS),
             ServedPort(9443, "fabric-operations"),
-            player="fabric-orderer",
+            program="fabric-orderer",
             consensus=Consensus(
                 r".*Raft leader changed: \d+ -> [1-9].*",
                 "INFO 05d Raft leader changed: 0 -> 1 channel=all node=1",
@@ -120,7 +120,7 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
             ServedPort(7051, "grpc", tls=NODE_TLS),
             ServedPort(7053, "tcp"),
             ServedPort(9443, "fabric-operations"),
-            player="fabric-peer",
+            program="fabric-peer",
             endorser_line="Started peer with ID",  # fabric, internal/peer/node/start.go
         ),
         *CLI,

@@ -44,9 +44,9 @@ async def fabric_operations(
         checks = [check for check in _as_list(report.get("failed_checks")) if isinstance(check, dict)]
         failed = [f"{c.get('component')}: {c.get('reason')}" for c in checks if c.get("component") not in unused_parts]
         if checks and not failed:
-            said_unused = f"/healthz: failed only for {', '.join(sorted({str(c['component']) for c in checks}))}, which is not used"
+            unused_note = f"/healthz: failed only for {', '.join(sorted({str(c['component']) for c in checks}))}, which is not used"
             facts = await _read_channels(target, pause)
-            return ProbeResult("the component is healthy", (*target.route, said_unused), phases, facts=facts)
+            return ProbeResult("the component is healthy", (*target.route, unused_note), phases, facts=facts)
         summary = f"the component is not healthy: {status or f'HTTP {response.status}'}"
         raise ProbeError("answer", summary, evidence=(*quote_response(response, target), *failed), phases=phases)
     facts = await _read_channels(target, pause)

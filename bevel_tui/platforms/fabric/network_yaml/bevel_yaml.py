@@ -8,7 +8,7 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     ADDRESSES,
     IMAGES,
     BevelYaml,
-    Reading,
+    YamlReading,
     doubt_note,
     walk_values,
 )
@@ -46,7 +46,7 @@ def _canonical_settings(network: Network) -> PlatformSettings:
     return platform.model_copy(update={"channels": () if is_default else explicit_channels, "chaincodes": codes})
 
 
-def _ports_of_addresses(reading: Reading) -> Iterator[Note]:
+def _ports_of_addresses(reading: YamlReading) -> Iterator[Note]:
     """Rule 2: Fabric's addresses need a port, which is 443 behind haproxy."""
     for node in walk_values(reading.network):
         if node.path[-1] not in ADDRESSES or not isinstance(node.data, str):
@@ -63,7 +63,7 @@ def _ports_of_addresses(reading: Reading) -> Iterator[Note]:
             )
 
 
-def _find_unknown_names(reading: Reading) -> Iterator[Note]:
+def _find_unknown_names(reading: YamlReading) -> Iterator[Note]:
     """Rule 3: references to organizations must name one of this file. (Unknown participants of a channel stop the
     import.)"""
     organization_names = {organization.text("name") for organization in reading.organizations}
@@ -79,7 +79,7 @@ def _find_unknown_names(reading: Reading) -> Iterator[Note]:
             yield doubt_note(node, f"refers to organization {printable(str(node.data))}, which is not in this file")
 
 
-def _peer_names(reading: Reading) -> Iterator[Note]:
+def _peer_names(reading: YamlReading) -> Iterator[Note]:
     """Rule 4: peers must be called peer0, peer1 and so on, in this order."""
     for organization in reading.organizations:
         for i, peer in enumerate(organization.get("services").items("peers")):

@@ -9,12 +9,12 @@ from typing import Any
 
 from pydantic import ValidationError
 
-from bevel_tui.platforms.common.network_yaml.bevel_yaml import ImportedPlatform, Reading, YamlValue
+from bevel_tui.platforms.common.network_yaml.bevel_yaml import ImportedPlatform, YamlReading, YamlValue
 from bevel_tui.platforms.fabric.definitions.collections import parse_collections
 from bevel_tui.platforms.fabric.settings import Chaincode
 
 
-def read(reading: Reading, part: ImportedPlatform) -> None:
+def read(reading: YamlReading, part: ImportedPlatform) -> None:
     """Add the chaincodes that a preset can hold to `part`. Note the reason for leaving out others.
 
     Bevel's deployment installs no chaincode. Its users run further playbooks afterwards.
@@ -55,7 +55,7 @@ def read(reading: Reading, part: ImportedPlatform) -> None:
         part.platform["chaincodes"] = valid_chaincodes
 
 
-def _read_chaincode(reading: Reading, node: YamlValue) -> dict[str, Any]:
+def _read_chaincode(reading: YamlReading, node: YamlValue) -> dict[str, Any]:
     chaincode: dict[str, Any] = {"name": node.text("name").lower(), "version": node.text("version", "1")}
     if node.text("sequence", "1").isdigit():
         chaincode["sequence"] = int(node.text("sequence", "1"))
@@ -113,7 +113,7 @@ def _escape_character(character: str) -> str:
     return "".join(f"\\\\u{units[i : i + 2].hex()}" for i in range(0, len(units), 2))
 
 
-def _find_channels(reading: Reading, name: str) -> dict[str, Any]:
+def _find_channels(reading: YamlReading, name: str) -> dict[str, Any]:
     """The fields for the channels that list the chaincode. The first channel alone is the default."""
     channels = {
         channel.text("channel_name").lower(): i
@@ -126,7 +126,7 @@ def _find_channels(reading: Reading, name: str) -> dict[str, Any]:
     return {"channel": channel} if channel and channels[channel] else {}
 
 
-def _read_collections(reading: Reading, node: YamlValue) -> list[dict[str, Any]]:
+def _read_collections(reading: YamlReading, node: YamlValue) -> list[dict[str, Any]]:
     """The collections that Bevel's playbooks pass to Fabric. Raises ValueError with a sentence for users.
 
     [roles/helm_component/templates/approve_chaincode_job.tpl]
@@ -150,7 +150,9 @@ def _read_collections(reading: Reading, node: YamlValue) -> list[dict[str, Any]]
     return [{**collection, "organizations": list(collection["organizations"])} for collection in collections]
 
 
-def _is_supported(reading: Reading, part: ImportedPlatform, chaincode: dict[str, Any], nodes: list[YamlValue]) -> bool:
+def _is_supported(
+    reading: YamlReading, part: ImportedPlatform, chaincode: dict[str, Any], nodes: list[YamlValue]
+) -> bool:
     """Whether a preset can hold the chaincode that `nodes` describe. Otherwise the reason is noted."""
     reason = "" if chaincode.get("external") is None else _find_version_problem(part)
     try:

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from typing import Any
 
-from bevel_tui.platforms.common.network_yaml.bevel_yaml import ImportedPlatform, Reading, YamlValue
+from bevel_tui.platforms.common.network_yaml.bevel_yaml import ImportedPlatform, YamlReading, YamlValue
 from bevel_tui.platforms.fabric.images import BEVEL_VERSIONS, SUPPORTED_VERSIONS, is_supported
 from bevel_tui.platforms.fabric.names import CONSORTIUM
 from bevel_tui.platforms.fabric.network_yaml import bevel_yaml_chaincodes
 from bevel_tui.platforms.fabric.settings import Fabric
 
 
-def read(reading: Reading) -> ImportedPlatform:
+def read(reading: YamlReading) -> ImportedPlatform:
     """Read the settings of a Fabric network."""
     network = reading.network
     part = ImportedPlatform(
@@ -51,7 +51,7 @@ def _read_version(network: YamlValue, part: ImportedPlatform) -> None:
         node.note("refused", f"Fabric {version} is not supported; use {SUPPORTED_VERSIONS}")
 
 
-def _refuse_settings(reading: Reading) -> None:
+def _refuse_settings(reading: YamlReading) -> None:
     network = reading.network
     env = network.get("env")
     if env.text("type") == "operator":
@@ -69,7 +69,7 @@ def _refuse_settings(reading: Reading) -> None:
             node.whole()
 
 
-def _read_organization(reading: Reading, part: ImportedPlatform, organization: YamlValue) -> None:
+def _read_organization(reading: YamlReading, part: ImportedPlatform, organization: YamlValue) -> None:
     name = organization.text("name")
     services = organization.get("services")
     orderers, peers = services.items("orderers"), services.items("peers")
@@ -106,7 +106,7 @@ def _read_user(node: YamlValue) -> dict[str, Any]:
     return {"name": identity.lower(), **({"attributes": attributes} if attributes else {})}
 
 
-def _read_channel(reading: Reading, part: ImportedPlatform, node: YamlValue) -> dict[str, Any] | None:
+def _read_channel(reading: YamlReading, part: ImportedPlatform, node: YamlValue) -> dict[str, Any] | None:
     name = node.text("channel_name")
     for item in node.get("orderer").items_or_one():  # older files have one
         item.text("name")

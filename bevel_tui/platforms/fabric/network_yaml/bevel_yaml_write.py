@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from bevel_tui.platforms.common.network_yaml.bevel_yaml import Writing, format_lookup
+from bevel_tui.platforms.common.network_yaml.bevel_yaml import YamlWriting, format_lookup
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.fabric.images import chart_version, has_makers_nodes
 from bevel_tui.platforms.fabric.names import CONSORTIUM, chaincodes, channels, fabric_roles, orderer_name
@@ -14,7 +14,7 @@ from bevel_tui.platforms.fabric.settings import Chaincode, Fabric
 from bevel_tui.records.network import Network, Organization
 
 
-def write_network(writing: Writing) -> dict[str, Any]:
+def write_network(writing: YamlWriting) -> dict[str, Any]:
     """Write `version`, `consensus`, `orderers` and `channels`."""
     network = writing.network
     platform = network.platform
@@ -67,7 +67,7 @@ def write_network(writing: Writing) -> dict[str, Any]:
     }
 
 
-def write_organization(writing: Writing, index: int) -> dict[str, Any]:
+def write_organization(writing: YamlWriting, index: int) -> dict[str, Any]:
     """Write an organization's subject, users, CA, orderers and peers."""
     organization = writing.network.organizations[index]
     roles = fabric_roles(organization)
@@ -139,7 +139,7 @@ def write_organization(writing: Writing, index: int) -> dict[str, Any]:
     return {**settings, "services": services}
 
 
-def _public_address(writing: Writing, organization: Organization, release: str, port: int) -> str:
+def _public_address(writing: YamlWriting, organization: Organization, release: str, port: int) -> str:
     """The public address of an orderer or peer."""
     namespace = namespace_of(writing.network, organization)
     if writing.network.gateway.type == "none":
@@ -151,7 +151,7 @@ def _by_name(network: Network, name: str) -> Organization:
     return next(o for o in network.organizations if o.name == name)
 
 
-def _write_participant(writing: Writing, organization: Organization, *, creator: bool) -> dict[str, Any]:
+def _write_participant(writing: YamlWriting, organization: Organization, *, creator: bool) -> dict[str, Any]:
     network_founder = founder(writing.network)
     return {
         "organization": None,
@@ -174,7 +174,7 @@ def _write_participant(writing: Writing, organization: Organization, *, creator:
     }
 
 
-def _select_chaincodes(writing: Writing) -> list[Chaincode]:
+def _select_chaincodes(writing: YamlWriting) -> list[Chaincode]:
     """Write the chaincodes that a network.yaml can hold. Others are recorded as lost, and so are details of some."""
     supported_chaincodes = []
     network = writing.network
@@ -203,7 +203,7 @@ def _select_chaincodes(writing: Writing) -> list[Chaincode]:
     return supported_chaincodes
 
 
-def _write_chaincode(writing: Writing, chaincode: Chaincode) -> dict[str, Any]:
+def _write_chaincode(writing: YamlWriting, chaincode: Chaincode) -> dict[str, Any]:
     settings: dict[str, Any] = {
         "name": chaincode.name,
         "version": chaincode.version if chaincode.version.isdigit() else "1",

@@ -33,6 +33,7 @@ __all__ = [
     "ca_admin_name",
     "changeable_channels",
     "identities",
+    "is_administrator_in_ledger",
     "job",
     "lasts",
     "ledger_job",
@@ -43,7 +44,6 @@ __all__ = [
     "read",
     "read_attributes",
     "read_ledger",
-    "stands_in_ledger",
     "vault_entries",
     "workload",
 ]
@@ -70,7 +70,7 @@ _VAULT_KEYS = {
 _VAULT_FOLDERS = {"administrator": "users", "user": "users", "orderer": "orderers", "peer": "peers"}
 
 
-def stands_in_ledger(organization: Organization) -> bool:
+def is_administrator_in_ledger(organization: Organization) -> bool:
     """Whether the ledger contains the administrators' certificates. It does for organizations without peers, because
     the genesis Job writes NodeOUs only for those with peers."""
     return not fabric_roles(organization).peers

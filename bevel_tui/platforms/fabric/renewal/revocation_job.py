@@ -10,7 +10,7 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
-from bevel_tui.platforms.common.renewal.renewal_records import Withdrawal, parse_certificate
+from bevel_tui.platforms.common.renewal.renewal_records import RevocationRequest, parse_certificate
 from bevel_tui.platforms.fabric.chart_facts import CA_CERTS
 from bevel_tui.platforms.fabric.exposure import password_names
 from bevel_tui.platforms.fabric.images import choose_ca_image
@@ -29,7 +29,7 @@ def build_revocation_job(
     labels: Mapping[str, str],
     network: Network,
     organization: Organization,
-    withdrawal: Withdrawal,
+    withdrawal: RevocationRequest,
     ca: bytes,
     pod: Mapping[str, Any],
 ) -> dict[str, Any]:

@@ -18,11 +18,11 @@ async def confirm(context: PodContext) -> None:
         if ledger.rule_clock.has_passed(int(context.env["CONFIRM_BY"])):
             raise context.fail("Error: the nodes have restarted too late for this change of the rules.")
         await context.write("Secret", secret, {CONFIRMED_KEY: "yes"})
-    await context.tell("Waiting for the first block with the new rules.")
+    await context.log_and_flush("Waiting for the first block with the new rules.")
     for url in context.env["URLS"].split():
         while not _has_changed(context, ledger, urlsplit(url).netloc):
             await context.world.clock.sleep(_PAUSE)
-    await context.tell("The blocks follow the new rules.")
+    await context.log_and_flush("The blocks follow the new rules.")
 
 
 def _has_changed(context: PodContext, ledger: Ledger, address: str) -> bool:

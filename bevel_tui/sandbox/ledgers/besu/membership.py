@@ -46,11 +46,13 @@ async def _describe_nodes(context: PodContext) -> list[Node] | None:
 
 async def announce(context: PodContext) -> None:
     """Write the organization's nodes into a ConfigMap, after the validators among them have the ledger."""
-    await context.tell("Waiting for the keys of the nodes.")
+    await context.log_and_flush("Waiting for the keys of the nodes.")
     while (nodes := await _describe_nodes(context)) is None:
         await context.world.clock.sleep(_PAUSE)
     for url in context.env.get("SYNCED_URLS", "").split():
-        await context.tell(f"Waiting until {url} has the ledger. It must reach the p2p ports of the founder's nodes.")
+        await context.log_and_flush(
+            f"Waiting until {url} has the ledger. It must reach the p2p ports of the founder's nodes."
+        )
         while _call(context, url, "eth_blockNumber") in (None, "0x0"):
             await context.world.clock.sleep(_PAUSE)
     await _apply(context, context.env["ANNOUNCEMENT"], nodes, context.env["SET_NAME"])
@@ -104,7 +106,7 @@ async def admit(context: PodContext) -> None:
             changes = ", ".join(f"{'add' if node['isWanted'] else 'remove'} {node['name']}" for node in pending)
             count = f"{len(nodes) - len(pending)} of {len(nodes)}"
             waiting = f"Waiting for votes, one in each block: {count} nodes are settled. Still to {changes}."
-            await context.tell(waiting if pending else "The nodes are those of the preset.")
+            await context.log_and_flush(waiting if pending else "The nodes are those of the preset.")
         for url in urls:
             for node in nodes:
                 if node["isWanted"]:

@@ -255,7 +255,7 @@ async def start(context: PodContext) -> None:
 #: by the names in the charts' tables of pods
 CONTAINERS = {
     **programs.CONTAINERS,
-    f"role {ledger_script.ROLE}": ledger_pod.tell_ledger,
+    f"role {ledger_script.ROLE}": ledger_pod.print_ledger,
     "besu-node": start,
     "besu-announce": membership.announce,
     "besu-admit": membership.admit,

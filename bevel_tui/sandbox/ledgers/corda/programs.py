@@ -373,7 +373,7 @@ async def logs(context: PodContext) -> None:
             "password": Template(variables["NMS_USER_PASSWORD"]).safe_substitute(context.env),
         }
         while not await _register_notary(context, variables["url"], section, login, _read_notary_name(context)):
-            await context.tell("Response from NMS is not ok\nSomething went wrong")
+            await context.log_and_flush("Response from NMS is not ok\nSomething went wrong")
             if "notaryregistered ] ||" not in context.args:
                 break
             await context.world.clock.sleep(_NOTARY_PAUSE)

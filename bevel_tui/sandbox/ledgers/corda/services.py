@@ -141,7 +141,7 @@ def _answer_network_map(
             if request["token"] != _make_token(component):
                 return HttpAnswer(401, b"Unauthorized")
             zone.notaries.add(request["legalName"])
-            component.site.errands.do(_end_outdated_nodes(world, zone))
+            component.site.background_tasks.start(_end_outdated_nodes(world, zone))
             return HttpAnswer(200, b"OK")
     return HttpAnswer(404, b"Not Found\n")
 

@@ -62,7 +62,7 @@ async def wait_for_port(context: PodContext) -> None:
         raise context.fail("no port in the script")
     host, port = match.groups()
     while context.find_component(f"{host}:{port}") is None:
-        await context.tell(f"Connect to {host} port {port} (tcp) failed: Connection refused")
+        await context.log_and_flush(f"Connect to {host} port {port} (tcp) failed: Connection refused")
         await context.world.clock.sleep(1.0)
     context.log(f"Connection {host} port {port} successful")
 
@@ -73,7 +73,7 @@ async def users(context: PodContext) -> None:
     if match is None:
         raise context.fail("no gateway in the script")
     while context.find_component(f"{match[1]}:{match[2]}") is None:
-        await context.tell("curl: (7) Failed to connect: Connection refused")
+        await context.log_and_flush("curl: (7) Failed to connect: Connection refused")
         await context.world.clock.sleep(_PAUSE)
     context.log("========================= Creating users =========================")
     context.log("========================= Assigning roles to groups =========================")
@@ -97,10 +97,10 @@ async def login(context: PodContext) -> None:
         context.log(f"Trying to login to {match[1]}:{match[2]} ...")
         if context.find_component(f"{match[1]}:{match[2]}") is not None and _users_made(context):
             break
-        await context.tell("EXIT_CODE=1")
+        await context.log_and_flush("EXIT_CODE=1")
         await context.world.clock.sleep(_PAUSE)
     while context.find_component(f"zone.{context.namespace}:12345") is None:
-        await context.tell("EXIT_CODE=1")
+        await context.log_and_flush("EXIT_CODE=1")
         await context.world.clock.sleep(_PAUSE)
     context.log("EXIT_CODE=0")
 
@@ -183,7 +183,7 @@ async def registration(context: PodContext) -> None:
                 key=_pod_key(context),
             )
         except Unreachable as error:
-            await context.tell(f"{error}\nInitial registration exit code: 1")
+            await context.log_and_flush(f"{error}\nInitial registration exit code: 1")
             await context.world.clock.sleep(_PAUSE * 2)
             continue
         context.log("Initial registration exit code: 0")

@@ -159,7 +159,7 @@ class Ledger:
         self._added: dict[str, dict[str, None]] = {}
         world.ledgers[Ledger] = self
         world.rpc = partial(answer, self)
-        world.troubles.listeners.append(self._reconnect)
+        world.active_faults.listeners.append(self._reconnect)
         world.server_started = self.resolve_static_peers
 
     def watch(self, site: Site) -> None:
@@ -195,7 +195,7 @@ class Ledger:
         for site in self.world.sites.values():
             for pod in site.view.all("Pod"):
                 node = self.node(site, pod)
-                if node is not None and is_ready(pod) and not self.world.troubles.is_hung(site.name, pod, 30303):
+                if node is not None and is_ready(pod) and not self.world.active_faults.is_hung(site.name, pod, 30303):
                     yield node
 
     def node(self, site: Site, pod: MutableObject) -> SimulatedNode | None:
@@ -257,7 +257,7 @@ class Ledger:
         return self._volumes.identify(self._blocks[chain], node.site, node.pod, node.key.public)
 
     def _describe_group(self, chain: str, nodes: list[SimulatedNode]) -> _NodeGroup:
-        voting = [node for node in nodes if not self.world.troubles.is_stuck("vote", node.site.name, node.pod)]
+        voting = [node for node in nodes if not self.world.active_faults.is_stuck("vote", node.site.name, node.pod)]
         return _NodeGroup(
             volumes=frozenset(self._identify_volume(chain, node) for node in nodes),
             addresses=frozenset(node.key.address for node in nodes),

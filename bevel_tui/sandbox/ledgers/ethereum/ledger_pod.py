@@ -18,9 +18,9 @@ def _call(context: PodContext, node: Component, method: str, *params: object) ->
     return reply
 
 
-async def _say(context: PodContext, kind: str, argument: object, text: str) -> None:
+async def _write_answer(context: PodContext, kind: str, argument: object, text: str) -> None:
     parts = [text[start : start + 4000] for start in range(0, len(text), 4000)]
-    await context.tell("\n".join([f"@ {kind} {argument}", *parts, "."]))
+    await context.log_and_flush("\n".join([f"@ {kind} {argument}", *parts, "."]))
 
 
 def _choose_first(context: PodContext, front: Component, newest: int) -> tuple[int, int] | None:
@@ -55,7 +55,7 @@ def _list_texts(context: PodContext, front: Component, number: int) -> Iterator[
     yield "block", text
 
 
-async def tell_ledger(context: PodContext) -> None:
+async def print_ledger(context: PodContext) -> None:
     """Tell heights and blocks until the pod ends, or once."""
     heights: dict[int, str] = {}
     following = int(context.env["NEXT"]) if context.env["NEXT"] else None
@@ -66,9 +66,11 @@ async def tell_ledger(context: PodContext) -> None:
             height = "" if node is None else str(_call(context, node, "eth_blockNumber").get("result") or "")
             if height != heights.get(index):
                 if node is not None and height and not heights.get(index):
-                    await _say(context, "node", index, json.dumps(_call(context, node, context.env["IDENTITY"])))
+                    await _write_answer(
+                        context, "node", index, json.dumps(_call(context, node, context.env["IDENTITY"]))
+                    )
                 heights[index] = height
-                await _say(context, "height", index, height)
+                await _write_answer(context, "height", index, height)
             if height and int(height, 16) > newest:
                 newest, front, front_address = int(height, 16), node, address
         if front is not None:
@@ -78,9 +80,9 @@ async def tell_ledger(context: PodContext) -> None:
                     return
                 following, newest = chosen
             for number in range(following, newest + 1):
-                await _say(context, "front", front_address, "")
+                await _write_answer(context, "front", front_address, "")
                 for kind, text in _list_texts(context, front, number):
-                    await _say(context, kind, number, text)
+                    await _write_answer(context, kind, number, text)
                 following = number + 1
         if context.env["FOLLOW"] != "1":
             return

@@ -4,33 +4,37 @@ from __future__ import annotations
 
 from bevel_tui.sandbox.ledgers.fabric.blocks import COUCHDB_PORT
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
-from bevel_tui.sandbox.workloads.fault import Fault, says
+from bevel_tui.sandbox.workloads.fault import Fault, make_log_fault
 
 FAULTS: tuple[Fault, ...] = (
     Fault(
         "hung-couchdb", "POD-HUNG", "the CouchDB of a Fabric peer hangs", FaultEffect("answer", ports=(COUCHDB_PORT,))
     ),
-    says("ca-missing", "FAB-CA", "a Fabric Job finds no CA certificate", "CA certs not found in Kubernetes secret"),
-    says(
+    make_log_fault(
+        "ca-missing", "FAB-CA", "a Fabric Job finds no CA certificate", "CA certs not found in Kubernetes secret"
+    ),
+    make_log_fault(
         "certificates-late",
         "FAB-CERTS",
         "a Fabric node's certificates never come",
         "Retry attempted 10 times, orderer certificates have not been obtained.",
     ),
-    says("members-missing", "FAB-GENESIS", "the genesis Job lacks a member", "MSP Config absent in Kuberenetes"),
-    says(
+    make_log_fault(
+        "members-missing", "FAB-GENESIS", "the genesis Job lacks a member", "MSP Config absent in Kuberenetes"
+    ),
+    make_log_fault(
         "orderer-unreachable",
         "FAB-ORDERER",
         "an orderer cannot be reached",
         "Error: failed to create deliver client for orderer: orderer client failed to connect to orderer1.org.east.example.com:443: context deadline exceeded",
     ),
-    says(
+    make_log_fault(
         "channel-missing",
         "FAB-BLOCK",
         "a channel's block cannot be fetched",
         "Error: genesis block file not found open allchannel.block: no such file or directory",
     ),
-    says(
+    make_log_fault(
         "policy",
         "FAB-POLICY",
         "a channel's policies refuse an update",

@@ -94,7 +94,7 @@ def _find_peers(world: World, call: _Call, component: Component) -> tuple[dict[s
     for peer, node in blocks.running_nodes(world, blocks.PEER_PORT).items():
         if peer not in call.channel.peers or not can_connect(component.site, node.site):
             continue
-        if world.troubles.is_hung(node.site.name, node.pod, blocks.COUCHDB_PORT):
+        if world.active_faults.is_hung(node.site.name, node.pod, blocks.COUCHDB_PORT):
             continue
         msp, _ = identify_node(world, peer, blocks.PEER_PORT)
         if call.chaincode not in _SYSTEM and (

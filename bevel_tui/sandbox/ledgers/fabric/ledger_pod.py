@@ -19,7 +19,7 @@ from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodCont
 _PAUSE, _PEER_PAUSE, _METRICS_PAUSE = 0.25, 2.0, 5.0
 
 
-async def play(context: PodContext) -> None:
+async def simulate(context: PodContext) -> None:
     """Print the same lines as the script: one that follows channels, or one that searches `args`."""
     searched = context.pod["spec"]["containers"][0].get("args") or ()
     if searched:
@@ -65,7 +65,7 @@ async def _ask_peers(context: PodContext, name: str) -> _Answer | None:
         try:
             return await _read_height(context, name, address)
         except ContainerFailed as error:
-            await context.tell(json.dumps({"channel": name, "node": address, "problem": error.message}))
+            await context.log_and_flush(json.dumps({"channel": name, "node": address, "problem": error.message}))
     return None
 
 
@@ -87,7 +87,7 @@ async def _follow_channel(context: PodContext, name: str, first: str) -> None:
 
 async def _print_blocks(context: PodContext, name: str, first: str) -> None:
     answer = await _await_peer(context, name)
-    await _tell_height(context, name, answer)
+    await _write_height(context, name, answer)
     newest, number = answer.height - 1, int(first)
     if number < 0:
         number = max(0, answer.height + number)
@@ -96,7 +96,7 @@ async def _print_blocks(context: PodContext, name: str, first: str) -> None:
             number = next((i for i, time in enumerate(times) if time >= since), answer.height)
     while True:
         while number < answer.height:
-            await context.tell(print_block(name, answer.channel, number, answer.node))
+            await context.log_and_flush(print_block(name, answer.channel, number, answer.node))
             number += 1
         if not context.env["FOLLOW"] and number > newest:
             return
@@ -108,8 +108,8 @@ async def _print_blocks(context: PodContext, name: str, first: str) -> None:
         answer = await _await_peer(context, name)
 
 
-async def _tell_height(context: PodContext, name: str, answer: _Answer) -> None:
-    await context.tell(json.dumps({"channel": name, "node": answer.node, "height": answer.height}))
+async def _write_height(context: PodContext, name: str, answer: _Answer) -> None:
+    await context.log_and_flush(json.dumps({"channel": name, "node": answer.node, "height": answer.height}))
 
 
 def _read_transaction(name: str, channel: SimulatedChannel, number: int) -> dict[str, Any]:
@@ -123,16 +123,16 @@ async def _find_block(context: PodContext, searched: str) -> None:
     for name, answer in answers.items():
         if answer is None:
             continue
-        await _tell_height(context, name, answer)
+        await _write_height(context, name, answer)
         for number in range(answer.height):
             names = str(number) if is_number else _read_transaction(name, answer.channel, number)["id"]
             if names == searched:
-                await context.tell(print_block(name, answer.channel, number, answer.node))
+                await context.log_and_flush(print_block(name, answer.channel, number, answer.node))
                 return
     for name, answer in answers.items():
         if answer is not None and len(searched) == 64:
             for number in range(answer.height - 1, max(-1, answer.height - 1 - SEARCHED), -1):
-                await context.tell(print_block(name, answer.channel, number, answer.node))
+                await context.log_and_flush(print_block(name, answer.channel, number, answer.node))
 
 
 async def _print_metrics(context: PodContext) -> None:
@@ -144,7 +144,7 @@ async def _print_metrics(context: PodContext) -> None:
             text = "\n".join(line for line in page.splitlines() if line.startswith(("ledger_blockchain", "consensus_")))
             if last.get(node) != text:
                 last[node] = text
-                await context.tell(json.dumps({"node": node, "metrics": text}))
+                await context.log_and_flush(json.dumps({"node": node, "metrics": text}))
         if not context.env["FOLLOW"]:
             return
         await context.world.clock.sleep(_METRICS_PAUSE)

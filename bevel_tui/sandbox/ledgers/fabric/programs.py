@@ -83,10 +83,10 @@ CONTAINERS = {
     "fabric-chaincode-commit": chaincode.commit,
     "fabric-chaincode-invoke": chaincode.invoke,
     # Jobs of bevel-tui, by their role
-    "role renewal": renewal.play,
+    "role renewal": renewal.simulate,
     "role channel-certificates": renewal.change_channels,
     "role fabric-certificates": ca_database.list_certificates,
     "role revocation": ca_database.revoke_certificates,
-    "role fabric-transaction": transaction.play,
-    "role fabric-ledger": ledger_pod.play,
+    "role fabric-transaction": transaction.simulate,
+    "role fabric-ledger": ledger_pod.simulate,
 }

@@ -25,7 +25,7 @@ from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodCont
 from bevel_tui.sandbox.workloads.shared_state import Component
 
 
-async def play(context: PodContext) -> None:
+async def simulate(context: PodContext) -> None:
     """Run all tasks in the container's arguments, in order."""
     for task in context.pod["spec"]["containers"][0].get("args") or ():
         kind, *arguments = str(task).split(" ")

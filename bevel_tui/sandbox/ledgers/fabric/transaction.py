@@ -14,7 +14,7 @@ from bevel_tui.sandbox.ledgers.fabric.written_blocks import identify_node, write
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
 
 
-async def play(context: PodContext) -> None:
+async def simulate(context: PodContext) -> None:
     """Print the same lines as the script."""
     name, channel_name = context.env["CHAINCODE"], context.env["CHANNEL"]
     try:

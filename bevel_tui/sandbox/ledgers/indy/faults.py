@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from bevel_tui.sandbox.workloads.fault import Fault, says
+from bevel_tui.sandbox.workloads.fault import Fault, make_log_fault
 
 FAULTS: tuple[Fault, ...] = (
-    says("pool-unreachable", "INDY-POOL", "the Indy pool cannot be reached", "indy.error.PoolLedgerTimeout"),
-    says("genesis-left", "INDY-LEFT", "an earlier Indy genesis is there", 'Error from server (AlreadyExists): configmaps "dtg" already exists'),
+    make_log_fault("pool-unreachable", "INDY-POOL", "the Indy pool cannot be reached", "indy.error.PoolLedgerTimeout"),
+    make_log_fault("genesis-left", "INDY-LEFT", "an earlier Indy genesis is there", 'Error from server (AlreadyExists): configmaps "dtg" already exists'),
 )  # fmt: skip

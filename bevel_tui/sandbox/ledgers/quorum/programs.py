@@ -245,7 +245,7 @@ async def start(context: PodContext) -> None:
 #: by the names in the charts' tables of pods
 CONTAINERS = {
     **programs.CONTAINERS,
-    f"role {ledger_script.ROLE}": ledger_pod.tell_ledger,
+    f"role {ledger_script.ROLE}": ledger_pod.print_ledger,
     "quorum-genesis-cleanup": jobs.delete_named_objects,
     "quorum-genesis": genesis,
     "quorum-node-keys": node_keys,

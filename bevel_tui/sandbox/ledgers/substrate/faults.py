@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from bevel_tui.sandbox.workloads.fault import Fault, says
+from bevel_tui.sandbox.workloads.fault import Fault, make_log_fault
 
 FAULTS: tuple[Fault, ...] = (
-    says("keys-missing", "SUB-KEYS", "a Substrate node has no keys", "Failed to insert key aura into Keystore."),
+    make_log_fault("keys-missing", "SUB-KEYS", "a Substrate node has no keys", "Failed to insert key aura into Keystore."),
 )  # fmt: skip

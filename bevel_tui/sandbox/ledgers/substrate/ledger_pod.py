@@ -51,7 +51,7 @@ def _choose_first(context: PodContext, front: State) -> tuple[int, int] | None:
     return max(newest + 1 - int(context.env["BLOCKS"]), 0), newest
 
 
-async def tell_ledger(context: PodContext) -> None:
+async def print_ledger(context: PodContext) -> None:
     """Tell heights and blocks until the pod ends, or once."""
     heights: dict[int, int | None] = {}
     following = int(context.env["NEXT"]) if context.env["NEXT"] else None
@@ -61,7 +61,7 @@ async def tell_ledger(context: PodContext) -> None:
             height = None if node_state is None else node_state.finalized
             if index not in heights or heights[index] != height:
                 heights[index] = height
-                await context.tell(f"@ height {index}\n{'' if height is None else hex(height)}\n.")
+                await context.log_and_flush(f"@ height {index}\n{'' if height is None else hex(height)}\n.")
         front = max((s for s in states if s is not None), key=lambda s: s.finalized, default=None)
         if front is not None:
             newest = front.finalized
@@ -71,7 +71,9 @@ async def tell_ledger(context: PodContext) -> None:
                     return
                 following, newest = chosen
             for number in range(following, newest + 1):
-                await context.tell(f"@ block {_hash_block(front, number)}\n{_describe_block(front, number)}\n.")
+                await context.log_and_flush(
+                    f"@ block {_hash_block(front, number)}\n{_describe_block(front, number)}\n."
+                )
                 following = number + 1
         if context.env["FOLLOW"] != "1":
             return

@@ -24,7 +24,7 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledgers.common import jobs
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
 from bevel_tui.sandbox.ledgers.substrate.chain import GENESIS, KEYS_KEY
-from bevel_tui.sandbox.ledgers.substrate.ledger_pod import tell_ledger
+from bevel_tui.sandbox.ledgers.substrate.ledger_pod import print_ledger
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
 
@@ -344,7 +344,7 @@ def node_keys(*, member: bool) -> dict[str, Any]:
 
 #: by the names in the charts' tables of pods
 CONTAINERS = {
-    f"role {ROLE}": tell_ledger,
+    f"role {ROLE}": print_ledger,
     "substrate-cleanup": jobs.delete_named_objects,
     "substrate-keys": keys,
     "substrate-genesis": genesis,

@@ -21,7 +21,7 @@ from bevel_tui.network.load import load, parse
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump
 from bevel_tui.operations.export.files import ExportTarget, render_texts, write_export
-from bevel_tui.operations.export.releases import FILL_IN, Work, release_folder
+from bevel_tui.operations.export.releases import FILL_IN, ExportPlan, release_folder
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from tests.operations.export.helmfile import binary
@@ -73,7 +73,7 @@ def test_helmfile_brings_it_about(clusters: Path, tmp_path: Path) -> None:
         pytest.skip(str(missing))
     wanted = network()
     plan = build(wanted)
-    work = Work(wanted, plan)
+    work = ExportPlan(wanted, plan)
     charts = ReleaseCharts(manifests=manifests, simulated=dict.fromkeys(work.clusters(), True))
     trees = {f"charts/{release_folder(s)}": asyncio.run(charts.tree(s)) for s in work.releases}
     folder = tmp_path / "deploy"
@@ -166,7 +166,7 @@ def test_helmfile_renders_bevels_charts(preset: str, tmp_path: Path) -> None:
         pytest.skip("BEVEL_CHARTS is not set" if not root else f"helmfile is not installed: {binary.HOW}")
     wanted = assume_running(load(preset))  # like `export`; Bevel does not contain the current gateway chart
     trees = asyncio.run(private_charts(wanted, RunOptions(charts=root, gateway_charts=root)))
-    work = Work(wanted, build(wanted))
+    work = ExportPlan(wanted, build(wanted))
     write_export(
         tmp_path / "out",
         render_texts(wanted, build(wanted), ExportTarget("helmfile")),
