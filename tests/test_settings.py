@@ -9,6 +9,7 @@ import pytest
 from bevel_tui import locations, settings
 from bevel_tui.cli import main
 from bevel_tui.cli.common.options import SETTABLE, SettingsDefaults
+from bevel_tui.cli.setup import build_wizard
 from bevel_tui.key_bindings import is_key
 from bevel_tui.records.errors import BevelError, Code
 
@@ -31,6 +32,15 @@ def test_no_file_and_an_empty_one_set_nothing() -> None:
     assert settings.load() == settings.Settings()  # type: ignore[call-arg]
     written("# nothing\n")
     assert settings.load().model_dump(exclude_none=True) == {"keymap": {}}
+
+
+def test_runs_from_screens_use_the_settings(monkeypatch):
+    written("charts: /from-file\ngateway_charts: /gateways\ntimeout: 1h30m\n")
+    monkeypatch.setenv("BEVEL_TUI_CHARTS", "/from-environment")
+    _, setup = build_wizard("chosen", None, 1.0)
+    options = setup.make_options(close=True)
+    assert (options.charts, options.gateway_charts, options.timeout) == ("/from-environment", "/gateways", 5400.0)
+    assert (options.kubeconfig, options.close) == ("chosen", True)
 
 
 def test_what_is_set_is_what_commands_start_from() -> None:

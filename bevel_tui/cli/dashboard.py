@@ -119,8 +119,8 @@ def build_screen(
     `network`: show only this one. `setup`: the state of the wizard, if the dashboard was opened from it.
     """
     from bevel_tui.api.inventory import read_deployed
+    from bevel_tui.cli.common.run_settings import read_run_settings
     from bevel_tui.cli.connect import write_files
-    from bevel_tui.clusters.options import RunOptions
     from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
     from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
     from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
@@ -131,17 +131,19 @@ def build_screen(
     from bevel_tui.views.effects import list_effect_lines
 
     def deploy(app: Any, network: Network, setup: Setup) -> None:
-        options = RunOptions(kubeconfig=kubeconfig, allow_destructive=setup.consent)
+        options = setup.make_options(allow_destructive=setup.consent)
         saved = str(setup.saved) if setup.saved is not None else None
         app.push_screen(DeployScreen(Deployment(network=network, options=options, preset=saved)))
 
     if setup is None:
         file = Path(preset) if preset is not None and Path(preset).is_file() else None
         setup = Setup(hooks=Hooks(deploy=deploy), kubeconfig=kubeconfig, saved=file, recent=RecentPresets())
+        setup.run_settings = {} if rehearsal else read_run_settings()
+    make_options = partial(setup.make_options, kubeconfig=kubeconfig)
 
     def retry(name: str) -> None:
         if (network := source.network(name)) is not None:
-            options = RunOptions(kubeconfig=kubeconfig)
+            options = make_options()
             deployment = Deployment(network=network, options=options, rehearsal=rehearsal, is_stored=True)
             dashboard.app.push_screen(DeployScreen(deployment))
 
@@ -150,7 +152,8 @@ def build_screen(
         deployed = await read_deployed(network, kubeconfig=kubeconfig) if network is not None else None
         if deployed is None:
             return ["None of the reachable clusters stores the preset, so there is nothing to deploy."]
-        return list_effect_lines(await api.preview(deployed, RunOptions(kubeconfig=kubeconfig, journal=False)))
+        result = await api.preview(deployed, make_options(journal=False))
+        return list_effect_lines(result) if result.changes else ["No release would change."]
 
     def watch(network: Network) -> DashboardScreen:
         new_watching = api.watch([network], kubeconfig=kubeconfig, probe=probe)
@@ -170,7 +173,7 @@ def build_screen(
         return [f"{', '.join(names)} in {folder}", *(f"Left out: {reason}" for reason in missing)]
 
     async def test_paths(network: Network) -> list[CheckResult]:
-        options = RunOptions(kubeconfig=kubeconfig, journal=False, vantage="clusters")
+        options = make_options(journal=False, vantage="clusters")
         return [event.result async for event in api.check(network, options) if event.type == "check-done"]
 
     tools = CliCallbacks(

@@ -13,6 +13,7 @@ import click
 
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.options import is_served, shows_screens
+from bevel_tui.cli.common.run_settings import read_run_settings
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:
@@ -104,7 +105,7 @@ def build_wizard(kubeconfig: str | None, output: Path | None, speed: float) -> t
 
         chosen = settings.load()
         appearance = {"theme": chosen.theme, "keymap": chosen.keymap}
-    setup = Setup(hooks=build_hooks(speed), kubeconfig=kubeconfig, output=output, recent=RecentPresets())
+    setup = Setup(build_hooks(speed), kubeconfig, output, RecentPresets(), read_run_settings())
     first = StartScreen(setup, clusters=has_contexts(_find_kubeconfigs(kubeconfig)))
     return BevelApp(first, **appearance), setup
 
@@ -147,7 +148,6 @@ def build_hooks(speed: float) -> Hooks:
         return await start(contexts, speed=speed)
 
     def deploy(app: Any, network: Network, setup: Setup) -> None:
-        from bevel_tui.clusters.options import RunOptions
         from bevel_tui.ui.deployment.run_screen import DeployScreen
         from bevel_tui.ui.deployment.session import Deployment
 
@@ -175,7 +175,7 @@ def build_hooks(speed: float) -> Hooks:
         run = Deployment(
             start_clusters=start_local if setup.is_local else None,
             network=setup.aim(network),
-            options=RunOptions(kubeconfig=setup.kubeconfig, allow_destructive=setup.consent),
+            options=setup.make_options(allow_destructive=setup.consent),
             preset=str(setup.saved) if setup.saved is not None else None,
             rehearsal=rehearsal,
             practise=practise if rehearsal else None,
@@ -220,7 +220,7 @@ def ask_questions(*, kubeconfig: str | None = None, output: Path | None = None, 
     from bevel_tui.ui.wizard.recent_presets import RecentPresets
     from bevel_tui.ui.wizard.session import Setup
 
-    setup: Setup = Setup(kubeconfig=kubeconfig, output=output, recent=RecentPresets())
+    setup: Setup = Setup(kubeconfig=kubeconfig, output=output, recent=RecentPresets(), run_settings=read_run_settings())
     prompts = TerminalPrompts()
     if shows_screens():
         from bevel_tui.ui.wizard.menu_prompts import MenuPrompts
@@ -237,9 +237,9 @@ def ask_questions(*, kubeconfig: str | None = None, output: Path | None = None, 
         sandbox=outcome.sandbox,
         local=setup.is_local,
         kubeconfig=setup.kubeconfig,
-        charts=None,
-        gateway_charts=None,
-        timeout=None,
+        charts=setup.run_settings.get("charts"),
+        gateway_charts=setup.run_settings.get("gateway_charts"),
+        timeout=setup.run_settings.get("timeout"),
         allow_destructive=(),
         forget_clusters=(),
         corrections=False,

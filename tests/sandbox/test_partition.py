@@ -98,6 +98,8 @@ async def test_a_deployment_ends_grown_round_timeouts(tmp_path):
     async with deploy_and_watch(network, tmp_path) as (world, watching, options):
         await activate_fault(world, {}, "late-rounds:*validator-[12]-0")
         await wait_for_health(watching, lambda health: health.has_grown_rounds)
-        assert [root.code for root in api.diagnose(watching.now()).roots] == ["LEDGER-ROUNDS"]
+        (root,) = api.diagnose(watching.now()).roots
+        assert root.code == "LEDGER-ROUNDS"
+        assert "restarts all validators" in api.actions(watching.now(), root)[0].effect
         events = [event async for event in api.deploy(network, options)]
         assert (events[-1].outcome, find_line(events).facts["answer"]) == ("ok", "yes")

@@ -6,6 +6,7 @@ from typing import Any
 
 from bevel_tui.clusters.kube.job_copies import CONTROLLER_LABELS
 from bevel_tui.diagnosis.finding import bevel_tui_command
+from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.relations.node_losses import judge_restart
 from bevel_tui.plan.running.release_records import SECRET_PREFIX
 from bevel_tui.platforms.common.step_ids import release_id
@@ -151,7 +152,7 @@ def offer_deployment(snapshot: Snapshot, cluster: str, namespace: str | None, ku
         Action(
             kind="retry-release",
             title=f"Deploy network {network.name} again?",
-            effect=_describe_deployment(network.name),
+            effect=_describe_deployment(snapshot, network.name),
             command=_Tools(network.clusters[cluster], kubeconfig, kubeconfig).ours("deploy", network.name),
             cluster=cluster,
             context=network.clusters[cluster],
@@ -162,12 +163,15 @@ def offer_deployment(snapshot: Snapshot, cluster: str, namespace: str | None, ku
     ]
 
 
-def _describe_deployment(network: str) -> str:
-    return (
+def _describe_deployment(snapshot: Snapshot, network: str) -> str:
+    text = (
         f"bevel-tui deploys network {network} again with the preset that its clusters store. Edits of your file are not "
         "applied. The run installs every release that is missing, damaged or differs from that preset, so it also "
         "finishes an interrupted change. Ledger data and keys stay."
     )
+    if any(facts.name == network and judge_health(snapshot, facts).has_grown_rounds for facts in snapshot.networks):
+        text += " The run restarts all validators together, because their round timeouts have grown."
+    return text
 
 
 def _release_actions(
@@ -190,7 +194,7 @@ def _release_actions(
             Action(
                 kind="retry-release",
                 title=f"Reinstall release {release_state.name}?",
-                effect=_describe_deployment(network),
+                effect=_describe_deployment(snapshot, network),
                 command=tools.ours("deploy", network),
                 name=release_state.name,
                 network=network,

@@ -299,7 +299,7 @@ class NetworkActions:
 
         def answered(answer: str | None) -> None:
             if answer == "close":
-                options = api.RunOptions(kubeconfig=self._setup.kubeconfig, close=True)
+                options = self._setup.make_options(close=True)
                 self._app.push_screen(DeployScreen(Deployment(network=self._network, options=options, is_stored=True)))
 
         text = (
@@ -329,7 +329,7 @@ class NetworkActions:
         )
         command = self._write_command("destroy", *(["--purge-data"] if purges else []))
         text = f"All nodes of {name} are removed from {self._describe_places()}. {effect}\n\nAs a command: {command}"
-        options = api.RunOptions(kubeconfig=self._setup.kubeconfig, purge_data=purges)
+        options = self._setup.make_options(purge_data=purges)
 
         def start(answers: list[str] | None) -> None:
             if answers is not None:
@@ -364,7 +364,7 @@ class NetworkActions:
             self._app.notify("The clusters store only the first preset. Add later changes to it.", severity="warning")
             self.edit()
             return
-        options = api.RunOptions(kubeconfig=self._setup.kubeconfig)
+        options = self._setup.make_options()
         self._app.push_screen(DeployScreen(Deployment(network=deployed, options=options)))
 
 

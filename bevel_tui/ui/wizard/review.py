@@ -200,7 +200,7 @@ class ReviewScreen(StepScreen):
         result: PresetComparison | BevelError
         try:
             await asyncio.to_thread(api.prepare)
-            preview = await api.preview(target, api.RunOptions(kubeconfig=kubeconfig, journal=False))
+            preview = await api.preview(target, self.setup.make_options(journal=False))
         except BevelError as error:
             result = error
         else:

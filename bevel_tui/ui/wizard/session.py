@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
@@ -11,6 +11,7 @@ from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.wizard.recent_presets import RecentPresets
 
 if TYPE_CHECKING:
+    from bevel_tui.clusters.options import RunOptions
     from bevel_tui.network.model import Network
     from bevel_tui.network.wizard.answers import Draft
     from bevel_tui.records.survey import SurveyRow
@@ -54,6 +55,8 @@ class Setup:
     kubeconfig: str | None = None
     output: Path | None = None
     recent: RecentPresets | None = None
+    #: the fields of `RunOptions` that the user has set for all runs
+    run_settings: Mapping[str, Any] = field(default_factory=dict)
     rows: dict[str, SurveyRow] = field(default_factory=dict)
     saved: Path | None = None
     #: whether the wizard has written the preset since it was opened
@@ -78,6 +81,12 @@ class Setup:
 
             self._draft = Draft()
         return self._draft
+
+    def make_options(self, **fields: Any) -> RunOptions:
+        """The options of a run: the user's settings and kubeconfig, and these fields."""
+        from bevel_tui.clusters.options import RunOptions
+
+        return RunOptions(**{"kubeconfig": self.kubeconfig, **self.run_settings, **fields})
 
     def begin(self, network: Network | None = None, saved: Path | None = None) -> None:
         """Start with the answers of a Network, or with none. `saved` is its file. Raises BevelError if that is invalid."""
