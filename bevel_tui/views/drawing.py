@@ -1,6 +1,6 @@
 """The drawing of a network: clusters as boxes with their organizations, nodes and gateway, and the links between them.
 
-The wizard, a run, the dashboard and the report describe their network as a `Drawing` (`drawing_sources`), and all use this
+The wizard, a run, the dashboard and the report describe their network as a `Drawing` (`network_drawings`), and all use this
 one layout. It takes the most detailed form that fits the canvas. Signs repeat the meaning of every colour.
 """
 

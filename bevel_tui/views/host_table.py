@@ -310,8 +310,7 @@ def _list_further_targets(first: CheckResult, others: Iterable[CheckResult]) -> 
     targets = []
     for check in others:
         host, port = split_target(check.target)
-        is_named = any(host == known and (port == its or None in (port, its)) for known, its in named)
-        if not is_named and check.target not in first.summary.replace(",", " ").split():
+        if not any(host == known and (port == its or None in (port, its)) for known, its in named):
             named.append((host, port))
             targets.append(check.target)
     return targets

@@ -131,6 +131,6 @@ def test_a_problem_names_each_further_target_once(other, further):
 
 
 def test_a_target_in_the_cause_is_not_repeated():
-    cause = {"summary": f"{A} is an alias of {B}"}
-    checks = [check("protocol", target, "failed").model_copy(update=cause) for target in (A, B, "c.test")]
+    cause = {"summary": f"{A} has no record"}
+    checks = [check("protocol", target, "failed").model_copy(update=cause) for target in (A, f"{A}:443", "c.test")]
     assert [problem.details for problem in list_check_problems(checks)] == [("also affects c.test",)]
