@@ -23,7 +23,7 @@ class ServedPort:
     """
 
     port: int
-    #: "tcp", "tls", "grpc", "zmq", "http", or a protocol of the platform's `simulated.services`
+    #: "tcp", "tls", "grpc", "zmq", "http", or a protocol in `sandbox/ledgers/LEDGER/services.py`
     protocol: str
     tls: tuple[str, str, str] | None = None
     #: nominal seconds after the pod is ready until the port accepts connections (charts without readiness probes)
@@ -64,7 +64,7 @@ class Behaviour:
 
     Kubernetes starts a pod only when its ServiceAccount, mounted ConfigMaps, Secrets and claims exist, so these are
     not repeated here. `workload` and `container` are regular expressions for complete names; the simulation can use
-    the groups of `workload`. `program` is the name of a function in the platform's `simulated.programs`. It reads the
+    the groups of `workload`. `program` is the name of a function in `sandbox/ledgers/LEDGER/programs.py`. It reads the
     rendered pod spec and the cluster, writes the same objects as the real container, and fails with the real
     container's message if an input is missing. None: the container only runs.
     """

@@ -1,4 +1,4 @@
-"""Helm's output for planned releases: from Bevel's charts one by one, from stand-in charts all at once."""
+"""Helm's output for planned releases: from Bevel's charts one by one, from placeholder charts all at once."""
 
 from __future__ import annotations
 

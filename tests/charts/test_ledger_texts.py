@@ -1,7 +1,7 @@
 """The texts that ledger programs read, as Helm renders them from every release of every shipped preset.
 
 Configuration files, genesis, scripts, commands and environment: no number with an exponent, no lost quote, each file
-parses, each number lies in the range that the program documents (`ledger_ranges`). Stand-in charts need nothing but
+parses, each number lies in the range that the program documents (`ledger_ranges`). Placeholder charts need nothing but
 Helm; with BEVEL_CHARTS the same checks read what Bevel's own charts render.
 """
 
@@ -39,7 +39,7 @@ class Text:
     places: tuple[str, ...]
 
 
-@pytest.fixture(scope="module", params=["stand-ins", pytest.param("bevel", marks=pytest.mark.bevel_charts)])
+@pytest.fixture(scope="module", params=["placeholders", pytest.param("bevel", marks=pytest.mark.bevel_charts)])
 def texts(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> list[Text]:
     """All texts, each once."""
     folder = tmp_path_factory.mktemp("rendered")
@@ -53,7 +53,7 @@ def texts(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFacto
         for step in build(load(name)).steps
         if isinstance(step, ReleaseStep) and step.origin == "ledger"
     }
-    if request.param == "stand-ins":
+    if request.param == "placeholders":
         rendered = from_placeholders(helm, list(steps.values()), folder)
     elif "BEVEL_CHARTS" in os.environ:
         rendered = from_bevels_charts(helm, Path(os.environ["BEVEL_CHARTS"]), list(steps.values()), folder)

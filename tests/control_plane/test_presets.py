@@ -1,6 +1,6 @@
 """Shipped presets deploy on real control planes: strict validation, real RBAC, real controllers, real Helm.
 
-Only nodes, kubelets, gateways and DNS are played. With stand-in charts, each platform over two clusters and every other
+Only nodes, kubelets, gateways and DNS are played. With placeholder charts, each platform over two clusters and every other
 preset whose objects have fields of their own; with Bevel's charts, where BEVEL_CHARTS is set, every preset.
 tests/sandbox/test_whole.py deploys all of them on simulated clusters.
 """
@@ -26,7 +26,7 @@ from tests.control_plane.playing import Player
 
 ROOT = Path(__file__).parents[2]
 PRESETS = sorted(path.stem for path in (ROOT / "presets").glob("*.yaml"))
-#: presets that are deployed with stand-in charts
+#: presets that are deployed with placeholder charts
 CHOSEN = (
     "besu-consortium",
     "besu-haproxy",

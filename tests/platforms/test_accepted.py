@@ -1,4 +1,4 @@
-"""A real API server accepts every sketch, with strict field validation (stand-ins are installed into real ones too)."""
+"""A real API server accepts every expected object, with strict field validation."""
 
 from __future__ import annotations
 

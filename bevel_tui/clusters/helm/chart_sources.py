@@ -39,7 +39,7 @@ from bevel_tui.records.preset_problem import printable
 T = TypeVar("T")
 
 #: source of a release's chart: a named source, charts that bevel-tui generates, or the default source
-Choice = ChartSource | Literal["stand-in", "public"]
+Choice = ChartSource | Literal["placeholder", "public"]
 
 
 class ChartLocation(Protocol):
@@ -92,7 +92,7 @@ def choose(*, override: ChartSource | None, preset: ChartSource | None, simulate
 
     The default for a simulated cluster is a placeholder. Otherwise it is Bevel's release, or the makers of a gateway.
     """
-    return override or preset or ("stand-in" if simulated else "public")
+    return override or preset or ("placeholder" if simulated else "public")
 
 
 def find_gateway_source(name: str) -> ChartSource | None:

@@ -70,7 +70,7 @@ class ReleaseCharts:
             step.origin != "ledger"
             or self._placeholders
             or self._keeps_placeholders
-            or self._choose(step) != "stand-in"
+            or self._choose(step) != "placeholder"
         ):
             return False
         return step.chart in bevel_release.load_release().charts and self._locator.bevel.is_cached()
@@ -83,10 +83,10 @@ class ReleaseCharts:
         """Return the chart of a release. Raises BevelError: CHART_MISSING, CHART_DIFFERS, STAND_IN_REFUSED."""
         if step.origin == "own":
             return chart_of(step.chart, step.chart_version, self._manifests(step), origin="own")
-        choice: Choice = "stand-in" if self._placeholders else self._choose(step)
+        choice: Choice = "placeholder" if self._placeholders else self._choose(step)
         if self.uses_cache(step):
             choice = "public"
-        if choice != "stand-in":
+        if choice != "placeholder":
             return await self._locator.find(step.chart, step.chart_version, choice)
         if not self._simulated.get(step.cluster, False):
             raise BevelError(

@@ -123,11 +123,7 @@ async def _read_cluster(
         managed = frozenset(str(labels[NETWORK]) for secret in secrets if NETWORK in (labels := get_labels(secret)))
         theirs = [s for s in secrets if NETWORK not in get_labels(s)]
         decoded = await asyncio.to_thread(lambda: [(secret, running(secret)) for secret in theirs])
-        decoded = [
-            secret_and_release
-            for secret_and_release in decoded
-            if not namespaces or secret_and_release[1].namespace in namespaces
-        ]
+        decoded = [(secret, one) for secret, one in decoded if not namespaces or one.namespace in namespaces]
         releases = [release for _, release in decoded]
         charts = {chart: name for name, record in PLATFORMS.items() for chart in record.planner().behaviours}
         incomplete: dict[str, str] = {}
@@ -135,14 +131,14 @@ async def _read_cluster(
             status = secret["metadata"]["labels"]["status"]
             if status == "deployed" or installed.chart not in charts:
                 continue
-            key = f"{context}/{installed.namespace}/{installed.name}"
             if await _is_in_cluster(client, secret):
-                incomplete[key] = (
-                    f"has the status {status} in Helm, but its objects exist; bevel-tui treats it as installed"
-                )
+                consequence = ", but its objects exist; bevel-tui treats it as installed"
             else:
-                incomplete[key] = f"has the status {status} in Helm and has no objects; bevel-tui ignores it"
+                consequence = " and has no objects; bevel-tui ignores it"
                 releases.remove(installed)
+            incomplete[f"{context}/{installed.namespace}/{installed.name}"] = (
+                f"has the status {status} in Helm{consequence}"
+            )
         files: dict[str, Sequence[str]] = {}
         for application in applied:
             release = application_release(application)
@@ -150,24 +146,9 @@ async def _read_cluster(
                 releases.append(await _with_tags(client, release, platform(charts[release.chart]).adoption()))
                 if values_files(application):
                     files[f"{context}/{release.namespace}/{release.name}"] = values_files(application)
-        places: dict[str, list[AdoptedNamespace]] = {}
-        for namespace in sorted({r.namespace for r in releases if r.chart in charts}):
-            namespace_releases = [r for r in releases if r.namespace == namespace]
-            kind = next(charts[r.chart] for r in namespace_releases if r.chart in charts)
-            maps = await client.list("v1", "ConfigMap", namespace)
-            places.setdefault(kind, []).append(
-                AdoptedNamespace(
-                    cluster=context,
-                    namespace=namespace,
-                    releases=sorted(
-                        map(_convert_release, namespace_releases), key=lambda release: natural_key(release.name)
-                    ),
-                    config_maps={config_map["metadata"]["name"]: config_map.get("data") or {} for config_map in maps},
-                )
-            )
         return ClusterContents(
             context=context,
-            places=places,
+            places=await _group_by_namespace(context, client, releases, charts),
             gateways=await _find_gateways(client),
             managed=managed,
             values_files=files,
@@ -183,6 +164,26 @@ async def _read_cluster(
         raise cluster_error(client, error) from None
     except ValueError as error:
         raise cluster_error(client, ApiError(200, "Unreadable", str(error))) from None
+
+
+async def _group_by_namespace(
+    context: str, client: ClusterClient, releases: Sequence[RevisionValues], charts: Mapping[str, str]
+) -> dict[str, list[AdoptedNamespace]]:
+    """The namespaces that have a ledger's releases, by platform. `charts` has the platform of each chart."""
+    places: dict[str, list[AdoptedNamespace]] = {}
+    for namespace in sorted({release.namespace for release in releases if release.chart in charts}):
+        own_releases = [release for release in releases if release.namespace == namespace]
+        platform_name = next(charts[release.chart] for release in own_releases if release.chart in charts)
+        config_maps = await client.list("v1", "ConfigMap", namespace)
+        places.setdefault(platform_name, []).append(
+            AdoptedNamespace(
+                cluster=context,
+                namespace=namespace,
+                releases=sorted(map(_convert_release, own_releases), key=lambda release: natural_key(release.name)),
+                config_maps={each["metadata"]["name"]: each.get("data") or {} for each in config_maps},
+            )
+        )
+    return places
 
 
 async def _record_namespaces(client: ClusterClient, namespaces: Sequence[str]) -> list[str]:

@@ -11,7 +11,7 @@ prints, and says how it went:
         ...
 
 It runs once per `bevel-tui check --transaction` and once after the first deployment of a network. In the sandbox the
-container does what the platform's `simulated.programs.CONTAINERS["role <role>"]` does.
+container does what `CONTAINERS["role <role>"]` in `sandbox/ledgers/LEDGER/programs.py` does.
 """
 
 from __future__ import annotations

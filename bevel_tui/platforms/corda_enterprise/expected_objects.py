@@ -1,4 +1,4 @@
-"""Reduced manifests of Corda Enterprise's charts for first releases and nodes. `cenm_charts` has those of CENM."""
+"""Reduced manifests of Corda Enterprise's charts for first releases and nodes. `expected_cenm_objects` has those of CENM."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The lifecycle of a container: pull, configuration, start, and then a player's work or a running server."""
+"""The lifecycle of a container: pull, configuration, start, and then a simulated program or a running server."""
 
 from __future__ import annotations
 

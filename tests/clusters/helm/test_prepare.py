@@ -1,4 +1,4 @@
-"""Private copies, stand-ins, and which chart a release gets."""
+"""Private copies, placeholder charts, and which chart a release gets."""
 
 from __future__ import annotations
 

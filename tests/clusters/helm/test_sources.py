@@ -83,7 +83,7 @@ def test_precedence() -> None:
     line, preset = ChartSource(path="/line"), ChartSource(path="/preset")
     assert choose(override=line, preset=preset, simulated=True) is line
     assert choose(override=None, preset=preset, simulated=True) is preset
-    assert choose(override=None, preset=None, simulated=True) == "stand-in"
+    assert choose(override=None, preset=None, simulated=True) == "placeholder"
     assert choose(override=None, preset=None, simulated=False) == "public"
 
 

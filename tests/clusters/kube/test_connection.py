@@ -24,9 +24,9 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
 from bevel_tui.clusters.helm.download import get
+from bevel_tui.clusters.helm.temporary_kubeconfig import render_kubeconfig
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.kube.contexts import read
-from bevel_tui.clusters.kube.single_context import render_kubeconfig
 from tests.tools import binaries
 
 

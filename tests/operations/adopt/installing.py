@@ -1,6 +1,6 @@
 """Networks as people install them without this program: `helm install` with the commands and values of the charts' READMEs.
 
-The charts are Bevel's own where BEVEL_CHARTS names them, else stand-ins that render the same objects, reduced.
+The charts are Bevel's own where BEVEL_CHARTS names them, else placeholder charts that render the same objects, reduced.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ from tests.sandbox.conftest import Box, running
 
 WORKLOADS = (("batch/v1", "Job"), ("apps/v1", "StatefulSet"), ("apps/v1", "Deployment"))
 
-#: defaults that stand-ins do not have, and Helm records of a real chart [values.yaml]
+#: defaults that placeholder charts do not have, and Helm records of a real chart [values.yaml]
 DEFAULTS: dict[str, dict[str, Any]] = {
     "besu-node": {"image": {"besu": {"tag": "23.10.2"}}},
     "quorum-node": {"image": {"quorum": {"tag": "latest"}}},

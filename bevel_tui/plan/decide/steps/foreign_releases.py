@@ -176,7 +176,7 @@ def _find_existing_objects(observed: RunningCluster, step: ReleaseStep) -> list[
         try:
             return observed.get(ref)
         except BevelError as error:
-            if error.code is Code.ACCESS_DENIED:  # `rights.review_permissions` lists all missing permissions later
+            if error.code is Code.ACCESS_DENIED:  # `judge_permissions` lists all missing permissions later
                 return None
             raise
 

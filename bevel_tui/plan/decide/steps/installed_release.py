@@ -11,17 +11,26 @@ from dataclasses import dataclass
 
 from bevel_tui.plan.corrections import list_missing_corrections, take_back_corrections, takes_corrections
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.steps.former_repository import find_installed_form
-from bevel_tui.plan.decide.steps.recorded_values import find_difference, has_unfinished_job
+from bevel_tui.plan.decide.steps.recorded_values import (
+    find_difference,
+    has_unfinished_job,
+    has_values,
+    list_chart_files,
+    read_release,
+)
 from bevel_tui.plan.decide.steps.release_digests import expected_digest, release_digest
 from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.plan.running.step_questions import (
+    ChartFiles,
+    ChartPin,
+    GivenSecrets,
     PatchedDigest,
     UncorrectedChart,
 )
 from bevel_tui.records.located_chart import LocatedChart
+from bevel_tui.records.objects import get_metadata
 from bevel_tui.records.release_revision import Record
-from bevel_tui.records.steps import Correction, ReleaseStep
+from bevel_tui.records.steps import Correction, EarlierForm, ReleaseStep
 
 #: for a change of a patch or a script that no revision describes
 REVISED_CHART = Correction("revised-chart", "This version of bevel-tui has other templates or scripts for the release.")
@@ -85,7 +94,7 @@ def _find_expected_digest(
         return digest, ""
     if difference != "other" or _is_permanent(proposal, step, installed):
         return installed.digest, ""
-    if not defect and (form := find_installed_form(proposal, cluster, step, installed, located, files)):
+    if not defect and (form := _find_repository_form(proposal, cluster, step, installed, located, files)):
         return (digest, form.correction) if form.correction else (installed.digest, "")
     return digest, defect
 
@@ -106,3 +115,36 @@ def _is_revised(
     return installed.patched_digest is not None and installed.patched_digest != proposal.running.answer(
         PatchedDigest(step.id, step)
     )
+
+
+def _find_repository_form(
+    proposal: Proposal,
+    cluster: RunningCluster,
+    step: ReleaseStep,
+    record: Record,
+    located: LocatedChart,
+    followed: Mapping[str, bytes],
+) -> EarlierForm | None:
+    """Return the form of `step` that an earlier version installed from Bevel's Helm repository, or None. Raises BevelError.
+
+    The digest of such a release covers a packaged chart, which has the time of its packaging in a lock file. That digest
+    cannot be computed again. Helm's record is compared instead: the values, the followed files, and the templates, which
+    show the patches. The record has no subcharts, so this comparison is only for records without the label `CHART`.
+    """
+    pin = None if record.has_chart_label else proposal.running.answer(ChartPin(step.chart))
+    if pin is None or pin.digest != located.digest:
+        return None
+    release = read_release(cluster, step, record)
+    if release is None:
+        return None
+    chart, installed = release.get("chart") or {}, list_chart_files(release)
+    if get_metadata(chart).get("version") != pin.version or not followed.items() <= installed.items():
+        return None
+    for form in (EarlierForm(step.values, step.patches), *step.earlier):
+        if not has_values(release.get("config"), proposal.running.answer(GivenSecrets()).fill(form.values)):
+            continue
+        planned = proposal.running.answer(ChartFiles(step.id, tuple(form.patches), step))
+        templates = {path for path in (*planned, *installed) if path.startswith("templates/")}
+        if all(planned.get(path) == installed.get(path) for path in templates.difference(pin.changed_templates)):
+            return form
+    return None

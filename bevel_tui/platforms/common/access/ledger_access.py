@@ -14,8 +14,8 @@ What only a pod can read is printed by a script, one JSON line for each block, a
             yield parse_block(line)
 
 The pod is deleted when the generator is closed, and by the cluster after `PodCommand.seconds`. When the lines end, the
-reader starts another pod from the next block. In the sandbox the container does what the platform's
-`simulated.programs.CONTAINERS["role <role>"]` does.
+reader starts another pod from the next block. In the sandbox the container does what
+`CONTAINERS["role <role>"]` in `sandbox/ledgers/LEDGER/programs.py` does.
 """
 
 from __future__ import annotations

@@ -70,7 +70,7 @@ def charts(
 ) -> dict[str, ChartBehaviour]:
     """The tables of the genesis and node charts of `name` (besu, quorum).
 
-    The players of Jobs are called ``<name>-genesis``, ``-node-keys``, ``-node-cleanup``, ``-genesis-cleanup``.
+    The programs of Jobs are called ``<name>-genesis``, ``-node-keys``, ``-node-cleanup``, ``-genesis-cleanup``.
     `container` is the pattern for the node's container, and `node_program` simulates its start. `further` are
     containers that only this platform's charts have.
     """

@@ -67,20 +67,10 @@ def parse_transaction(
         details["method"] = method
     if arguments:
         details["arguments"] = arguments
-    if receipt is not None:
-        if receipt.get("contractAddress"):
-            details["new contract"] = str(receipt["contractAddress"])
-        details["gas used"] = f"{parse_quantity(receipt['gasUsed'])} of {parse_quantity(transaction['gas'])}"
-        events = tuple(
-            f"{known.find_name(log['address']) or log['address']}: {known.describe_event(log['address'], log['topics'], str(log.get('data') or ''))}"
-            for log in receipt.get("logs") or ()
-        )
-        if events:
-            details["events"] = events
-        if receipt.get("revertReason"):
-            details["revert reason"] = known.find_abi(receiver).describe_revert(str(receipt["revertReason"]))
-    else:
+    if receipt is None:
         details["gas"] = str(parse_quantity(transaction["gas"]))
+    else:
+        details |= _describe_receipt(transaction, receipt, known)
     details["gas price"] = f"{parse_quantity(transaction.get('gasPrice') or '0x0')} wei"
     details["nonce"] = str(parse_quantity(transaction.get("nonce") or "0x0"))
     if len(data) > 2 and not is_private:
@@ -94,6 +84,27 @@ def parse_transaction(
         status="" if not status else "succeeded" if parse_quantity(status) == 1 else "reverted",
         details=details,
     )
+
+
+def _describe_receipt(
+    transaction: Mapping[str, Any], receipt: Mapping[str, Any], known: KnownContracts
+) -> dict[str, DetailValue]:
+    details: dict[str, DetailValue] = {}
+    if receipt.get("contractAddress"):
+        details["new contract"] = str(receipt["contractAddress"])
+    details["gas used"] = f"{parse_quantity(receipt['gasUsed'])} of {parse_quantity(transaction['gas'])}"
+    if logs := receipt.get("logs"):
+        details["events"] = tuple(_describe_log(log, known) for log in logs)
+    if receipt.get("revertReason"):
+        abi = known.find_abi(str(transaction.get("to") or ""))
+        details["revert reason"] = abi.describe_revert(str(receipt["revertReason"]))
+    return details
+
+
+def _describe_log(log: Mapping[str, Any], known: KnownContracts) -> str:
+    address = log["address"]
+    event = known.describe_event(address, log["topics"], str(log.get("data") or ""))
+    return f"{known.find_name(address) or address}: {event}"
 
 
 def list_contract_addresses(transactions: Iterable[Any], receipts: Iterable[Mapping[str, Any]]) -> Iterator[str]:

@@ -1,5 +1,5 @@
-"""Simulated containers of the Besu charts: the genesis Job, the nodes' hooks, and their start (besu-genesis,
-besu-node)."""
+"""Simulated containers of the Besu charts: the genesis Job, the nodes' hooks and their start (besu-genesis,
+besu-node), and the Job that confirms a change of the rules."""
 
 from __future__ import annotations
 
@@ -8,14 +8,17 @@ import re
 import secrets
 import tomllib
 from typing import Any
+from urllib.parse import urlsplit
 
+from bevel_tui.platforms.besu.chain_rules import CONFIRMED_KEY
 from bevel_tui.platforms.besu.founding import ADDRESS_VARIABLE
 from bevel_tui.platforms.ethereum.expected.expected_objects import ENTER_PEERS
 from bevel_tui.platforms.ethereum.ledger import ledger_script
-from bevel_tui.sandbox.ledgers.besu import confirmation, membership, release_refusals
+from bevel_tui.sandbox.ledgers.besu import membership, release_refusals
 from bevel_tui.sandbox.ledgers.common import jobs
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
 from bevel_tui.sandbox.ledgers.ethereum import ledger_pod, programs
+from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from bevel_tui.sandbox.ledgers.ethereum.programs import (
     NodeKey,
     enter_peers,
@@ -27,6 +30,8 @@ from bevel_tui.sandbox.ledgers.ethereum.programs import (
     read_password,
 )
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
+
+_PAUSE = 2.0
 
 
 async def genesis(context: PodContext) -> None:
@@ -253,13 +258,39 @@ async def start(context: PodContext) -> None:
 
 
 #: by the names in the charts' tables of pods
+async def confirm_rules(context: PodContext) -> None:
+    """confirm_rules.sh: confirm a change of the rules in time, and wait for it. The sandbox skips the wait when all nodes have the confirmation."""
+    ledger, secret = context.world.ledger(Ledger), context.env["SECRET"]
+    if await context.read("Secret", secret, quiet=True) is None:
+        if ledger.rule_clock.has_passed(int(context.env["CONFIRM_BY"])):
+            raise context.fail("Error: the nodes have restarted too late for this change of the rules.")
+        await context.write("Secret", secret, {CONFIRMED_KEY: "yes"})
+    await context.log_and_flush("Waiting for the first block with the new rules.")
+    for url in context.env["URLS"].split():
+        while not _has_changed(context, ledger, urlsplit(url).netloc):
+            await context.world.clock.sleep(_PAUSE)
+    await context.log_and_flush("The blocks follow the new rules.")
+
+
+def _has_changed(context: PodContext, ledger: Ledger, address: str) -> bool:
+    component = context.find_component(address)
+    node = None if component is None else ledger.node(component.site, dict(component.pod))
+    if node is None:
+        return False
+    moment, secret = int(context.env["CHANGE_TIME"]), context.env["SECRET"]
+    others = [other for other in ledger.nodes() if other.chain == node.chain and secret in str(other.pod["spec"])]
+    if all(other.site.view.get("Secret", other.pod["metadata"]["namespace"], secret) for other in others):
+        ledger.skip_to(moment)
+    return ledger.rule_clock.has_passed(moment) and ledger.gets_blocks(node)
+
+
 CONTAINERS = {
     **programs.CONTAINERS,
     f"role {ledger_script.ROLE}": ledger_pod.print_ledger,
     "besu-node": start,
     "besu-announce": membership.announce,
     "besu-admit": membership.admit,
-    "besu-confirm": confirmation.confirm,
+    "besu-confirm": confirm_rules,
     "besu-genesis": genesis,
     "besu-node-keys": node_keys,
     "besu-node-cleanup": node_cleanup,
