@@ -35,3 +35,9 @@ def test_no_folder_has_more_than_35_modules():
 
 def test_contributing_stays_within_1000_words():
     assert len((ROOT / "CONTRIBUTING.md").read_text("utf-8").split()) <= 1000
+
+
+def test_no_two_classes_share_a_name():
+    sources = (path.read_text("utf-8") for path in PACKAGE.rglob("*.py"))
+    counts = Counter(name for source in sources for name in re.findall(r"^class (\w+)", source, re.MULTILINE))
+    assert {name for name, count in counts.items() if count > 1} == {"Answer", "Place"}  # the API has released these
