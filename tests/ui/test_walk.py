@@ -61,8 +61,9 @@ class Operator(Person):
     async def goes_to_network(self, *words: str) -> None:
         while not isinstance(self.app.screen, StartScreen):
             await self.presses("escape")
-        await self.sees("Your networks", *words)
+        await self.sees("Your networks")
         await self.presses("home")
+        await self.sees(*words)  # a wide screen has the details only for the selected network
 
 
 @pytest.mark.parametrize("size", [(80, 24), (140, 45)], ids=["80x24", "140x45"])
