@@ -281,6 +281,8 @@ class LedgerFigures:
     - `channel`: the channel to which the figures apply. A node with channels has one record for each.
     - `has_leader`: whether a voter leads or follows a leader; None for other nodes. Its `peers` are the other active voters.
     - `block_age`: seconds from the newest block until `asked`, on a chain that makes blocks all the time.
+    - `waiting`: transactions in the node's pool that are ready for a block. `committed`: all that it has seen in blocks.
+    - `waited`: seconds for which transactions have waited while none was committed, as observed.
     """
 
     cluster: str
@@ -297,6 +299,9 @@ class LedgerFigures:
     channel: str = ""
     has_leader: bool | None = None
     block_age: float | None = None
+    waiting: int | None = None
+    committed: int | None = None
+    waited: float = 0.0
 
 
 #: ``silent``: its port took a request and gave no answer. ``unasked``: the request did not reach it

@@ -34,3 +34,9 @@ def test_the_cause_is_at_the_broken_object(name, place):
     (root,) = diagnose(load(Path(__file__).parent / "real" / f"{name}.json.gz")).roots
     assert f"{root.kind} {root.name}" == place
     assert "bevel-tui renew" not in root.remedy
+
+
+def test_lost_large_packets_are_not_green():
+    snapshot = load(Path(__file__).parent / "real" / "besu-large-packets-both.json.gz")
+    assert judge_health(snapshot, snapshot.networks[0]).answer == "unknown"
+    assert diagnose(snapshot).roots[0].code == "NET-PARTITION"

@@ -318,6 +318,17 @@ def test_a_node_that_downloads_the_chain_serves_no_clients(height, blocked):
     assert read_line(snapshot)[0] == ("warning" if blocked else "ok")
 
 
+@pytest.mark.parametrize(
+    ("peers", "waited", "answer"), [(4, 25.0, "unknown"), (4, 1.0, "yes"), (5, 25.0, "yes")], ids=str
+)
+def test_empty_blocks_do_not_hide_waiting_transactions(peers, waited, answer):
+    snapshot = take(describe(*BESU), besu_pages(each(peers, 5), each(3, 3)))
+    first, *others = snapshot.ledgers
+    snapshot = replace(snapshot, ledgers=(replace(first, waiting=1, waited=waited), *others))
+    assert judge(snapshot)[0] == answer
+    assert [root.code for root in diagnose(snapshot).roots] == ["NET-PARTITION"] * (answer == "unknown")
+
+
 def test_a_hung_token_proxy_stops_clients_but_not_votes():
     network = describe(*BESU)
     network = replace(network, document=network.document + "exposure: {rpc: token}\n")

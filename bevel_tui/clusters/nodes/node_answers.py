@@ -11,14 +11,14 @@ from __future__ import annotations
 import asyncio
 import base64
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import AsyncExitStack
 from dataclasses import replace
 from typing import NamedTuple
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.port_forward import forward_port
-from bevel_tui.diagnosis.health.partitions import STUCK, count_missing_blocks
+from bevel_tui.diagnosis.health.partitions import STUCK, count_missing_blocks, list_suspect_pools
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, Relay
 from bevel_tui.reachability.protocols.dialer import Dialer
@@ -30,7 +30,7 @@ from bevel_tui.records.steps import ObjectRef
 _AT_ONCE = 64
 #: the preface of HTTP/2 and an empty SETTINGS frame. A server must reply with its own settings (RFC 9113, 3.4)
 _HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes.fromhex("000000040000000000")
-#: seconds between two readings of a peer that is behind
+#: seconds between two readings of a node that may be stuck
 _AGAIN = 0.5
 
 
@@ -117,7 +117,7 @@ async def _ask_all(asker: _Asker, states: Sequence[NodeState]) -> tuple[list[Pro
         # a program that hangs must not delay the second reading of the others
         if tasks:
             await asyncio.wait(tasks, timeout=1.0)
-        await asker.follow_lagging_peers(states)
+        await asker.follow_suspects(states)
         replies, relayed = await asyncio.gather(*tasks), await asyncio.gather(*relays)
     finally:
         for task in (*tasks, *relays):
@@ -140,6 +140,18 @@ def _doubt_silence(answer: ProgramAnswer, slow: Mapping[str, str]) -> ProgramAns
     return answer
 
 
+def _add_durations(figures: LedgerFigures, earlier: LedgerFigures | None) -> LedgerFigures:
+    """Add for how long the height has not changed, and for how long transactions have waited."""
+    if earlier is None:
+        return figures
+    seconds = figures.asked - earlier.asked
+    if figures.height == earlier.height:
+        figures = replace(figures, since=earlier.since + seconds)
+    if figures.waiting and earlier.waiting and figures.committed == earlier.committed:
+        figures = replace(figures, waited=earlier.waited + seconds)
+    return figures
+
+
 class _Asker:
     """Collects the newest figures of each node, by the id of the node."""
 
@@ -155,11 +167,9 @@ class _Asker:
             reply = await ask_program(self._clients[state.cluster], node.namespace, state.pod, program, self.seconds)
         if reply.page and program.port == self._metrics.port:
             blank = LedgerFigures(state.cluster, node.organization, node.release, network=self.network, asked=asked)
-            earlier = {(one.channel, one.height): one.asked - one.since for one in self.figures.get(node.id, ())}
-            self.figures[node.id] = tuple(
-                replace(one, since=asked - earlier.get((one.channel, one.height), asked))
-                for one in self._metrics.read_page(reply.page, blank)
-            )
+            earlier = {one.channel: one for one in self.figures.get(node.id, ())}
+            current = self._metrics.read_page(reply.page, blank)
+            self.figures[node.id] = tuple(_add_durations(one, earlier.get(one.channel)) for one in current)
         return reply
 
     async def ask_partners(self, state: NodeState) -> list[ProgramAnswer]:
@@ -199,16 +209,23 @@ class _Asker:
             except (KeyError, ValueError):
                 return {}
 
-    async def follow_lagging_peers(self, states: Sequence[NodeState]) -> None:
-        """Read the peers that lack blocks again, until they get one or count as stuck. Only channels need this."""
-        first_states = [replace(state, figures=self.figures.get(state.node.id, ())) for state in states]
-        lagging = [state for state in first_states if count_missing_blocks(state, first_states)]
+    async def follow_suspects(self, states: Sequence[NodeState]) -> None:
+        """Read nodes again whose first reading may show a standstill, until they move on or count as stuck."""
+        states = [replace(state, figures=self.figures.get(state.node.id, ())) for state in states]
+        longest_wait = self._metrics.longest_wait
         if not self._metrics.block_period:
-            await asyncio.gather(*(self._follow(state) for state in lagging if state.settled <= time.time()))
+            lagging = [s for s in states if count_missing_blocks(s, states) and s.settled <= time.time()]
+            await asyncio.gather(*(self._follow(state, STUCK, lambda one: one.since) for state in lagging))
+        elif longest_wait is not None and longest_wait <= self.seconds:
+            pools = list_suspect_pools(states)
+            await asyncio.gather(*(self._follow(state, longest_wait, lambda one: one.waited) for state in pools))
 
-    async def _follow(self, state: NodeState) -> None:
+    async def _follow(self, state: NodeState, seconds: float, read_duration: Callable[[LedgerFigures], float]) -> None:
+        """Read a node until a duration in its figures has begun again, or has reached `seconds`."""
         program = next(program for program in state.programs if program.port == self._metrics.port)
-        heights, deadline = [one.height for one in state.figures], time.monotonic() + STUCK + _AGAIN
-        while [one.height for one in self.figures[state.node.id]] == heights and time.monotonic() < deadline:
+        deadline = time.monotonic() + seconds + _AGAIN
+        while time.monotonic() < deadline:
             await asyncio.sleep(_AGAIN)
             await self.ask(state, program)
+            if not all(map(read_duration, self.figures[state.node.id])):
+                return

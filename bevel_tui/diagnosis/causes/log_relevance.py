@@ -35,10 +35,12 @@ _PODS = 2
 #: HAProxy reports that a backend does not answer
 _LOST_BACKEND = re.compile(r"has no server available|Server \S+ is DOWN")
 _ABOUT_TLS = re.compile(r"cert|tls|ssl|secret|x509|\bkey|\bpem\b|\bcrt\b", re.IGNORECASE)
-#: By the code of a failed check: what a log must mention to explain it. None: no log does, because an object is missing.
+#: By the code of a failed check or of a finding: what a log must mention to explain it. None: an object shows the cause.
 #: A server that presents a certificate runs, so its other complaints are about something else.
-_EXPLAINING_LOGS: dict[str | None, re.Pattern[str] | None] = {
+_EXPLAINING_LOGS: dict[str, re.Pattern[str] | None] = {
     "route-missing": None,
+    "TLS-NAMES": None,
+    "TLS-MISSING": _ABOUT_TLS,
     "tls-wrong-name": _ABOUT_TLS,
     "tls-other-ca": _ABOUT_TLS,
     "tls-expired": _ABOUT_TLS,
@@ -77,8 +79,9 @@ def _is_single_remark(line: str) -> bool:
 
 def _is_contradicted(needs: DependencyGraph, log: Finding, failure: Finding) -> bool:
     """Whether a failed check rules out a log: by its code, by not coming as far as this pod, or by reaching a backend that was down."""
-    if failure.facts.check_code in _EXPLAINING_LOGS:
-        topic = _EXPLAINING_LOGS[failure.facts.check_code]
+    code = failure.facts.check_code or failure.code
+    if code in _EXPLAINING_LOGS:
+        topic = _EXPLAINING_LOGS[code]
         return topic is None or not any(map(topic.search, log.evidence))
     if failure.kind == "Ledger":
         return is_about_lost_backend(log)

@@ -228,6 +228,7 @@ def _search_cause(
             and (candidate.code in LAST_RESORT) == is_last
             and rank_as_cause(candidate.code) < rank_as_cause(finding.code)
             and not _has_cause(candidate.id, finding.id, causes)
+            and not (candidate.facts.is_guess and finding.facts.tls_secret)  # the Secret itself shows that problem
         ):
             return candidate
     ignores_nodes = BY_CODE[finding.code].group in _NODE_INDEPENDENT_GROUPS and finding.code not in _CUT_OFF

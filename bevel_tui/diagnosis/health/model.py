@@ -56,6 +56,7 @@ class Health:
     - `culprits`: the nodes that these services lack.
     - `cuts`: the directions in which clusters cannot connect.
     - `unreached`: the organizations whose nodes cannot connect to another's, although nothing else on that way is broken.
+    - `stuck_pools`: the nodes whose transactions get into no block, although the chain has recent blocks.
     - `lacks_consensus`: one of these services is the one that orders transactions.
     - `has_grown_rounds`: enough voters work and see each other, but they wait in different rounds.
     """
@@ -69,6 +70,7 @@ class Health:
     culprits: tuple[NodeState, ...] = ()
     cuts: frozenset[Direction] = frozenset()
     unreached: frozenset[Partners] = frozenset()
+    stuck_pools: tuple[NodeState, ...] = field(default=(), repr=False)
     lacks_consensus: bool = False
     has_grown_rounds: bool = False
 

@@ -107,6 +107,23 @@ def is_catching_up(snapshot: Snapshot, shape: LedgerShape, state: NodeState, sta
     return is_late and _count_gap(figures, states) > shape.metrics.tolerated_lag
 
 
+def list_suspect_pools(states: Sequence[NodeState]) -> list[NodeState]:
+    """The nodes at which transactions wait while connections between the nodes are missing, although all nodes run."""
+    reports = list_peer_reports(states, "")
+    if len(reports) < len(states) or not all(report.is_settled for report in reports):
+        return []
+    if all(count_seen([report]) >= len(reports) for report in reports):
+        return []
+    return [report.source for report in reports if report.figures.waiting]
+
+
+def list_stuck_pools(shape: LedgerShape, states: Sequence[NodeState]) -> list[NodeState]:
+    """Those of `list_suspect_pools` whose transactions get into no block. Empty blocks pass a link that loses large packets."""
+    limit = shape.metrics.longest_wait if shape.metrics else None
+    suspects = list_suspect_pools(states)
+    return [state for state in suspects if limit is not None and any(one.waited >= limit for one in state.figures)]
+
+
 def find_cuts(snapshot: Snapshot, shape: LedgerShape, states: Sequence[NodeState]) -> frozenset[Direction]:
     """The directions in which clusters cannot connect."""
     cuts: set[Direction] = set()

@@ -26,6 +26,7 @@ from bevel_tui.diagnosis.health.partitions import (
     list_missed,
     list_peer_reports,
     list_reports,
+    list_stuck_pools,
     read_block_age,
 )
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
@@ -157,7 +158,8 @@ class ServiceJudge:
             return YES
         ages = [age for report in reports if (age := read_block_age(self._snapshot, report)) is not None]
         if ages and min(ages) <= metrics.longest_pause + LATENESS:
-            return YES
+            stuck = list_stuck_pools(self._shape, self._states)
+            return Verdict("unknown", describe_stuck_pools(stuck)) if stuck else YES
         stalled = {report.source.node for report in reports if report.is_settled}
         if ages and len(stalled) == len(reports):
             return Verdict("no", f"its newest block is {_format_age(min(ages))} old{self._describe_strangers(service)}")
@@ -209,6 +211,11 @@ def describe_unasked(states: Sequence[NodeState]) -> str:
     """A clause about nodes that could not be asked, with the first reason."""
     reason = next((one.detail for state in states for one in state.answers if one.state == "unasked"), "")
     return f"{name_nodes(states)} could not be asked{f' ({reason})' if reason else ''}"
+
+
+def describe_stuck_pools(states: Sequence[NodeState]) -> str:
+    """A clause about the nodes of `list_stuck_pools`."""
+    return f"transactions wait at {name_nodes(states)} and get into no block, and the nodes lose their connections"
 
 
 def _format_age(seconds: float) -> str:

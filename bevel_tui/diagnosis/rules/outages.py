@@ -11,6 +11,7 @@ from bevel_tui.diagnosis.finding import bevel_tui_command, kubectl, make_finding
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import BrokenLink, Health, join_names
 from bevel_tui.diagnosis.health.partitions import describe_cuts, describe_unreached
+from bevel_tui.diagnosis.health.services import describe_stuck_pools
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_host
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
@@ -34,6 +35,8 @@ def report_health(snapshot: Snapshot) -> Iterator[Finding]:
             yield _report_partition(network, health)
         elif health.stopped:
             yield _report_outage(network, health)
+        elif health.stuck_pools:
+            yield _report_lost_packets(network, health)
         if health.has_grown_rounds:
             yield _report_rounds(network, health)
 
@@ -121,6 +124,25 @@ def _report_partition(network: NetworkFacts, health: Health) -> Finding:
         where=place.node.namespace,
         command=bevel_tui_command(network.name, "check "),
         evidence=[line for state in nodes for line in _quote_figures(state)][:_QUOTED],
+    )
+
+
+def _report_lost_packets(network: NetworkFacts, health: Health) -> Finding:
+    place = health.stuck_pools[0]
+    return make_finding(
+        PARTITION,
+        place.cluster,
+        "Ledger",
+        network.name,
+        "The nodes lose their connections, and only empty blocks get through.",
+        "Check whether the way between the clusters drops large packets: compare the MTU of the pods with that of tunnels, "
+        "VPNs and load balancers, and allow ICMP. This command tests each connection from a pod:",
+        where=place.node.namespace,
+        command=bevel_tui_command(network.name, "check "),
+        evidence=[
+            describe_stuck_pools(health.stuck_pools),
+            *(line for s in health.nodes for line in _quote_figures(s)),
+        ][:_QUOTED],
     )
 
 

@@ -62,6 +62,8 @@ class NodeMetrics:
     """Seconds between the blocks of an idle chain. 0 if only transactions make blocks."""
     longest_pause: float = 0.0
     """The same while as many voters are down as the ledger tolerates."""
+    longest_wait: float | None = None
+    """Seconds within which a transaction in a node's pool gets into a block while all voters work. None without such pools."""
     tolerated_lag: int | None = None
     """A node that lacks more blocks refuses transactions until it has downloaded them. None if nodes never do that."""
     foreign_contracts: frozenset[str] = frozenset()

@@ -18,7 +18,10 @@ from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import LedgerFigures
 
 _HEIGHT, _PEERS, _TIME = "ethereum_blockchain_height", "ethereum_peer_count", "besu_blockchain_chain_head_timestamp"
-_LINE = re.compile(rf"^({_HEIGHT}|{_PEERS}|{_TIME}) (\d+(?:\.\d+)?(?:[eE]\+?\d\d?)?)\s*$", re.MULTILINE)
+_WAITING = 'besu_transaction_pool_number_of_transactions{layer="prioritized"}'
+_COMMITTED = "besu_blockchain_chain_head_transaction_count_counter_total"
+_NAMES = "|".join(map(re.escape, (_HEIGHT, _PEERS, _TIME, _WAITING, _COMMITTED)))
+_LINE = re.compile(rf"^({_NAMES}) (\d+(?:\.\d+)?(?:[eE]\+?\d\d?)?)\s*$", re.MULTILINE)
 #: Besu disables its transaction pool while it lacks more blocks [hyperledger/besu: Synchronizer.DEFAULT_IN_SYNC_TOLERANCE]
 _IN_SYNC_TOLERANCE = 5
 _ROLES = ("validator", "member")
@@ -37,6 +40,7 @@ def describe_metrics(network: Network) -> NodeMetrics | None:
         read_facts=_read_facts,
         block_period=idle_period(network.platform),
         longest_pause=longest_pause(network),
+        longest_wait=2.0 * network.platform.block_period + 0.5,
         tolerated_lag=_IN_SYNC_TOLERANCE,
         other_programs=tuple(proxies) if network.exposure.rpc == "token" else (),
     )
@@ -46,7 +50,8 @@ def _read_page(page: str, node: LedgerFigures) -> list[LedgerFigures]:
     numbers = {name: int(float(number)) for name, number in _LINE.findall(page)}
     if _HEIGHT not in numbers or _TIME not in numbers:
         return []
-    return [replace(node, height=numbers[_HEIGHT], peers=numbers.get(_PEERS), block_age=node.asked - numbers[_TIME])]
+    node = replace(node, height=numbers[_HEIGHT], peers=numbers.get(_PEERS), block_age=node.asked - numbers[_TIME])
+    return [replace(node, waiting=numbers.get(_WAITING), committed=numbers.get(_COMMITTED))]
 
 
 def _read_facts(facts: Mapping[str, str], node: LedgerFigures) -> list[LedgerFigures]:
