@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import os
 import signal
+import stat
 import sys
 import threading
 from collections.abc import Callable
@@ -43,6 +44,7 @@ def _forget_terminal() -> None:
     """Replace the terminal, so that code that still reads or writes gets no error."""
     null = os.open(os.devnull, os.O_RDWR)
     for stream in (sys.__stdin__, sys.__stdout__, sys.__stderr__):
-        if stream is not None and stream.isatty():
+        # `isatty` is false for a terminal that has been closed
+        if stream is not None and stat.S_ISCHR(os.fstat(stream.fileno()).st_mode):
             os.dup2(null, stream.fileno())
     os.close(null)

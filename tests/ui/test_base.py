@@ -307,6 +307,17 @@ async def test_a_run_leaves_cleanly_when_its_terminal_is_closed(name, monkeypatc
     assert forgotten == (["SIGHUP"] if name == "SIGHUP" else [])
 
 
+@pytest.mark.skipif(sys.platform == "win32", reason="pseudo-terminals")
+def test_writing_to_a_closed_terminal_does_not_fail(monkeypatch):
+    emulator, terminal = os.openpty()
+    with os.fdopen(terminal, "w") as stream:
+        os.close(emulator)
+        for name in ("__stdin__", "__stdout__", "__stderr__"):
+            monkeypatch.setattr(sys, name, stream)
+        hangup._forget_terminal()
+        assert os.write(terminal, b"frame") == 5
+
+
 async def test_a_session_always_has_a_last_word():
     async def breaks(control, stack):
         yield RunStarted(time=T0, network="n", plan="x", platform="besu", clusters=())
