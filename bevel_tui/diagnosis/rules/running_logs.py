@@ -49,6 +49,9 @@ _FINAL = re.compile(r"best: #(?P<best>\d+) .*finali[sz]ed #(?P<final>\d+)")
 #: minimum number of blocks that are not finalized yet, and of blocks created between the two lines, for a finding
 _AHEAD, _MADE = 20, 5
 
+#: times, addresses, hashes and large numbers. Status codes and small counts can decide whether a pattern matches
+_VARYING = re.compile(r"\d[\da-f.:-]{3,}")
+
 #: age in seconds of the oldest lines that are read
 RECENT = 300
 #: controller-runtime's error for an object that its cache lacks, also inside a quoted text
@@ -64,12 +67,15 @@ def select_known_lines(lines: Iterable[str], limit: int = 20) -> tuple[str, ...]
     lines = tuple(map(shorten_line, lines))
     progress = [line for line in lines if _FINAL.search(line)]
     entries = load_table("running_logs")
-    # a busy node logs many successes, which would displace its problems
-    last_ends = {entry.id: number for number, line in enumerate(lines) for entry in entries if entry.is_ended_by(line)}
+    shapes = [_VARYING.sub("", line) for line in lines]
+    # a busy node repeats a few messages, so only the last line of each is searched
+    last_numbers = {shape: number for number, shape in enumerate(shapes)}
+    known_shapes = {shape for shape, last in last_numbers.items() if any(e.search(lines[last]) for e in entries)}
+    # its many successes would displace its problems
+    numbers = sorted(last_numbers.values())
+    last_ends = {entry.id: number for number in numbers for entry in entries if entry.is_ended_by(lines[number])}
     ends = set(last_ends.values())
-    judged = [line for number, line in enumerate(lines) if number in ends or any(e.search(line) for e in entries)][
-        -limit:
-    ]
+    judged = [line for number, line in enumerate(lines) if number in ends or shapes[number] in known_shapes][-limit:]
     return (*dict.fromkeys(progress[:1] + progress[-1:]), *judged)
 
 
