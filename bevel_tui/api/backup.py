@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Literal
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
-    from bevel_tui.operations.backup.encrypted_backup_file import Backup
+    from bevel_tui.operations.backup.backup_file import Backup
     from bevel_tui.records.errors import BevelError
 
 
@@ -34,14 +34,14 @@ async def take_backup(
 
 def seal_backup(backup: Backup, recipients: Iterable[str]) -> bytes:
     """Encrypt a backup to public keys (``age1...``, ``ssh-ed25519 ...``). Raises BevelError(usage)."""
-    from bevel_tui.operations.backup.encrypted_backup_file import seal
+    from bevel_tui.operations.backup.backup_file import seal
 
     return seal(backup, recipients)
 
 
 def unseal_backup(content: bytes, identities: Sequence[bytes]) -> Backup:
     """Decrypt a backup with the contents of key files of age or SSH. Raises BevelError(usage)."""
-    from bevel_tui.operations.backup.encrypted_backup_file import unseal
+    from bevel_tui.operations.backup.backup_file import unseal
 
     return unseal(content, identities)
 

@@ -17,7 +17,7 @@ from bevel_tui.records.text.shell import quoted
 if TYPE_CHECKING:
     from bevel_tui.clusters.stop_pause_retry import Cancellation
     from bevel_tui.network.model import Network
-    from bevel_tui.operations.backup.encrypted_backup_file import Backup
+    from bevel_tui.operations.backup.backup_file import Backup
 
 Tell = Callable[[str], None]
 Volumes = Literal["none", "snapshot", "copy"]
@@ -37,7 +37,7 @@ class BackupOptions:
 
 def read_recipients(keys_or_files: Sequence[str]) -> list[str]:
     """Public keys, from keys and from files with one on each line. Raises BevelError(usage) for an invalid one."""
-    from bevel_tui.operations.backup.encrypted_backup_file import read_file
+    from bevel_tui.operations.backup.backup_file import read_file
     from bevel_tui.operations.backup.key_files import parse_recipients
 
     keys = []
@@ -56,7 +56,7 @@ def create_key(path: Path) -> tuple[Path, str]:
     """Write a new private age key, as `age-keygen` does, and return its file and the public key. No file is replaced."""
     import pyrage
 
-    from bevel_tui.operations.backup.encrypted_backup_file import write_new
+    from bevel_tui.operations.backup.backup_file import write_new
 
     identity = pyrage.x25519.Identity.generate()
     return write_new(path, f"# public key: {identity.to_public()}\n{identity}\n".encode()), str(identity.to_public())
@@ -121,8 +121,8 @@ async def write_backups(
 def _write_backup(network: Network, backup: Backup, options: BackupOptions, tell: Tell, warn: Tell) -> None:
     from rich.filesize import decimal
 
+    from bevel_tui.operations.backup.backup_file import file_stem, write_new
     from bevel_tui.operations.backup.decide.completeness import describe_gaps, unsaved_volumes
-    from bevel_tui.operations.backup.encrypted_backup_file import file_stem, write_new
 
     steps.publish_volumes(backup, options.folder)
     path = write_new(options.folder / f"{file_stem(backup)}.age", steps.seal_backup(backup, options.recipients))
@@ -162,7 +162,7 @@ def open_backup(
     """Decrypt a backup. Returns it with the unlocked keys, which its volumes need. Raises BevelError(usage)."""
     from functools import partial
 
-    from bevel_tui.operations.backup.encrypted_backup_file import read_file
+    from bevel_tui.operations.backup.backup_file import read_file
     from bevel_tui.operations.backup.key_files import unlock_key_file
 
     identities = [unlock_key_file(read_file(key), partial(ask_passphrase, key)) for key in key_files]

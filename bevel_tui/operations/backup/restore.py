@@ -18,6 +18,7 @@ from bevel_tui.clusters.operation import connect_cluster, evaluate_in
 from bevel_tui.clusters.state.lease import hold_network_leases
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.operations.backup import vault_secrets
+from bevel_tui.operations.backup.backup_file import Backup
 from bevel_tui.operations.backup.decide.decide_restore import (
     FormerNodes,
     NodesInFormerCluster,
@@ -28,7 +29,6 @@ from bevel_tui.operations.backup.decide.decide_restore import (
     list_namespaces,
     read_deployed_network,
 )
-from bevel_tui.operations.backup.encrypted_backup_file import Backup
 from bevel_tui.plan.running.running import Running
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.readiness import is_being_deleted

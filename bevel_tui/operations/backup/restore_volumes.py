@@ -18,13 +18,13 @@ from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.clusters.state.lease import hold_network_leases
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup import volume_snapshots
+from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
 from bevel_tui.operations.backup.decide.decide_restore import read_deployed_network
 from bevel_tui.operations.backup.decide.decide_restored_volumes import (
     RestoredVolumes,
     decide_restored_volumes,
     list_pull_secrets,
 )
-from bevel_tui.operations.backup.encrypted_backup_file import Backup, SavedVolume
 from bevel_tui.operations.backup.volume_encryption import compute_digest, decrypt
 from bevel_tui.operations.backup.volume_pod import CONCURRENT_PODS, delete_leftover_pods, run_volume_pod
 from bevel_tui.records.errors import BevelError, Code

@@ -25,6 +25,7 @@ from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.operation import NetworkOperation, StopSignal
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup import volume_snapshots
+from bevel_tui.operations.backup.backup_file import Backup, SavedVolume, file_stem, rename_new
 from bevel_tui.operations.backup.decide.decide_volumes import (
     Method,
     NodeCopy,
@@ -32,7 +33,6 @@ from bevel_tui.operations.backup.decide.decide_volumes import (
     decide_volumes,
 )
 from bevel_tui.operations.backup.decide.volume_nodes import VolumeNode, advise_pause
-from bevel_tui.operations.backup.encrypted_backup_file import Backup, SavedVolume, file_stem, rename_new
 from bevel_tui.operations.backup.volume_encryption import encrypt
 from bevel_tui.operations.backup.volume_pod import CONCURRENT_PODS, delete_leftover_pods, run_volume_pod
 from bevel_tui.platforms.common.organizations import namespace_of

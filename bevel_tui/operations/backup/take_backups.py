@@ -11,8 +11,8 @@ from bevel_tui.clusters.observe import apply_rule
 from bevel_tui.clusters.operation import NetworkOperation
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup import vault_secrets
+from bevel_tui.operations.backup.backup_file import Backup
 from bevel_tui.operations.backup.decide.select_objects import select_backup
-from bevel_tui.operations.backup.encrypted_backup_file import Backup
 from bevel_tui.records.errors import BevelError
 
 

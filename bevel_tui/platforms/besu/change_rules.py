@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from bevel_tui.platforms.besu.chain_rule_effects import list_rule_effects
 from bevel_tui.platforms.besu.history import read_history
-from bevel_tui.platforms.besu.rule_effects import list_rule_effects
 from bevel_tui.platforms.besu.versions import has_change, read_settings, read_version
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.versions.supported_node_versions import format_version

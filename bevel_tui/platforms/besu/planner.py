@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import Any, cast
 
 from bevel_tui.platforms.besu import containers, expected_objects, keys, versions
+from bevel_tui.platforms.besu.chain_rule_steps import add_confirmations
 from bevel_tui.platforms.besu.chain_rules import TIMED_SETTINGS, build_node_values
 from bevel_tui.platforms.besu.corrections import correct_node
 from bevel_tui.platforms.besu.expected_objects import BEHAVIOURS, VERSION
@@ -16,7 +17,6 @@ from bevel_tui.platforms.besu.history import read_history
 from bevel_tui.platforms.besu.membership import plan_membership
 from bevel_tui.platforms.besu.names import releases
 from bevel_tui.platforms.besu.patches import table
-from bevel_tui.platforms.besu.rule_steps import add_confirmations
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import founder, is_joining, namespace_of

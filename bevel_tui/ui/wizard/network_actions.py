@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from textual.app import App
 
     from bevel_tui.network.model import Network
-    from bevel_tui.operations.backup.encrypted_backup_file import Backup
+    from bevel_tui.operations.backup.backup_file import Backup
     from bevel_tui.records.renewal import Renewal
     from bevel_tui.ui.deployment.run_host import RunHost
     from bevel_tui.ui.wizard.session import Setup

@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 
 from bevel_tui import api
+from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
 from bevel_tui.operations.backup.decide.completeness import describe_gaps, missing_objects, produced_objects
 from bevel_tui.operations.backup.decide.completeness import plan_steps as steps_of
-from bevel_tui.operations.backup.encrypted_backup_file import Backup, SavedVolume
 
 
 def backup_of(network: Any, organization: str, *without: str, volumes: tuple[str, ...] = ()) -> Backup:

@@ -12,7 +12,7 @@ from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
-from bevel_tui.operations.backup.encrypted_backup_file import Backup
+from bevel_tui.operations.backup.backup_file import Backup
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.events import RunFinished

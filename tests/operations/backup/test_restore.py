@@ -104,7 +104,7 @@ NODE = {
 
 
 def _sealed(*objects: dict[str, object]) -> tuple[bytes, list[bytes]]:
-    from bevel_tui.operations.backup.encrypted_backup_file import Backup
+    from bevel_tui.operations.backup.backup_file import Backup
 
     key = pyrage.x25519.Identity.generate()
     backup = Backup(network="n", organization="o", cluster="c", context="x", taken="2027-01-01", objects=objects)

@@ -14,7 +14,7 @@ from cryptography.hazmat.primitives.asymmetric import ed25519
 
 from bevel_tui import api
 from bevel_tui.cli import cli
-from bevel_tui.operations.backup.encrypted_backup_file import Backup, SavedVolume, write_new
+from bevel_tui.operations.backup.backup_file import Backup, SavedVolume, write_new
 from bevel_tui.operations.backup.key_files import unlock_key_file
 from bevel_tui.records.errors import BevelError, Code
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from bevel_tui.network.model import Network
 from bevel_tui.network.permanent_facts import resolve_network
-from bevel_tui.operations.backup.encrypted_backup_file import Backup
+from bevel_tui.operations.backup.backup_file import Backup
 from bevel_tui.plan.build import build
 from bevel_tui.plan.running.stored_records import read_facts
 from bevel_tui.platforms.registry import platform

@@ -12,8 +12,8 @@ from dataclasses import dataclass, replace
 
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
+from bevel_tui.operations.backup.backup_file import Backup
 from bevel_tui.operations.backup.decide.restore_conflicts import OrganizationIdentity, contradicts, identity_of
-from bevel_tui.operations.backup.encrypted_backup_file import Backup
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.running import cluster_identities, fingerprints, stored_records
 from bevel_tui.plan.running.running import Forbidden, Question, Running, apply_to_each

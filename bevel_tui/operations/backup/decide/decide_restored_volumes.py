@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from bevel_tui.network.model import Network
+from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
 from bevel_tui.operations.backup.decide.decide_volumes import SNAPSHOTS
 from bevel_tui.operations.backup.decide.storage_classes import assign_cluster_classes, list_temporary_classes
-from bevel_tui.operations.backup.encrypted_backup_file import Backup, SavedVolume
 from bevel_tui.plan.running.running import Running, UnknownKind, apply_to_each
 from bevel_tui.platforms.common.release_steps import secret_steps
 from bevel_tui.records.errors import BevelError, Code

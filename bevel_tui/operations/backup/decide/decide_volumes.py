@@ -8,8 +8,8 @@ from functools import partial
 from typing import Any, Literal
 
 from bevel_tui.network.model import Network, Organization
+from bevel_tui.operations.backup.backup_file import SavedVolume
 from bevel_tui.operations.backup.decide.volume_nodes import VolumeNode, list_volume_nodes
-from bevel_tui.operations.backup.encrypted_backup_file import SavedVolume
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running import volume_marks
 from bevel_tui.plan.running.rights import MissingRights, Permission, describe_needs, render_roles

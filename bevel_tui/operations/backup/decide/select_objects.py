@@ -8,9 +8,9 @@ from datetime import UTC, datetime
 from typing import Any
 
 from bevel_tui.network.model import Organization
+from bevel_tui.operations.backup.backup_file import Backup
 from bevel_tui.operations.backup.decide.completeness import produced_objects
 from bevel_tui.operations.backup.decide.restore_conflicts import is_of_controller
-from bevel_tui.operations.backup.encrypted_backup_file import Backup
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.records.errors import BevelError, Code

@@ -14,7 +14,7 @@ from dataclasses import replace
 from typing import Any
 
 from bevel_tui.clusters.cluster_values import DEFAULT_CLASS
-from bevel_tui.operations.backup.encrypted_backup_file import SavedVolume
+from bevel_tui.operations.backup.backup_file import SavedVolume
 from bevel_tui.plan.running.running import Forbidden, Running
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Storage
