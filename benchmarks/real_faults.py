@@ -353,7 +353,7 @@ def block_client_port(target: Target) -> Iterator[tuple[str, ...]]:
     rule = f"INPUT ! -i lo -p tcp --dport {port} -j DROP"
     target.run_beside(pod, "", f"nsenter -t $PID -n iptables -I {rule}")
     try:
-        yield (target.entry.node.release,)
+        yield (pod["metadata"]["name"],)
     finally:
         target.run_beside(pod, "", f"nsenter -t $PID -n iptables -D {rule}")
 

@@ -1,5 +1,6 @@
 """Snapshots of real nodes with a fault, which `benchmarks/real_faults.py --snapshots` has saved."""
 
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -15,6 +16,8 @@ from bevel_tui.records.snapshot_file import load
         ("fabric-hung-chaincode", {"supplychain", "carrier"}, "POD-HUNG"),
         ("fabric-cut-outward", {"carrier"}, "NET-PARTITION"),
         ("fabric-wrong-tls-secret", {"supplychain", "carrier"}, "TLS-SERVED"),
+        ("fabric-wrong-tls-secret-after-start", {"supplychain", "carrier"}, "TLS-SERVED"),
+        ("fabric-blocked-port", {"supplychain", "carrier"}, "NET-ANSWER"),
         ("besu-deleted-routes", {"carrier"}, "HELM-GONE"),
         ("besu-wrong-tls-secret", {"carrier"}, "SHARED"),
         ("besu-blocked-port", {"carrier"}, "NET-ANSWER"),
@@ -34,6 +37,16 @@ def test_the_cause_is_at_the_broken_object(name, place):
     (root,) = diagnose(load(Path(__file__).parent / "real" / f"{name}.json.gz")).roots
     assert f"{root.kind} {root.name}" == place
     assert "bevel-tui renew" not in root.remedy
+
+
+def test_an_outage_is_an_error_while_its_cause_may_pass():
+    snapshot = load(Path(__file__).parent / "real" / "fabric-wrong-tls-secret-after-start.json.gz")
+    checks = tuple(
+        check.model_copy(update={"code": "tls-closed"}) if check.code == "tls-wrong-name" else check
+        for check in snapshot.checks
+    )
+    (root,) = diagnose(replace(snapshot, checks=checks)).roots
+    assert (root.code, root.severity) == ("LEDGER-OUTAGE", "error")
 
 
 def test_lost_large_packets_are_not_green():

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
-from bevel_tui.diagnosis.causes.log_relevance import is_about_lost_backend
+from bevel_tui.diagnosis.causes.log_relevance import has_logged_lost_backend, is_about_lost_backend
 from bevel_tui.diagnosis.causes.shared_causes import has_silent_gateway
 from bevel_tui.diagnosis.command_effects import find_effect
 from bevel_tui.diagnosis.health.judge import judge_health
@@ -77,7 +77,7 @@ def link_by_health(
     for network in needs.snapshot.networks:
         health = judge_health(needs.snapshot, network)
         for broken in health.broken_links:
-            if broken.link == "Service" and broken.check is not None and broken.check.id == "protocol":
+            if _is_cut_from_gateway(needs.snapshot, broken):
                 _link_unreached_pod(needs.snapshot, linked, network, broken)
         own_outages = {outage.code: outage for outage in outages if outage.name == network.name}
         cause = _link_outages(needs, linked, network, health, own_outages)
@@ -123,6 +123,16 @@ def _link_hang(linked: dict[str, Finding], hang: Finding) -> None:
             _set_cause(linked, finding, hang)
 
 
+def _is_cut_from_gateway(snapshot: Snapshot, broken: BrokenLink) -> bool:
+    """Whether a node answers, and its gateway says that it does not. With TLS passthrough, only the gateway's log says so."""
+    state, cluster = broken.state, snapshot.cluster(broken.state.cluster)
+    if broken.check is None or cluster is None or not (state.is_working and state.answers):
+        return False
+    if broken.check.code == "tls-closed":
+        return has_logged_lost_backend(cluster, state.node.namespace, state.node.release)
+    return broken.check.code == "protocol-backend"
+
+
 def _link_unreached_pod(
     snapshot: Snapshot, linked: dict[str, Finding], network: NetworkFacts, broken: BrokenLink
 ) -> None:
@@ -132,10 +142,13 @@ def _link_unreached_pod(
     roots = [_find_root(linked, failure) for failure in failures]
     if not roots or any(has_silent_gateway(snapshot, failure) for failure in failures):
         return
-    if all(root in failures or is_about_lost_backend(root) for root in roots):
+    if all(root in failures or root.facts.is_guess or is_about_lost_backend(root) for root in roots):
         cause = _add(linked, report_unreached_pod(broken), None)
-        for finding in (*roots, *failures):
+        guesses = {root.id for root in roots if root.facts.is_guess}
+        for finding in (*roots, *failures, *(f for f in linked.values() if f.caused_by in guesses)):
             _set_cause(linked, finding, cause)
+        for guess in guesses:
+            del linked[guess]
 
 
 def _link_outages(
@@ -151,7 +164,8 @@ def _link_outages(
     obstacles = [_find_root(linked, finding) for finding in _list_obstacles(needs, network, health, own)]
     if PARTITION in outages:
         return _add(linked, outages[PARTITION], next((root for root in obstacles if not _is_complaint(root)), None))
-    if OUTAGE not in outages:
+    # if the services work, the outage only stands in for a broken link that is not reported yet
+    if OUTAGE not in outages or (not health.stopped and any(finding.severity == "error" for finding in own)):
         return None
     if blamed := _list_blamed(needs, linked, [parse_key("", key) for key in outages[OUTAGE].blames]):
         return _add(linked, outages[OUTAGE], _find_root(linked, blamed[0]))

@@ -26,9 +26,10 @@ from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.log_topics import mentions_network
 from bevel_tui.diagnosis.messages.main_error import find_main_error
 from bevel_tui.diagnosis.object_fields import quote
+from bevel_tui.diagnosis.relations.rollouts import WRONG_CERTIFICATE
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, locate_finding
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
 #: maximum number of other pods that a finding quotes
 _PODS = 2
@@ -41,9 +42,7 @@ _EXPLAINING_LOGS: dict[str, re.Pattern[str] | None] = {
     "route-missing": None,
     "TLS-NAMES": None,
     "TLS-MISSING": _ABOUT_TLS,
-    "tls-wrong-name": _ABOUT_TLS,
-    "tls-other-ca": _ABOUT_TLS,
-    "tls-expired": _ABOUT_TLS,
+    **dict.fromkeys(WRONG_CERTIFICATE, _ABOUT_TLS),
 }
 
 
@@ -91,6 +90,12 @@ def _is_contradicted(needs: DependencyGraph, log: Finding, failure: Finding) -> 
 def is_about_lost_backend(finding: Finding) -> bool:
     """Whether a finding quotes a gateway which reports that a backend does not answer."""
     return finding.code == "POD-LOG" and _LOST_BACKEND.search(find_main_error(finding.evidence)) is not None
+
+
+def has_logged_lost_backend(cluster: ClusterSnapshot, namespace: str, release: str) -> bool:
+    """Whether a gateway has logged the loss of a release's backend. HAProxy Ingress names it NAMESPACE_SERVICE_PORT."""
+    lines = (line for log in cluster.logs.values() for line in log if f"{namespace}_" in line and f"{release}_" in line)
+    return any(map(_LOST_BACKEND.search, lines))
 
 
 def add_other_logs(

@@ -27,6 +27,7 @@ from bevel_tui.diagnosis.command_effects import find_effect
 from bevel_tui.diagnosis.finding import get_advice, lacks_remedy, replace_remedy
 from bevel_tui.diagnosis.logs.log_lines import split_count
 from bevel_tui.diagnosis.messages.failed_connections import find_failed_lookup
+from bevel_tui.diagnosis.relations.rollouts import WRONG_CERTIFICATE
 from bevel_tui.diagnosis.rules.all_rules import is_possible_cause
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, DependencyNode, locate_finding, parse_key
 from bevel_tui.diagnosis.rules.fallback_rules import CODES as UNNAMED
@@ -261,7 +262,7 @@ def _search_cause(
 
 def _rules_out_guesses(snapshot: Snapshot, finding: Finding) -> bool:
     """Whether all hosts of the gateway fail alike, or the gateway serves others and this one has a wrong certificate."""
-    has_wrong_certificate = finding.facts.check_code in {"tls-wrong-name", "tls-other-ca", "tls-expired"}
+    has_wrong_certificate = finding.facts.check_code in WRONG_CERTIFICATE
     serves_others = any(
         (c.id, c.status, c.cluster) == ("tls-handshake", "ok", finding.cluster) for c in snapshot.checks
     )

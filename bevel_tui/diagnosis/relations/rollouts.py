@@ -33,6 +33,8 @@ WAITS = frozenset(
 )
 #: codes of checks that fail during a rollout
 ANSWERS = frozenset({"GW-ROUTE", "NET-ANSWER", "NET-CLOSED", "SVC-NOEP", "TLS-SERVED"})
+#: codes of checks that got a certificate
+WRONG_CERTIFICATE = frozenset({"tls-wrong-name", "tls-other-ca", "tls-expired"})
 
 
 def is_ending(snapshot: ClusterSnapshot, pod: Object) -> bool:
@@ -94,7 +96,15 @@ def is_passing(snapshot: Snapshot, finding: Finding) -> bool:
     """Whether a finding is about a connection to a component that is being replaced, in any cluster."""
     if finding.code not in WAITS | ANSWERS:
         return False
-    return any(is_rolling_out(*service) for service in list_blamed_services(snapshot, finding.cluster, finding.blames))
+    services = list(list_blamed_services(snapshot, finding.cluster, finding.blames))
+    if finding.facts.check_code in WRONG_CERTIFICATE:  # a ready server does not get another one by waiting
+        services = [service for service in services if not _has_only_ready_pods(*service)]
+    return any(is_rolling_out(*service) for service in services)
+
+
+def _has_only_ready_pods(snapshot: ClusterSnapshot, where: str, service: str) -> bool:
+    pods = find_service_pods(snapshot, snapshot.find("Service", where, service) or {})
+    return bool(pods) and all(has_ready_condition(pod) and not is_ending(snapshot, pod) for pod in pods)
 
 
 def list_blamed_services(

@@ -33,7 +33,7 @@ def report_health(snapshot: Snapshot) -> Iterator[Finding]:
                 yield from _report_hang(snapshot, network, broken.state)
         if health.cuts or health.unreached:
             yield _report_partition(network, health)
-        elif health.stopped:
+        elif health.stopped or (health.answer == "no" and health.broken_links):
             yield _report_outage(network, health)
         elif health.stuck_pools:
             yield _report_lost_packets(network, health)
@@ -72,7 +72,7 @@ def report_unreached_pod(broken: BrokenLink) -> Finding:
         state.cluster,
         "Pod",
         state.pod,
-        f"Node {broken.reason}.",
+        f"Node {state.node} answers, but its gateway cannot connect to it.",
         "Check what can drop packets between the gateway's pods and this pod: policies of the network plugin, the firewalls of "
         "the Kubernetes nodes, and a service mesh. Also check the ports of the route and of the Service.",
         where=state.node.namespace,
@@ -167,6 +167,8 @@ def _report_rounds(network: NetworkFacts, health: Health) -> Finding:
 
 def _report_outage(network: NetworkFacts, health: Health) -> Finding:
     place = (health.culprits or [state for state in health.nodes if state.figures] or health.nodes)[0]
+    if not health.stopped:
+        place = health.broken_links[0].state
     remedy = "Check whether the nodes can reach each other. This command tests each connection from a pod:"
     return make_finding(
         OUTAGE,
