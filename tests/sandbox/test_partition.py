@@ -11,6 +11,7 @@ from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.save import dump
 from bevel_tui.operations.watch.checks import ask_nodes_once
+from bevel_tui.operations.watch.repair_actions import offer_deployment
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.process import ClusterSpec, serve
 
@@ -100,6 +101,7 @@ async def test_a_deployment_ends_grown_round_timeouts(tmp_path):
         await wait_for_health(watching, lambda health: health.has_grown_rounds)
         (root,) = api.diagnose(watching.now()).roots
         assert root.code == "LEDGER-ROUNDS"
-        assert "restarts all validators" in api.actions(watching.now(), root)[0].effect
+        (repair,) = offer_deployment(watching.now(), root.cluster, root.namespace, None)
+        assert "restarts all validators" in repair.effect
         events = [event async for event in api.deploy(network, options)]
         assert (events[-1].outcome, find_line(events).facts["answer"]) == ("ok", "yes")
