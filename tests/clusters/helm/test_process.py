@@ -14,12 +14,12 @@ import pytest
 ROOT = Path(__file__).parents[3]
 STARTER = """
 import asyncio, pathlib, sys
-from bevel_tui.clusters.helm.driver import Operation
+from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.clusters.helm.choose_driver import choose
 
 async def main():
     driver = await choose(sys.argv[1])
-    await driver.run(Operation(verb="uninstall", release="r", namespace="n", kubeconfig=pathlib.Path("k"), context="c"))
+    await driver.run(HelmOperation(verb="uninstall", release="r", namespace="n", kubeconfig=pathlib.Path("k"), context="c"))
 
 asyncio.run(main())
 """
