@@ -126,7 +126,7 @@ def _link_hang(linked: dict[str, Finding], hang: Finding) -> None:
 def _is_cut_from_gateway(snapshot: Snapshot, broken: BrokenLink) -> bool:
     """Whether a node answers, and its gateway says that it does not. With TLS passthrough, only the gateway's log says so."""
     state, cluster = broken.state, snapshot.cluster(broken.state.cluster)
-    if broken.check is None or cluster is None or not (state.is_working and state.answers):
+    if broken.check is None or cluster is None or not state.has_answered:
         return False
     if broken.check.code == "tls-closed":
         return has_logged_lost_backend(cluster, state.node.namespace, state.node.release)

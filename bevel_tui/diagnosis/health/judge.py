@@ -24,7 +24,6 @@ from bevel_tui.diagnosis.health.partitions import (
     find_unreached,
     find_unreached_clusters,
     list_peer_reports,
-    list_stuck_pools,
 )
 from bevel_tui.diagnosis.health.paths import LOCAL_LINKS, find_broken_links, list_other_ledgers
 from bevel_tui.diagnosis.health.services import YES, ServiceJudge, describe_unasked
@@ -106,7 +105,7 @@ def _judge_paths(
         return _add_stopped_services(health, refusals, judge, has_two_ledgers=bool(list_other_ledgers(snapshot)))
     if organizations and len(health.blocked) == len(organizations):
         return _block_everybody(health, has_failed_relay=bool(unreached))
-    health = replace(health, stuck_pools=tuple(list_stuck_pools(shape, states)))
+    health = replace(health, stuck_pools=judge.stuck_pools)
     return _add_doubts(health, [verdict.reason for _, verdict in services if verdict.answer == "unknown"])
 
 

@@ -57,7 +57,7 @@ class Health:
     - `cuts`: the directions in which clusters cannot connect.
     - `unreached`: the organizations whose nodes cannot connect to another's, although nothing else on that way is broken.
     - `stuck_pools`: the nodes whose transactions get into no block, although the chain has recent blocks.
-    - `lacks_consensus`: one of these services is the one that orders transactions.
+    - `lacks_consensus`: one of the `stopped` services orders transactions.
     - `has_grown_rounds`: enough voters work and see each other, but they wait in different rounds.
     """
 
@@ -113,6 +113,11 @@ def join_names(names: Iterable[str]) -> str:
         listed = [*listed[: _NAMED - 1], f"{len(listed) - _NAMED + 1} more"]
     *first, last = listed
     return f"{', '.join(first)} and {last}" if first else last
+
+
+def describe_unreached_pod(state: NodeState) -> str:
+    """A clause about a node that answers at a forwarded port, but not to its gateway."""
+    return f"{state.node} answers, but its gateway cannot connect to it"
 
 
 def describe_failures(states: Sequence[NodeState]) -> str:

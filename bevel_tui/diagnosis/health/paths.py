@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from bevel_tui.diagnosis.health.model import BrokenLink, Link, describe_failures
+from bevel_tui.diagnosis.health.model import BrokenLink, Link, describe_failures, describe_unreached_pod
 from bevel_tui.diagnosis.health.partitions import count_missing_blocks, is_catching_up, stays_behind
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, read_host
 from bevel_tui.records.checks import CheckResult
@@ -49,9 +49,9 @@ def find_broken_links(
 
 
 def _describe_failed_check(state: NodeState, check: CheckResult, host: str) -> BrokenLink:
-    if check.code == "protocol-backend" and state.is_working and state.answers:
+    if check.code == "protocol-backend" and state.has_answered:
         # the gateway has answered, and so has the program
-        return BrokenLink("Service", state, f"{state.node} answers, but its gateway cannot connect to it", host, check)
+        return BrokenLink("Service", state, describe_unreached_pod(state), host, check)
     link = _LINKS[check.id]
     clause = f"the {link} of {state.node} fails"
     if link == "gateway":

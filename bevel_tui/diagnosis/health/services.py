@@ -49,6 +49,7 @@ class ServiceJudge:
     ) -> None:
         self._unreached = unreached
         self._snapshot, self._shape, self._states, self._cuts = snapshot, shape, states, cuts
+        self.stuck_pools = tuple(list_stuck_pools(shape, states))
         self._by_node = {state.node: state for state in states}
         self._ready = {state.node for state in states if state.state == "ready"}
         self._possible = {state.node for state in states if state.state != "down"}
@@ -143,7 +144,7 @@ class ServiceJudge:
         # the ledger may not count on these yet, as after a failed join
         if absent := [state for state in unknown if state.state == "absent"]:
             return Verdict("unknown", f"{name_nodes(absent)} {'is' if len(absent) == 1 else 'are'} not installed")
-        if unknown and service.channel and all(state.is_working and state.answers for state in unknown):
+        if unknown and service.channel and all(state.has_answered for state in unknown):
             return Verdict("unknown", f"{name_nodes(unknown)} reported nothing about channel {service.channel}")
         return Verdict("unknown", describe_unasked(unknown) if unknown else otherwise)
 
@@ -158,8 +159,7 @@ class ServiceJudge:
             return YES
         ages = [age for report in reports if (age := read_block_age(self._snapshot, report)) is not None]
         if ages and min(ages) <= metrics.longest_pause + LATENESS:
-            stuck = list_stuck_pools(self._shape, self._states)
-            return Verdict("unknown", describe_stuck_pools(stuck)) if stuck else YES
+            return Verdict("unknown", describe_stuck_pools(self.stuck_pools)) if self.stuck_pools else YES
         stalled = {report.source.node for report in reports if report.is_settled}
         if ages and len(stalled) == len(reports):
             return Verdict("no", f"its newest block is {_format_age(min(ages))} old{self._describe_strangers(service)}")

@@ -90,6 +90,11 @@ class NodeState:
         return self.state == "ready" and not self.unasked
 
     @property
+    def has_answered(self) -> bool:
+        """Whether it works, and its own answers show that. `is_working` also accepts the checks through its gateway."""
+        return self.is_working and bool(self.answers)
+
+    @property
     def silent_programs(self) -> tuple[str, ...]:
         """The names of the programs that hang."""
         return tuple(answer.program for answer in self.answers if answer.state == "silent")

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 from bevel_tui.diagnosis.finding import bevel_tui_command, kubectl, make_finding
 from bevel_tui.diagnosis.health.judge import judge_health
-from bevel_tui.diagnosis.health.model import BrokenLink, Health, join_names
+from bevel_tui.diagnosis.health.model import BrokenLink, Health, describe_unreached_pod, join_names
 from bevel_tui.diagnosis.health.partitions import describe_cuts, describe_unreached
 from bevel_tui.diagnosis.health.services import describe_stuck_pools
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_host
@@ -72,7 +72,7 @@ def report_unreached_pod(broken: BrokenLink) -> Finding:
         state.cluster,
         "Pod",
         state.pod,
-        f"Node {state.node} answers, but its gateway cannot connect to it.",
+        f"Node {describe_unreached_pod(state)}.",
         "Check what can drop packets between the gateway's pods and this pod: policies of the network plugin, the firewalls of "
         "the Kubernetes nodes, and a service mesh. Also check the ports of the route and of the Service.",
         where=state.node.namespace,
@@ -166,8 +166,9 @@ def _report_rounds(network: NetworkFacts, health: Health) -> Finding:
 
 
 def _report_outage(network: NetworkFacts, health: Health) -> Finding:
-    place = (health.culprits or [state for state in health.nodes if state.figures] or health.nodes)[0]
-    if not health.stopped:
+    if health.stopped:
+        place = (health.culprits or [state for state in health.nodes if state.figures] or health.nodes)[0]
+    else:
         place = health.broken_links[0].state
     remedy = "Check whether the nodes can reach each other. This command tests each connection from a pod:"
     return make_finding(

@@ -22,6 +22,7 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.partitions import count_missing_blocks
+from bevel_tui.diagnosis.relations.ledger_nodes import read_host
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.dns.addresses import locate_endpoints
 from bevel_tui.operations.deploy.probe.listed_voters import needs_listed_voters, read_listed_voters
@@ -56,7 +57,7 @@ def read_ledger_figures(
     for endpoint in endpoints:
         facts: dict[str, str] = {}
         for result in results:
-            if result.cluster == endpoint.cluster and _host_of(result.target) == endpoint.host:
+            if result.cluster == endpoint.cluster and read_host(result) == endpoint.host:
                 facts |= result.facts
                 match = next((m for line in result.evidence if (m := _BLOCK.search(line))), None)
                 if match:
@@ -76,12 +77,6 @@ def read_ledger_figures(
                 )
             )
     return tuple(ledger_figures)
-
-
-def _host_of(target: str) -> str:
-    """Return the host in the target of a check: a URL, ``host:port`` or a host."""
-    address = target.partition("://")[2] or target
-    return address.partition("/")[0].partition(":")[0]
 
 
 def _read_number(facts: dict[str, str], *names: str) -> int | None:
@@ -227,7 +222,7 @@ def _has_current_nodes(health: Health) -> bool:
     """Whether every node has told its own state, and none is alone or lacks blocks."""
     for state in health.nodes:
         is_alone = any(figures.peers == 0 and not figures.channel for figures in state.figures)
-        if not (state.is_working and state.answers) or is_alone or count_missing_blocks(state, health.nodes) > 1:
+        if not state.has_answered or is_alone or count_missing_blocks(state, health.nodes) > 1:
             return False
     return health.answer == "yes" and not health.reason
 

@@ -1,6 +1,6 @@
 """Observe the ledger's own lists of voters, for a verdict that would otherwise say that its consensus has stopped.
 
-A consensus that works needs no count. So a healthy network costs neither these requests nor the right to read Secrets.
+A consensus that works needs no count. So bevel-tui sends none of these requests to a healthy network.
 """
 
 from __future__ import annotations
