@@ -21,10 +21,8 @@ def main() -> None:
         if sys.platform in ("win32", "cygwin", "msys"):  # other kinds of Unix probably work
             raise SystemExit(2)
     from bevel_tui.garbage_collection import reduce_garbage_collection
-    from bevel_tui.generated_bytecode import cache_dataclass_methods
 
     reduce_garbage_collection()
-    cache_dataclass_methods()
     from bevel_tui import cli
 
     cli.main()
