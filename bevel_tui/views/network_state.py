@@ -1,0 +1,209 @@
+"""The one state of a network, with its badge, its sentence and its next action.
+
+The start screen, the dashboard, `status` and the end of a run all show this value, so they cannot disagree. It says what
+the user should do. Exit codes do not depend on it: they follow findings and checks.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Literal, NamedTuple
+
+from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
+from bevel_tui.diagnosis.health.model import Health, join_names
+from bevel_tui.diagnosis.relations.network_presence import at_work, is_stopped, may_be_deployed
+from bevel_tui.views.checks import ledger
+from bevel_tui.views.finding_subject import is_lost_organization
+from bevel_tui.views.run_parts import refused
+from bevel_tui.views.state_labels import Span, glyph
+
+if TYPE_CHECKING:
+    from bevel_tui.records.checks import CheckResult
+    from bevel_tui.records.findings import Diagnosis, Finding
+    from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+    from bevel_tui.views.state import RunView
+
+#: ``absent``: nothing of it is installed, and nothing shows that it ever was
+StateName = Literal[
+    "asking", "deploying", "waiting", "unfinished", "running", "degraded", "down", "stopped", "removed", "absent", "unknown"
+]  # fmt: skip
+
+
+class NextAction(NamedTuple):
+    """`label` names it on a screen. `verb` is the command of bevel-tui that does it, and `purpose` introduces that."""
+
+    label: str
+    verb: str
+    purpose: str
+
+
+WATCH = NextAction("Watch", "dashboard", "To watch it")
+RESUME = NextAction("Resume", "deploy", "To resume it")
+DEPLOY = NextAction("Deploy", "deploy", "To deploy it")
+CONNECT = NextAction("Connect", "connect", "To connect an application")
+SHOW_CAUSE = NextAction("Show cause", "diagnose", "For the cause and its fix")
+
+
+class _Look(NamedTuple):
+    word: str
+    #: the state of `state_labels` that has its sign
+    sign: str
+    style: str
+    action: NextAction
+
+
+#: A running step is "running", too, so a network that works is called healthy. A Lease does not say whether its run
+#: deploys or removes.
+_LOOKS: dict[StateName, _Look] = {
+    "asking": _Look("Asking", "waiting", "", WATCH),
+    "deploying": _Look("In progress", "running", "", WATCH),
+    "waiting": _Look("Waiting for you", "running", "cyan", RESUME),
+    "unfinished": _Look("Unfinished", "running", "cyan", RESUME),
+    "running": _Look("Healthy", "ok", "green", CONNECT),
+    "degraded": _Look("Degraded", "warning", "yellow", SHOW_CAUSE),
+    "down": _Look("Down", "failed", "bold red", SHOW_CAUSE),
+    "stopped": _Look("Stopped", "stopped", "", RESUME),
+    "removed": _Look("Removed", "stopped", "", DEPLOY),
+    "absent": _Look("Not deployed", "absent", "", DEPLOY),
+    "unknown": _Look("Unknown", "unknown", "yellow", SHOW_CAUSE),
+}
+
+
+@dataclass(frozen=True, slots=True)
+class NetworkState:
+    """`sentence` is short, and has no full stop. `reason` is a clause that may follow it after a colon."""
+
+    name: StateName
+    sentence: str
+    reason: str = ""
+
+    @property
+    def word(self) -> str:
+        """Such as ``Degraded``."""
+        return _LOOKS[self.name].word
+
+    @property
+    def style(self) -> str:
+        """A style of `state_labels`; empty for a neutral state."""
+        return _LOOKS[self.name].style
+
+    @property
+    def action(self) -> NextAction:
+        """What the user does next."""
+        return _LOOKS[self.name].action
+
+    @property
+    def text(self) -> str:
+        """The sentence with its reason."""
+        return f"{self.sentence}: {self.reason}" if self.reason else self.sentence
+
+    @property
+    def has_nodes(self) -> bool:
+        """False if no node is installed, and none is missed."""
+        return self.name not in ("stopped", "removed", "absent")
+
+    def draw_sign(self, *, unicode: bool = True) -> str:
+        """Such as ``✓``."""
+        return glyph(_LOOKS[self.name].sign, unicode=unicode)
+
+    def draw_badge(self, *, unicode: bool = True) -> Span:
+        """The sign and the word, on the colour of the state."""
+        return f" {self.draw_sign(unicode=unicode)} {self.word.upper()} ", f"reverse {self.style}".strip()
+
+
+_ASKING = NetworkState("asking", "Asking the nodes")
+_DEPLOYING = NetworkState("deploying", "A run of bevel-tui is changing the network")
+_WAITING = NetworkState("waiting", "The deployment needs DNS records")
+_UNFINISHED = NetworkState("unfinished", "The deployment is not complete")
+_UNFINISHED_CHANGE = NetworkState("unfinished", "The network is deployed, but its last change is not complete")
+_STOPPED = NetworkState("stopped", "No node runs, and the ledger's data is kept")
+_REMOVED = NetworkState("removed", "The network and its data are deleted")
+_ABSENT = NetworkState("absent", "No part of the network is installed")
+
+
+def judge_network(
+    snapshot: Snapshot, diagnosis: Diagnosis, network: NetworkFacts, *, is_asking: bool = False, was_seen: bool = False
+) -> NetworkState:
+    """The state of a network in a snapshot. `diagnosis` has only its findings (see `select_network`).
+
+    `is_asking`: a later snapshot will have the answers of the nodes. `was_seen`: an earlier snapshot had the network.
+    """
+    if at_work(snapshot, network.name):
+        return _DEPLOYING
+    if is_stopped(snapshot, network):
+        return _STOPPED
+    if not may_be_deployed(snapshot, network):
+        return _REMOVED if was_seen else _ABSENT
+    health = judge_health(snapshot, network)
+    if (incomplete := _judge_incomplete(diagnosis.findings, health)) is not None:
+        return incomplete
+    has_errors = any(finding.severity == "error" for finding in diagnosis.roots)
+    if is_asking and health.answer == "unknown" and not has_errors and _is_unasked(snapshot, network, health):
+        return _ASKING
+    line = next(line for line in list_ledger_lines(snapshot) if line.target == network.name)
+    is_partial = health.answer == "yes" and health.blocked
+    reason = health.organizations[health.blocked[0]].reason if is_partial else health.reason
+    return _judge_ledger(line, reason, has_errors=has_errors)
+
+
+def judge_run(view: RunView, *, purges: bool = False) -> NetworkState | None:
+    """The state in which a run has, or has left, its network. `purges`: a removal deletes the data, too.
+
+    None if the run does not tell: it has changed nothing, or it is a removal that has left something running.
+    """
+    finished = view.finished
+    lacks_records = any(
+        domain.mode == "manual" and domain.cluster not in view.simulated for domain in view.list_missing_domains()
+    )
+    if finished is None:
+        return _WAITING if lacks_records else _DEPLOYING
+    if refused(finished):
+        return None
+    if view.command == "destroy":
+        is_kept = any(step.kind == "release" and step.kept_by is not None for step in view.steps.values())
+        if finished.outcome != "ok" or is_kept:
+            return None
+        return _REMOVED if purges else _STOPPED
+    if finished.outcome not in ("ok", "unreachable"):
+        if lacks_records:
+            return _WAITING
+        return _UNFINISHED_CHANGE if finished.was_deployed else _UNFINISHED
+    return _judge_ledger(ledger(view.checks), "", has_errors=finished.outcome != "ok")
+
+
+def _judge_incomplete(findings: Sequence[Finding], health: Health) -> NetworkState | None:
+    """The state of a network whose deployment has not ended. None if all is installed, or if something was lost."""
+    missing = [finding for finding in findings if finding.code == "HELM-MISSING"]
+    if not missing or any(map(is_lost_organization, missing)):
+        return None
+    has_no_node = all(state.state == "absent" for state in health.nodes if state.node.managed)
+    # the finding is an error if a missing node has run before
+    if not has_no_node and all(finding.severity == "error" for finding in missing):
+        return None
+    if any(finding.code == "DNS-RECORD" for finding in findings):
+        return _WAITING
+    return _UNFINISHED_CHANGE if health.answer == "yes" else _UNFINISHED
+
+
+def _is_unasked(snapshot: Snapshot, network: NetworkFacts, health: Health) -> bool:
+    if any(cluster.access.state == "connecting" for cluster in snapshot.clusters):
+        return True
+    if any(state.programs for state in health.nodes):
+        return not any(answer.network == network.name for answer in snapshot.answers)
+    return not snapshot.checks
+
+
+def _judge_ledger(line: CheckResult | None, reason: str, *, has_errors: bool) -> NetworkState:
+    """The state of a deployed network, by its Ledger line. A ledger that works is not healthy beside an error."""
+    answer = line.facts.get("answer") if line is not None else None
+    if answer == "no":
+        return NetworkState("down", "Ledger takes no transactions", reason)
+    if line is None or answer != "yes":
+        return NetworkState("unknown", "Ledger may not take transactions", reason)
+    if blocked := line.facts.get("not-from", "").split():
+        return NetworkState("degraded", f"Ledger takes transactions, but not from {join_names(blocked)}", reason)
+    if has_errors or line.status != "ok":
+        return NetworkState("degraded", "Ledger takes transactions, but has a problem", reason)
+    return NetworkState("running", "Ledger takes transactions")
