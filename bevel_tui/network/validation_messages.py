@@ -185,7 +185,8 @@ def _translate_error(e: Mapping[str, Any], texts: Mapping[YamlPath, str]) -> Pre
     if kind in ("union_tag_not_found", "union_tag_invalid"):
         return _explain_tag(path, e, texts)
     if e["input"] is None and kind != "value_error":
-        return error("type", path, "is empty; add a value or remove the line")
+        is_required = any(path[-1] in parent.get("required", ()) for parent in schema.at(path[:-1]) if path)
+        return error("type", path, "is empty; add a value" + ("" if is_required else " or remove the line"))
     if _is_secret(path):
         return error("type", path, _secret_words(e))
     return error(

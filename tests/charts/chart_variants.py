@@ -20,6 +20,7 @@ from bevel_tui.platforms.common.shared_charts import EXISTING_STORAGE_CLASS
 from bevel_tui.platforms.patch_catalogue import load_patches
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ReleaseStep
+from tests.charts.test_long_names import make_longest
 from tests.charts.test_passwords_and_tokens import PRESETS, read_preset
 from tests.charts.topologies import GROWN, MORE, TOPOLOGIES
 from tests.gateways.pairs import make_pair
@@ -97,6 +98,7 @@ def _plan_further_networks() -> Iterator[tuple[str, list[ReleaseStep]]]:
         "fabric": {"orderers": 1, "peers": 1},
     }
     yield "subject in UTF-8", list_releases(fabric(organizations=[organization], clusters=CLUSTERS[:1]))
+    yield "longest names", list_releases(make_longest("2.5.4"))
     # a run adds this patch when it finds the StorageClass of another network
     validator = next(step for step in list_releases(besu(defaults=2024)) if step.chart == "besu-node")
     yield "existing class", [replace(validator, patches=(*validator.patches, EXISTING_STORAGE_CLASS))]

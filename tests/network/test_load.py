@@ -132,7 +132,7 @@ def test_documents_that_are_no_mapping(text: str) -> None:
             'can contain only lower-case letters, digits and hyphens, and must start and end with a letter or digit: "Net_1"',
         ),
         ("name", "n" * 41, "must have at most 40 characters; it has 41"),
-        ("name", None, "name (line 3): is empty; add a value or remove the line"),
+        ("name", None, "name (line 3): is empty; add a value"),
         ("apiVersion", "v1", 'must be bevel-tui/v1, not "v1"'),
         (
             "platform.type",

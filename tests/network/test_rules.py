@@ -388,8 +388,10 @@ CASES: list[tuple[Json, list[tuple[str, Any]], set[tuple[str, str, str]]]] = [
     # fabric
     (FABRIC, [("organizations.1.name", "car-rier")], {(E, "organization-msp", "organizations[1].name")}),
     (FABRIC, [("organizations.1.name", "1carrier")], {(E, "organization-msp", "organizations[1].name")}),
-    (FABRIC, [("organizations.1.name", "o" * 12)], set()),
-    (FABRIC, [("organizations.1.name", "o" * 13)], {(E, "name-too-long", "organizations[1].name")}),
+    (FABRIC, [("organizations.1.name", "o" * 20)], set()),
+    (FABRIC, [("organizations.1.name", "o" * 24), ("organizations.1.fabric.orderers", 2)], {
+        (E, "name-too-long", "organizations[1].name")
+    }),
     (FABRIC, [("organizations.0.fabric.orderers", 0)], {
         (E, "orderers-missing", "organizations[0].fabric.orderers")
     }),

@@ -1,7 +1,7 @@
 """Write a Network as network.yaml for Bevel's playbooks, and list the settings that the format cannot express.
 
-Reading the result gives the same Network except for the listed settings. The text is always valid for Bevel's schema.
-If the schema requires a value that a Network does not have, the text has a placeholder, which is listed, too. Secrets
+Reading the result gives the same Network except for the listed settings. The text is valid for Bevel's schema, except for
+long names, which are listed. If the schema requires a value that a Network does not have, the text has a placeholder, which is listed, too. Secrets
 are Ansible lookups where the schema allows it.
 """
 

@@ -11,11 +11,10 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.rules.name_conflicts import path_of
 from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.shared_names import LABEL
+from bevel_tui.platforms.common.shared_names import HELM_RELEASE, LABEL
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error
 
-HELM_RELEASE = 53
 HOST = 253
 
 
@@ -33,11 +32,7 @@ def check_release_lengths(network: Network) -> Iterator[PresetProblem]:
             for kind, name, most in derive_names(network, release):
                 over = len(name) - most
                 if over > 0 and (worst is None or over > worst[0]):
-                    cut = (
-                        "shorten the channel's name"
-                        if release.role == "channel"
-                        else f"shorten the organization's name to {max(len(organization.name) - over, 1)} characters"
-                    )
+                    cut = f"shorten the organization's name to {max(len(organization.name) - over, 1)} characters"
                     worst = (
                         over,
                         error(

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import hashlib
 from collections.abc import Iterable
 from dataclasses import replace
 
@@ -16,6 +17,14 @@ from bevel_tui.records.network import Cluster, Network, Organization
 LABEL = 63
 #: a pod's label controller-revision-hash is ``<StatefulSet>-<up to 10 characters>``, and a label value has a limit
 STATEFUL_SET = LABEL - 11
+HELM_RELEASE = 53
+
+
+def shorten_name(name: str, limit: int) -> str:
+    """`name` if it has at most `limit` characters, otherwise its beginning and a hash of all of it."""
+    if len(name) <= limit:
+        return name
+    return f"{name[: limit - 7].rstrip('-')}-{hashlib.sha256(name.encode()).hexdigest()[:6]}".lstrip("-")
 
 
 def with_preserved_names(organization: Organization, releases: Iterable[NamedRelease]) -> tuple[NamedRelease, ...]:

@@ -16,7 +16,7 @@ from bevel_tui.platforms.common.adoption_records import (
 )
 from bevel_tui.platforms.fabric import images
 from bevel_tui.platforms.fabric.chart_facts import ORDERER_TLS, channel_participation
-from bevel_tui.platforms.fabric.names import DEFAULT_CHANNEL
+from bevel_tui.platforms.fabric.names import DEFAULT_CHANNEL, join_name
 from bevel_tui.platforms.fabric.settings import FabricUser
 
 #: a network keeps the Fabric version that founded it, and its nodes keep all other values
@@ -144,8 +144,8 @@ def _describe_member(
     for channel in channels:
         for peer, existing_name in existing_names.items():
             join = joins.get((existing_name, channel["name"]))
-            if join not in (None, f"{peer}-{channel['name']}"):
-                names[f"{peer}-{channel['name']}"] = str(join)
+            if join not in (None, join_name(peer, channel["name"])):
+                names[join_name(peer, channel["name"])] = str(join)
     subjects = [node.text("certs.orgData.componentSubject") for node in place.of(*_NODES)]
     users = [user for user in _list_users(peers) if _is_valid_user(user)]
     return AdoptedMember(

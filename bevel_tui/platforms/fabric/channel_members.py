@@ -14,6 +14,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Literal
 
+from bevel_tui.platforms.common.shared_names import HELM_RELEASE, shorten_name
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel, orderer_name
 from bevel_tui.records.network import Network
 
@@ -47,7 +48,8 @@ class Update:
     @property
     def release(self) -> str:
         """The name of its release in the namespace of each signer."""
-        return f"{self.channel}-update-{self.number}"
+        suffix = f"-update-{self.number}"
+        return shorten_name(self.channel, HELM_RELEASE - len(suffix)) + suffix
 
     @property
     def subject(self) -> tuple[str, str, str]:

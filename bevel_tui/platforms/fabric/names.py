@@ -8,7 +8,14 @@ from collections.abc import Iterator, Mapping
 from bevel_tui.platforms.common.computed_once import compute_once
 from bevel_tui.platforms.common.naming import NamedHost, NamedRelease, PortMap
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
-from bevel_tui.platforms.common.shared_names import LABEL, STATEFUL_SET, full_name, with_preserved_names
+from bevel_tui.platforms.common.shared_names import (
+    HELM_RELEASE,
+    LABEL,
+    STATEFUL_SET,
+    full_name,
+    shorten_name,
+    with_preserved_names,
+)
 from bevel_tui.platforms.fabric.settings import Chaincode, Channel, ExternalChaincode, Fabric, FabricRoles
 from bevel_tui.records.network import Network, Organization
 
@@ -48,6 +55,16 @@ def orderer_name(network: Network, organization: Organization, index: int) -> st
     if organization.name == founder(network).name:
         return f"orderer{index + 1}"
     return f"orderer-{organization.name}-{index + 1}"
+
+
+def join_name(peer: str, channel: str) -> str:
+    """The release in which a peer joins a channel. [fabric-channel-join/templates/configmap.yaml]"""
+    return shorten_name(f"{peer}-{channel}", LABEL - len("-anchor-artifacts"))
+
+
+def abbreviate_channel(channel: str, chaincode: str) -> str:
+    """The channel in the names of a chaincode's Jobs. It leaves room for every version and sequence."""
+    return shorten_name(channel, LABEL - len(f"approvecc---{chaincode}-0123456789-9999"))
 
 
 @compute_once
@@ -101,7 +118,7 @@ def releases(network: Network, organization: Organization) -> tuple[NamedRelease
     ]
     all_releases += [
         NamedRelease(
-            f"{peer}-{channel}", "join", "fabric-channel-join", i, peer=peer, channel=channel, declared_at=declared
+            join_name(peer, channel), "join", "fabric-channel-join", i, peer=peer, channel=channel, declared_at=declared
         )
         for i, (peer, channel, declared) in enumerate(joins)
     ]
@@ -157,6 +174,7 @@ def _name_chaincode_release(
     index: int, chaincode: str, channel: str | None, name: str, chart: str, peer: str | None = "peer0"
 ) -> NamedRelease:
     declared_at = ("platform", "chaincodes", index, "name")
+    name = shorten_name(name, HELM_RELEASE)
     return NamedRelease(
         name, "chaincode", chart, index, peer=peer, channel=channel, chaincode=chaincode, declared_at=declared_at
     )

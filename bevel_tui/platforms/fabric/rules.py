@@ -12,24 +12,8 @@ from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
 from bevel_tui.records.text.spelling_suggestions import suggest_word
 
-#: the limit for Fabric organizations and channel participants in network.yaml
-MOST_NAME = 12
-
 #: attributes that both fabric-ca-client (`--csr.names`) and the chart's openssl support [fabric-ca: clientconfig]
 CA_SUBJECT_KEYS = ("C", "ST", "L", "O", "OU")
-
-
-def names_fit(network: Network) -> Iterator[PresetProblem]:
-    """Organization names have at most 12 characters."""
-    if not isinstance(network.platform, Fabric):
-        return
-    for i, organization in enumerate(network.organizations):
-        if len(organization.name) > MOST_NAME:
-            yield error(
-                "name-too-long",
-                ("organizations", i, "name"),
-                f"{organization.name} has {len(organization.name)} characters, but Fabric organization names are limited to {MOST_NAME}",
-            )
 
 
 def msp_is_a_word(network: Network) -> Iterator[PresetProblem]:
@@ -162,6 +146,17 @@ def check_channels(network: Network) -> Iterator[PresetProblem]:
         )
 
 
+def check_channel_hyphens(network: Network) -> Iterator[PresetProblem]:
+    """A label has the first 32 characters of a channel's name, of which the chart removes only one final hyphen.
+
+    [fabric-osnadmin-channel-create/templates/_helpers.tpl, fabric-channel-join/templates/_helpers.tpl]
+    """
+    for i, channel in enumerate(names.channels(network)):
+        if "--" in channel.name[30:]:
+            text = "Bevel's charts cannot handle two hyphens in a row after the 30th character; remove one"
+            yield error("value", ("platform", "channels", i, "name"), text)
+
+
 def _check_creator(network: Network, channel: Channel, path: YamlPath) -> Iterator[PresetProblem]:
     full = next(c for c in names.channels(network) if c.name == channel.name)
     if channel.creator not in full.participants:
@@ -241,13 +236,13 @@ def check_console_route(network: Network) -> Iterator[PresetProblem]:
 
 RULES = (
     check_console_route,
-    names_fit,
     msp_is_a_word,
     check_msp_ids,
     check_ca_names,
     check_orderers,
     check_nodes,
     check_channels,
+    check_channel_hyphens,
     check_users,
     check_subjects,
     *chaincode_rules.RULES,

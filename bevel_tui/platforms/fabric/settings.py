@@ -14,7 +14,8 @@ from bevel_tui.records.fields import Model, Name, SecretRef
 from bevel_tui.records.network import Network, PlatformSettings
 from bevel_tui.records.variables import Variables
 
-ChannelName = Annotated[str, Field(max_length=11, pattern=r"^[a-z]([a-z0-9-]*[a-z0-9])?$")]
+#: Bevel's charts take a channel's name from their release, and put up to 18 characters beside it into labels
+ChannelName = Annotated[str, Field(max_length=40, pattern=r"^[a-z]([a-z0-9-]*[a-z0-9])?$")]
 #: a part of a URL in a script: without characters that have a meaning in shells or URLs
 Word = Annotated[str, Field(max_length=255, pattern=r"^[A-Za-z0-9._~-]+$")]
 Path = Annotated[str, Field(max_length=255, pattern=r"^[A-Za-z0-9._/-]+$")]
@@ -55,7 +56,7 @@ class Batch(Model):
 class Channel(Model):
     """A Fabric channel."""
 
-    name: ChannelName = Field(description="Name of the channel and of its Helm release.")
+    name: ChannelName = Field(description="Name of the channel. You cannot change it later.")
     participants: tuple[Name, ...] = Field(
         (), description="Organizations that join the channel. Default: all organizations with peers.", max_length=100
     )
@@ -154,7 +155,8 @@ class Chaincode(Model):
     (bevel-tui builds a server), `external` (you provide a server) and `repository` (the peers build the chaincode).
     """
 
-    name: Annotated[str, Field(max_length=20, pattern=r"^[a-z]([a-z0-9]|-[a-z0-9])*$")] = Field(
+    # the Job installchaincode-peer19-<name>-<version> must fit into a label
+    name: Annotated[str, Field(max_length=28, pattern=r"^[a-z]([a-z0-9]|-[a-z0-9])*$")] = Field(
         description="Name of the chaincode."
     )
     version: Annotated[str, Field(max_length=10, pattern=r"^[a-z0-9]([a-z0-9]|[.-][a-z0-9])*$")] = Field(

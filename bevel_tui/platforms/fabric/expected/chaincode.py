@@ -81,7 +81,7 @@ def _make_job(
 
 def _job_name(chart: Chart, prefix: str, *more: str) -> str:
     if CHANNEL_JOB in chart.step.patches:
-        more = (chart.text("channel.name"), "")
+        more = (chart.text("channel.abbreviation") or chart.text("channel.name"), "")
     return "-".join((prefix, *more, chart.text("chaincode.name", "example"), chart.text("chaincode.version", "1")))
 
 

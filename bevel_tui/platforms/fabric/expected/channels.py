@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
+from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.fabric.chart_facts import (
     CRYPTO,
     TOOLS_IMAGE,
     asking_peer,
     channel_participation,
-    fullname,
     orderer_ca_map,
 )
 from bevel_tui.platforms.fabric.patch_names import EVERY_ORDERER, ONE_JOIN_JOB
@@ -52,7 +52,7 @@ def osnadmin(chart: Chart) -> list[MutableObject]:
             namespace,
             name=f"osn-createchannel-{release}",
             component="fabric-osnadmin-channel-create-job",
-            part_of=fullname("fabric-osnadmin-channel-create", release),
+            part_of=full_name("fabric-osnadmin-channel-create", release),
             app=release,
         ),
         chart.account,
@@ -138,7 +138,7 @@ def _join_job(chart: Chart, peer: str, scripts: dict[str, list[str]]) -> Mutable
             namespace,
             name=f"{'channel-join' if what == 'joinchannel' else what}-{release}",
             component=f"fabric-{'channel-join' if what == 'joinchannel' else what}-job",
-            part_of=fullname("fabric-channel-join", release) if what == "joinchannel" else f"{what}-{release}",
+            part_of=full_name("fabric-channel-join", release) if what == "joinchannel" else f"{what}-{release}",
             app=release,
         ),
         chart.account,
@@ -195,7 +195,7 @@ def create(chart: Chart) -> list[MutableObject]:
             namespace,
             name=f"createchannel-{release}",
             component="fabric-channel-create-job",
-            part_of=fullname("fabric-channel-create", release),
+            part_of=full_name("fabric-channel-create", release),
             app=release,
         ),
         chart.account,

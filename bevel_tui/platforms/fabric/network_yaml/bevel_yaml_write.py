@@ -12,6 +12,7 @@ from bevel_tui.platforms.fabric.names import CONSORTIUM, chaincodes, channels, f
 from bevel_tui.platforms.fabric.network_yaml.bevel_yaml_chaincodes import invoke_arguments
 from bevel_tui.platforms.fabric.settings import Chaincode, Fabric
 from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.preset_problem import YamlPath
 
 
 def write_network(writing: YamlWriting) -> dict[str, Any]:
@@ -24,6 +25,7 @@ def write_network(writing: YamlWriting) -> dict[str, Any]:
     founder_name = founder(network).name
     owners = [o.name for o in network.organizations if fabric_roles(o).orderers]
     for i, channel in enumerate(platform.channels):
+        _note_long_name(writing, ("platform", "channels", i, "name"), channel.name, 11)
         if channel.batch is not None:
             writing.lose(("platform", "channels", i, "batch"), "network.yaml has no batch settings")
         if not channel.participants or channel.creator in (None, *channel.participants[:1]):
@@ -71,6 +73,7 @@ def write_organization(writing: YamlWriting, index: int) -> dict[str, Any]:
     """Write an organization's subject, users, CA, orderers and peers."""
     organization = writing.network.organizations[index]
     roles = fabric_roles(organization)
+    _note_long_name(writing, ("organizations", index, "name"), organization.name, 12)
     if roles.ca_admin is not None:
         writing.lose(("organizations", index, "fabric", "ca_admin"), "Bevel's playbooks have no such setting")
     place = writing.place(organization)
@@ -137,6 +140,12 @@ def write_organization(writing: YamlWriting, index: int) -> dict[str, Any]:
             for user in roles.users
         ]
     return {**settings, "services": services}
+
+
+def _note_long_name(writing: YamlWriting, path: YamlPath, name: str, limit: int) -> None:
+    """The file keeps the name, because a ledger cannot rename anything. [platforms/network-schema.json]"""
+    if len(name) > limit:
+        writing.add_note(path, f"Bevel's schema allows only {limit} characters, so its playbooks refuse {name}")
 
 
 def _public_address(writing: YamlWriting, organization: Organization, release: str, port: int) -> str:

@@ -19,6 +19,7 @@ from bevel_tui.platforms.fabric.patch_names import (
     SERVER_ID,
     SERVER_MSP,
     SERVER_READINESS,
+    SHORT_CHANNEL_JOB,
     SOURCE_PACKAGE,
 )
 from bevel_tui.platforms.fabric.patched_scripts import COLLECTIONS_FILE, SERVER_PROBE, read_sequence_lines
@@ -185,6 +186,20 @@ def name_job_after_channel(tree: Tree) -> Tree:
         r"^(  name: (?:approve|commit|invoke)cc-)(?:\{\{ \$\.Values\.peer\.name \}\}-)?",
         r"\1{{ $.Values.channel.name }}--",
         what="the name of a chaincode's Job",
+    )
+
+
+@define_patch(
+    SHORT_CHANNEL_JOB,
+    "fabric-chaincode-approve",
+    "fabric-chaincode-commit",
+    "fabric-chaincode-invoke",
+    after=(CHANNEL_JOB,),
+)
+def name_job_after_abbreviation(tree: Tree) -> Tree:
+    """Use the value ``channel.abbreviation`` in the name of the Job, which must fit into a label."""
+    return replace_in_templates(
+        tree, r"^(  name: .*\.channel\.)name( \}\}--)", r"\1abbreviation\2", what="a channel in the name of a Job"
     )
 
 

@@ -20,6 +20,7 @@ MAKES_BLOCKS, FOREIGN_ORDERERS, SETS_ANCHOR = "makes blocks", "other organizatio
 STATED_IDS = "the preset states MSP ids"
 # traits of a chaincode's release
 FROM_FOLDER, COLLECTIONS, LATER_CHANNEL = "from a folder", "collections", "not its first channel"
+LONG_CHANNEL = "the name of its channel is too long for that of a Job"
 
 _ENROLMENT: tuple[Row, ...] = (
     (patch_names.OWN_PROGRAMS,),
@@ -30,7 +31,10 @@ _ROUTES: tuple[Row, ...] = ((patch_names.INGRESS_CLASS, OTHER_INGRESS), (patch_n
 _VAULT: Row = (patch_names.VAULT_CA, OWN_VAULT_CA)
 _CHAINCODE_JOB: tuple[Row, ...] = ((patch_names.CHAINCODE_MATERIAL,), (patch_names.PEER_WAIT,))
 _SEQUENCE: Row = (patch_names.LEDGER_SEQUENCE, FROM_FOLDER)
-_CHANNEL_JOB: Row = (patch_names.CHANNEL_JOB, LATER_CHANNEL)
+_CHANNEL_JOB: tuple[Row, ...] = (
+    (patch_names.CHANNEL_JOB, LATER_CHANNEL),
+    (patch_names.SHORT_CHANNEL_JOB, LONG_CHANNEL),
+)
 _NO_TOKEN: Row = (patch_names.NO_JOB_TOKEN, CLOSED)
 
 BY_CHART: dict[str, tuple[Row, ...]] = {
@@ -73,11 +77,11 @@ BY_CHART: dict[str, tuple[Row, ...]] = {
         (patch_names.KEPT_APPROVAL,),
         _SEQUENCE,
         (patch_names.APPROVED_COLLECTIONS, COLLECTIONS),
-        _CHANNEL_JOB,
+        *_CHANNEL_JOB,
         _NO_TOKEN,
     ),
-    "fabric-chaincode-commit": (*_CHAINCODE_JOB, _SEQUENCE, _CHANNEL_JOB, _NO_TOKEN),
-    "fabric-chaincode-invoke": (*_CHAINCODE_JOB, _CHANNEL_JOB, (patch_names.INIT_ONCE,), _NO_TOKEN),
+    "fabric-chaincode-commit": (*_CHAINCODE_JOB, _SEQUENCE, *_CHANNEL_JOB, _NO_TOKEN),
+    "fabric-chaincode-invoke": (*_CHAINCODE_JOB, *_CHANNEL_JOB, (patch_names.INIT_ONCE,), _NO_TOKEN),
 }
 
 _NO_DOWNLOADS: Row = (NO_DOWNLOADS, MAKERS_TOOLS)

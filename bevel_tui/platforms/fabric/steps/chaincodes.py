@@ -31,6 +31,7 @@ from bevel_tui.platforms.fabric.definitions.collections import format_collection
 from bevel_tui.platforms.fabric.exposure.password_steps import restrict_pods
 from bevel_tui.platforms.fabric.images import chart_version
 from bevel_tui.platforms.fabric.names import (
+    abbreviate_channel,
     chaincodes,
     list_stated_ids,
     releases_by_role,
@@ -91,6 +92,14 @@ def _pack_files(files: dict[str, bytes]) -> bytes:
     )
     header = b"\x1f\x8b\x08\x00\x00\x00\x00\x00\x00\xff"
     return header + stored + struct.pack("<II", zlib.crc32(data), len(data) & 0xFFFFFFFF)
+
+
+def _describe_channel(chaincode: Chaincode, channel: str) -> dict[str, str]:
+    """The value ``channel`` of a chaincode's Job. The Jobs for its first channel do not have that in their names."""
+    abbreviation = abbreviate_channel(channel, chaincode.name)
+    if channel in (abbreviation, chaincode.channels[0]):
+        return {"name": channel}
+    return {"name": channel, "abbreviation": abbreviation}
 
 
 @compute_once
@@ -249,6 +258,7 @@ class Chaincodes(FabricView):
             table.FROM_FOLDER: chaincode.source is not None,
             table.COLLECTIONS: bool(chaincode.collections),
             table.LATER_CHANNEL: release.channel != chaincode.channels[0],
+            table.LONG_CHANNEL: "abbreviation" in values.get("channel", ()),
         }
         first_step = self._first_steps.get(release)
         if first_step is not None:
@@ -361,7 +371,9 @@ class Chaincodes(FabricView):
     ) -> ReleaseStep:
         """The approval of an organization, after its first peer has joined the channel and installed the package."""
         peer, channel = release.peer or "peer0", release.channel or ""
-        values = self.values(organization, chaincode, peer, self.definition(chaincode), channel={"name": channel})
+        values = self.values(
+            organization, chaincode, peer, self.definition(chaincode), channel=_describe_channel(chaincode, channel)
+        )
         # the one chart of the five that does not read `metadata.network`
         values["metadata"] = {key: item for key, item in values["metadata"].items() if key != "network"}
         joins = self.of_role(organization, "join")
@@ -426,7 +438,7 @@ class Chaincodes(FabricView):
             chaincode,
             peer,
             chaincode_settings,
-            channel={"name": channel},
+            channel=_describe_channel(chaincode, channel),
             endorsers={
                 "creator": self.namespace(organization),
                 "name": " ".join(member.name for member in members),

@@ -112,10 +112,15 @@ def _find_genesis(network: Network, planned: Sequence[Step]) -> ReleaseStep | No
     return next((step for step in planned if isinstance(step, ReleaseStep) and step.id == name), None)
 
 
+def _find_channel(product: str, channels: Sequence[str]) -> str | None:
+    """The one of `channels` for which a genesis Job makes the ConfigMap `product`."""
+    return next((name for name in channels if re.fullmatch(_MADE.format(name), product)), None)
+
+
 def _channel_of(step: Step, channels: Sequence[str]) -> str | None:
     """The one of `channels` that a release creates, or whose block or transaction a handoff copies."""
     if isinstance(step, HandoffStep) and step.source.kind == "ConfigMap":
-        return next((name for name in channels if re.fullmatch(_MADE.format(name), step.source.name)), None)
+        return _find_channel(step.source.name, channels)
     makes = ("fabric-osnadmin-channel-create", "fabric-channel-create")
     if isinstance(step, ReleaseStep) and step.chart in makes and step.release in channels:
         return step.release
@@ -143,13 +148,8 @@ def _as_founded(genesis: ReleaseStep, network: Network, past: PermanentFacts) ->
         for channel in values.get("channels", ())
         if channel["name"] in founding_channels
     ]
-    produces = tuple(
-        product
-        for product in genesis.produces
-        if not any(
-            product.ref.name.startswith(f"{c.name}-") for c in channels(network) if c.name not in founding_channels
-        )
-    )
+    later = [channel.name for channel in channels(network) if channel.name not in founding_channels]
+    produces = tuple(product for product in genesis.produces if _find_channel(product.ref.name, later) is None)
     return _finish_step(replace(genesis, values=values, produces=produces))
 
 
@@ -201,7 +201,7 @@ def _channel_genesis(
             values=values,
             files=tuple(step.target_file for step in handoffs if step.target_file),
             needs=(*(need for need in genesis.needs if need not in old), *(step.id for step in handoffs)),
-            produces=tuple(product for product in genesis.produces if product.ref.name.startswith(f"{name}-")),
+            produces=tuple(product for product in genesis.produces if _find_channel(product.ref.name, [name])),
             once=True,
         )
     )
