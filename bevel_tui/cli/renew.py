@@ -61,7 +61,7 @@ def command(
 ) -> None:
     """Renew a running network's certificates. Keys change only with --new-key.
 
-    bevel-tui restarts the nodes that use a new certificate. It restarts one orderer at a time, and one peer at a time in each organization.
+    bevel-tui restarts the nodes that use a new certificate, one at a time. Nodes that are already down go first.
     If a Fabric node does not rejoin its channels, its old certificate is restored, and the renewal stops.
     The next run resumes an interrupted renewal.
 
@@ -109,7 +109,7 @@ async def _renew_certificates(
 ) -> int:
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.platforms.registry import platform
-    from bevel_tui.views.renewal import describe_renewal, list_next_steps
+    from bevel_tui.views.renewal import describe_renewal, list_next_steps, list_renewal_pauses
 
     printer = results(colour=color)
 
@@ -138,7 +138,7 @@ async def _renew_certificates(
     if new_keys:
         users = ", ".join(f"{user.name} of {user.organization}" for user in work)
         question = f"Revoke all certificates of {users} in {describe_contexts(network)}, and create new keys?"
-    confirm(question, yes=yes)
+    confirm(question, yes=yes, details=list_renewal_pauses(network, work))
     with cancel_on_signals() as cancel:
         async with aclosing(
             api.renew(network, within, authorities=ca, new_keys=new_keys, kubeconfig=kubeconfig, cancel=cancel)

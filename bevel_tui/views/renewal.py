@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from bevel_tui import api
 from bevel_tui.diagnosis.certificate_list import format_day
+from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import HandoffStep
 from bevel_tui.views.state_labels import Line
@@ -29,6 +30,13 @@ _ISSUED = {
     "ca": ("issued", "", "its Secret has a new certificate, valid until {day}"),
     "tls": ("issued", "", "it contains a new certificate, valid until {day}"),
 }
+
+
+def list_renewal_pauses(network: Network, due: Sequence[Renewal]) -> tuple[str, ...]:
+    """A sentence for each service that cannot spare a node that the renewal restarts."""
+    names = {(renewal.organization, renewal.name) for renewal in due}
+    restarting = [node.id for node in list_stoppable_nodes(network) if (node.organization, node.release) in names]
+    return tuple(effect.reason for effect in list_pauses(network, restarting))
 
 
 def describe_renewal(one: Renewal) -> Line:

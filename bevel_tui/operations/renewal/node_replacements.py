@@ -28,7 +28,7 @@ async def replace_due_nodes(
     """Replace the due nodes of this operator's organizations. Raises the first BevelError.
 
     Nodes that are down go first and together, because expired certificates may be the cause. One that stays down does
-    not hold the others back.
+    not hold the others back. Working nodes stop one at a time, because each stop fails the requests of its clients.
     """
     due = [(org, identity) for org in organizations for identity in org.due if identity.role in {"orderer", "peer"}]
     if not due:
@@ -52,10 +52,7 @@ async def replace_due_nodes(
     waiting = [one for one in due_nodes if one[2] not in down]
     with_orderers = {org.organization.name: org for org, identity, _ in waiting if identity.role == "orderer"}
     await gather_all(map(require_working_orderers, with_orderers.values()))
-    by_node = {one[2]: one for one in waiting if one[2] is not None}
-    ledger_lanes, _ = await stops.plan_lanes(list(by_node))
-    lanes = [*([by_node[node] for node in lane] for lane in ledger_lanes), [one for one in waiting if one[2] is None]]
-    async with aclosing(replace_lanes(lanes, stops, stop_signal)) as reports:
+    async with aclosing(replace_lanes([waiting], stops, stop_signal)) as reports:
         async for report in reports:
             yield report
     if errors:

@@ -1,6 +1,6 @@
 """Renew the certificates of an organization's CA, administrators, users and nodes. Their keys stay the same.
 
-The CA is renewed first, because no certificate outlives it. Nodes follow in lanes (`node_replacements`): the next node of a lane
+The CA is renewed first, because no certificate outlives it. Nodes follow one at a time (`node_replacements`): the next node
 is replaced when the last one shows its new certificate and takes part in the ledger again.
 """
 
