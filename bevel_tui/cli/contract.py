@@ -136,6 +136,7 @@ def contract_deploy(**given: Any) -> None:
     else:
         preset_text = _edit_preset(preset, source)
         _confirm_run(network, source, given)
+        source = replace(source, preset_folder=Path(preset).absolute().parent)
     result = asyncio.run(_deploy_contract(network, source, given))
     if preset_text is not None:
         from bevel_tui.cli.common.output_file import write_output

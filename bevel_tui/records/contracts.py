@@ -46,6 +46,8 @@ class ContractSource(ContractRequest):
     """A file that defines private data collections."""
     policy: str = ""
     """The organizations that must endorse a transaction, as a signature policy."""
+    preset_folder: Path | None = None
+    """The folder of the preset's file. With it, the clusters store `path` as that file has it, and not as an absolute path."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

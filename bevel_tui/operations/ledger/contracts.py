@@ -78,7 +78,7 @@ async def deploy_contract(
 ) -> ContractResult:
     """Deploy a contract. `show` reads the events of the run, if there is one. Raises BevelError."""
     module = _find_module(network, source)
-    wanted = add_to_preset(network, source, None)
+    wanted = add_to_preset(network, source, source.preset_folder)
     has_changed = None if wanted is None else await _deploy_network(wanted, options, cancel, show)
     async with _open_contracts(wanted or network, options.kubeconfig, changes=True) as access:
         result = await module.deploy(access.network, access, source)
