@@ -30,7 +30,7 @@ def update_text(text: str, before: Network, after: Network) -> str:
         return text
     yaml = YAML()
     yaml.preserve_quotes, yaml.width = True, 1 << 16
-    is_list_flush = re.search(r"^( *)[\w-]+:.*\n(?:\s*(?:#.*)?\n)*\1- ", text, re.MULTILINE)
+    is_list_flush = re.search(r"^( *)[\w-]+:.*\n(?:[ \t]*(?:#.*|\r)?\n)*\1- ", text, re.MULTILINE)
     yaml.indent(mapping=2, sequence=2 if is_list_flush else 4, offset=0 if is_list_flush else 2)
     yaml.explicit_start = bool(re.search(r"^---", text, re.MULTILINE))
     # ruamel.yaml attaches a comment to the line above it, so it would be lost or misplaced with that line's entry

@@ -11,11 +11,14 @@ import hashlib
 import io
 import re
 import tarfile
+import zlib
 from collections.abc import Mapping
 from pathlib import Path, PurePosixPath
 from typing import Any
 
 import yaml
+
+from bevel_tui.records.text import bounded_parsers
 
 #: path below the chart's root, with slashes -> content
 Tree = dict[str, bytes]
@@ -41,7 +44,10 @@ _Strings.yaml_implicit_resolvers = {
 
 def load_yaml(text: bytes) -> Any:
     """A YAML document with its scalars as written. Raises yaml.YAMLError."""
-    return yaml.load(text, _Strings)  # noqa: S506 - a subclass of the safe loader
+    try:
+        return bounded_parsers.load_yaml(text, _Strings)
+    except bounded_parsers.TooComplexError as error:
+        raise yaml.YAMLError(f"it {error}") from None
 
 
 def read_folder(folder: Path, *, root: Path | None = None) -> Tree:
@@ -58,11 +64,10 @@ def read_folder(folder: Path, *, root: Path | None = None) -> Tree:
             continue
         if not path.resolve().is_relative_to(inside):
             raise ValueError(f"{path} links to a location outside {inside}")
-        content = path.read_bytes()
-        size += len(content)
+        size += path.stat().st_size
         if size > MAX_BYTES:
             raise ValueError(f"{folder} contains more than {MAX_BYTES >> 20} MiB")
-        tree["/".join(parts)] = content
+        tree["/".join(parts)] = path.read_bytes()
     return tree
 
 
@@ -74,7 +79,12 @@ def read_archive(data: bytes) -> Tree:
     tree: Tree = {}
     size = 0
     try:
-        with tarfile.open(fileobj=io.BytesIO(data), mode="r:gz") as tar:
+        # the limit applies before tarfile reads a header, which can have any size
+        with gzip.GzipFile(fileobj=io.BytesIO(data)) as compressed:
+            plain = compressed.read(MAX_BYTES + 1)
+        if len(plain) > MAX_BYTES:
+            raise ValueError(f"it contains more than {MAX_BYTES >> 20} MiB")
+        with tarfile.open(fileobj=io.BytesIO(plain), mode="r:") as tar:
             for member in tar:
                 if not member.isfile():
                     continue
@@ -86,7 +96,7 @@ def read_archive(data: bytes) -> Tree:
                     raise ValueError(f"it contains more than {MAX_BYTES >> 20} MiB")
                 if (source := tar.extractfile(member)) is not None:
                     tree["/".join(path.parts[1:])] = source.read()
-    except (tarfile.TarError, OSError, EOFError) as error:
+    except (tarfile.TarError, OSError, EOFError, zlib.error) as error:
         raise ValueError(f"it is not a gzipped tar archive ({error})") from None
     if "Chart.yaml" not in tree:
         raise ValueError("it contains no Chart.yaml")

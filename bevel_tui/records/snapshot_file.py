@@ -18,13 +18,15 @@ from pydantic import TypeAdapter, ValidationError
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.masking.redaction import Redaction
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.records.text import text_files
+from bevel_tui.records.text import bounded_parsers, text_files
 
 VERSION = 1
 #: the most bytes of a decompressed snapshot; 48,000 objects need about 60 MiB
 MAX_SIZE = 256 << 20
-#: the most values of a YAML snapshot after its aliases are expanded
-MAX_VALUES = 2_000_000
+#: the most values of a snapshot in JSON, and in YAML after its aliases are expanded
+MAX_JSON_VALUES, MAX_YAML_VALUES = 10_000_000, 2_000_000
+#: pydantic can only list all errors, which needs about a kilobyte for each
+_MAX_LISTED_ERRORS = 10_000
 
 _KIND = TypeAdapter(Snapshot)
 #: fields that are computed from the others
@@ -43,6 +45,8 @@ def from_tree(tree: Mapping[str, Any]) -> Snapshot:
     try:
         return _KIND.validate_python({k: v for k, v in tree.items() if k != "version"})
     except ValidationError as error:
+        if error.error_count() > _MAX_LISTED_ERRORS:
+            raise ValueError(f"it has {error.error_count():,} invalid values") from None
         first = error.errors()[0]
         field_path = ".".join(str(part) for part in first["loc"])
         raise ValueError(f"{field_path}: {first['msg'][0].lower()}{first['msg'][1:]}") from None
@@ -66,6 +70,8 @@ def load(path: Path) -> Snapshot:
         raise BevelError(Code.SNAPSHOT, f"The snapshot {path} cannot be read: {error.strerror or error}.") from None
     except text_files.TooLargeError as error:
         raise BevelError(Code.SNAPSHOT, f"{path} is not a snapshot: its content is {error}.") from None
+    except bounded_parsers.TooComplexError as error:
+        raise BevelError(Code.SNAPSHOT, f"{path} is not a snapshot: it {error}.") from None
     except MemoryError:
         raise BevelError(
             Code.SNAPSHOT, f"Reading {path} requires more memory than is available on this machine."
@@ -80,21 +86,7 @@ def _parse_text(raw: bytes, suffix: str) -> Any:
         import yaml
 
         try:
-            tree = yaml.load(text, getattr(yaml, "CSafeLoader", yaml.SafeLoader))  # noqa: S506 - a safe loader, in C
+            return bounded_parsers.load_yaml(text, max_values=MAX_YAML_VALUES)
         except yaml.YAMLError as error:
             raise ValueError(str(error)) from None
-        _limit_values(tree)
-        return tree
-    return json.loads(text)
-
-
-def _limit_values(tree: Any) -> None:
-    """Raises ValueError above `MAX_VALUES`. Aliases share their values until the validation copies each of them."""
-    count, unvisited = 0, [tree]
-    while unvisited:
-        value = unvisited.pop()
-        if isinstance(value, dict | list | tuple | set):
-            count += len(value)
-            if count > MAX_VALUES:
-                raise ValueError(f"it has more than {MAX_VALUES:,} values")
-            unvisited.extend(value.values() if isinstance(value, dict) else value)
+    return bounded_parsers.load_json(text, MAX_JSON_VALUES)

@@ -13,9 +13,12 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
 
+from pydantic import BaseModel, Field, TypeAdapter
+
 from bevel_tui.operations.backup.key_files import parse_recipients, private_keys
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text import text_files
+from bevel_tui.records.text.bounded_parsers import load_json
 
 FORMAT = "bevel-tui/backup/v1"
 #: format of a backup with volumes or secrets of Vault; older versions must refuse it, because they would restore only
@@ -23,6 +26,7 @@ FORMAT = "bevel-tui/backup/v1"
 WITH_MORE = "bevel-tui/backup/v2"
 #: maximum size in bytes; an organization's backup has a few hundred kB
 _LARGEST = 256 * 1024 * 1024
+_MAX_VALUES = 1_000_000
 #: what age reports if the file is intact but encrypted to other keys
 _NO_MATCHING_KEY = "no matching keys"
 
@@ -69,6 +73,20 @@ class Backup:
         return f"<backup of {self.organization}, {len(self.objects)} objects>"  # never their content
 
 
+class _StoredMetadata(BaseModel):
+    name: str
+    namespace: str | None = None
+    labels: dict[str, str] | None = None
+    annotations: dict[str, str] | None = None
+
+
+class _StoredObject(BaseModel):
+    api_version: str = Field(alias="apiVersion")
+    kind: str
+    metadata: _StoredMetadata
+    data: dict[str, str | None] | None = None
+
+
 def file_stem(backup: Backup) -> str:
     """The common beginning of the names of a backup's files. It contains the time to the second."""
     return f"{backup.network}.{backup.organization}.{backup.taken.replace(':', '')}"
@@ -101,23 +119,33 @@ def unseal(content: bytes, identities: Sequence[bytes]) -> Backup:
 
     keys = [key for text in identities for key in private_keys(text)]
     try:
-        document = json.loads(pyrage.decrypt(content, keys))
-        header = document["backup"]
-        if header.pop("format") not in {FORMAT, WITH_MORE}:
-            raise KeyError("format")
-        volumes = tuple(SavedVolume(**volume_fields) for volume_fields in header.pop("volumes", ()))
-        return Backup(objects=tuple(document["items"]), volumes=volumes, **header)
+        return _read_backup(load_json(pyrage.decrypt(content, keys), _MAX_VALUES))
     except pyrage.DecryptError as error:
         remedy = "The file is incomplete, damaged or not a backup. Use another copy of it, or an earlier backup."
         if _NO_MATCHING_KEY in str(error).lower():
             remedy = "Use the matching private key."
         raise BevelError(Code.USAGE, f"The backup cannot be decrypted: {error}.", remedy=remedy) from None
-    except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
+    except (ValueError, KeyError, TypeError, AttributeError):
         raise BevelError(
             Code.USAGE,
             "The decrypted file is not a bevel-tui backup.",
             remedy="Use a file created by `bevel-tui backup`.",
         ) from None
+
+
+def _read_backup(document: Any) -> Backup:
+    """Raises ValueError, KeyError, TypeError or AttributeError unless each part has the form that a restore relies on."""
+    header = document["backup"]
+    if header.pop("format") not in {FORMAT, WITH_MORE}:
+        raise KeyError("format")
+    backup = TypeAdapter(Backup).validate_python({**header, "objects": document["items"]})
+    for obj in backup.objects:
+        _StoredObject.model_validate(obj)
+    for volume in backup.volumes:
+        _StoredMetadata.model_validate(volume.claim["metadata"])
+        if Path(volume.file).name != volume.file:
+            raise ValueError("a volume's file is beside the backup")
+    return backup
 
 
 def read_file(path: Path) -> bytes:

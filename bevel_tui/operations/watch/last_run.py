@@ -5,13 +5,15 @@ The journal only explains what is wrong now: if the network is complete, the dia
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
 from bevel_tui import locations
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.text.bounded_parsers import load_json
+from bevel_tui.records.text.text_files import read_lines
 
 #: `CheckResult.id` of the failure of a run; its facts are the network and the step's release
 LAST_RUN = "last-run"
@@ -43,14 +45,11 @@ def read_last_failure(network: str, clusters: dict[str, str]) -> CheckResult | N
 def _parse_events(path: Path) -> Iterator[dict[str, Any]]:
     """Yield the events that say how a run and its steps ended. Unreadable lines are left out."""
     try:
-        with path.open(encoding="utf-8", errors="replace") as file:
-            for line in file:
-                compact_line = line.replace('": "', '":"')
-                if any(event_type in compact_line for event_type in _TYPES):
-                    try:
-                        yield json.loads(line)
-                    except ValueError:
-                        continue
+        for line in read_lines(path):
+            compact_line = line.replace('": "', '":"')
+            if line.startswith("{") and any(event_type in compact_line for event_type in _TYPES):
+                with suppress(ValueError):
+                    yield load_json(line)
     except OSError:
         return
 

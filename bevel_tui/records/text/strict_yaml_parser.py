@@ -30,10 +30,8 @@ _FLOAT = re.compile(r"[-+]?(\.[0-9]{1,40}|[0-9]{1,40}(\.[0-9]{0,40})?)([eE][-+]?
 _SPECIAL = re.compile(r"([-+]?\.(inf|Inf|INF))|\.(nan|NaN|NAN)")
 #: characters that look like a blank but are none in YAML, for example no-break spaces from web pages
 _WIDE = "\u00a0\u1680\u2000-\u200a\u202f\u205f\u3000"
-_MISPLACED = re.compile(
-    rf"(?:^|(?<=:))[ \t{_WIDE}]*[{_WIDE}][ \t{_WIDE}]*|(?<=^-)[{_WIDE}]|(?<= -)[{_WIDE}]|[{_WIDE}]+(?=[ \t{_WIDE}]*(?:#|$))",
-    re.MULTILINE,
-)
+_HAS_WIDE = re.compile(f"[{_WIDE}]")
+_BLANKS = re.compile(rf"[ \t{_WIDE}]+")
 #: lines that Git inserts at merge conflicts
 _CONFLICT = re.compile(r"^(?:<{7}|>{7})(?= |$)", re.MULTILINE)
 #: at the start of a line, a fence cannot be part of a block scalar
@@ -109,22 +107,38 @@ def split_lines(text: str) -> list[str]:
     return _LINE_BREAK.split(text)
 
 
-def _is_quoted(text: str, position: int) -> bool:
-    """Whether a position is inside a quoted scalar that begins in the same line."""
-    quote = ""
-    previous = ":"
-    characters = iter(text[text.rfind("\n", 0, position) + 1 : position])
-    for character in characters:
-        if quote:
-            if character == "\\" and quote == '"':
-                next(characters, None)
-            elif character == quote:
-                quote = ""
+def _mark_quoted(line: str) -> list[bool]:
+    """For each character, whether it is inside a quoted scalar that begins in this line."""
+    marks, quote, previous, is_escaped = [], "", ":", False
+    for character in line:
+        marks.append(bool(quote))
+        if is_escaped:
+            is_escaped = False
+        elif quote:
+            is_escaped = character == "\\" and quote == '"'
+            quote = "" if character == quote else quote
         elif character in "\"'" and (previous in ":-?[{," or character == previous):  # '' is an apostrophe
             quote = character
         if not character.isspace():
             previous = character
-    return bool(quote)
+    return marks
+
+
+def _replace_wide_blanks(line: str) -> str:
+    """The line with plain spaces in its indentation, after a colon or a dash, and before a comment or its end."""
+    if not _HAS_WIDE.search(line):
+        return line
+    quoted = _mark_quoted(line)
+
+    def replace(found: re.Match[str]) -> str:
+        blanks, before = found[0], line[max(found.start() - 2, 0) : found.start()]
+        if quoted[found.start()] or not _HAS_WIDE.search(blanks):
+            return blanks
+        if before[-1:] in ("", ":") or line[found.end() : found.end() + 1] in ("", "#"):
+            return " " * len(blanks)
+        return " " + blanks[1:] if before.lstrip() == "-" else blanks
+
+    return _BLANKS.sub(replace, line)
 
 
 def read(text: str) -> Tree:
@@ -147,12 +161,14 @@ def read(text: str) -> Tree:
         raise YamlSyntaxError(
             "starts with a Markdown code fence (```); delete the opening and closing fences", begin, 1
         )
-    text = _MISPLACED.sub(lambda found: found[0] if _is_quoted(text, found.start()) else " " * len(found[0]), text)
+    text = "\n".join(map(_replace_wide_blanks, text.split("\n")))
     second: tuple[int, int] | None = None
     try:
-        for event in yaml.parse(text, Loader=_LOADER):
+        for count, event in enumerate(yaml.parse(text, Loader=_LOADER)):
             mark: Any = event.start_mark
             line, column = mark.line + 1, mark.column + 1
+            if count > 4 * MAX_VALUES:  # a value has at most a key, a start and an end
+                raise YamlSyntaxError(f"contains more than {MAX_VALUES} values", line, column)
             if isinstance(event, yaml.DocumentStartEvent) and root is not None:
                 second = line, column
             if second is not None and isinstance(event, yaml.NodeEvent):

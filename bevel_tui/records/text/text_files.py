@@ -6,6 +6,7 @@ import codecs
 import os
 import stat
 import zlib
+from collections.abc import Iterator
 from pathlib import Path
 
 MIB = 1 << 20
@@ -18,6 +19,8 @@ _MARKS = (
     (codecs.BOM_UTF16_BE, "utf-16-be"),
 )
 _GZIP = b"\x1f\x8b"
+#: each part of a gzip file costs a copy of the rest
+_MAX_PARTS = 32
 
 
 class TooLargeError(ValueError):
@@ -49,6 +52,13 @@ def read_bytes(path: Path, limit: int) -> bytes:
 def read_text(path: Path, limit: int) -> str:
     """The decoded text of `read_bytes`. Also raises NotTextError."""
     return decode(read_bytes(path, limit))
+
+
+def read_lines(path: Path, limit: int = 16 * MIB) -> Iterator[str]:
+    """The lines of a UTF-8 file, up to the first one with more than `limit` characters. Raises OSError."""
+    with path.open(encoding="utf-8", errors="replace") as file:
+        while 0 < len(line := file.readline(limit + 1)) <= limit:
+            yield line
 
 
 def replace_file(path: Path, content: bytes | str, *, is_private: bool = False) -> None:
@@ -99,8 +109,11 @@ def decompress(data: bytes, limit: int) -> bytes:
 
     Raises TooLargeError above `limit` bytes, before they are in memory, and ValueError for a damaged file.
     """
-    parts, size = [], 0
+    parts: list[bytes] = []
+    size = 0
     while data.startswith(_GZIP):
+        if len(parts) == _MAX_PARTS:
+            raise ValueError(f"made of more than {_MAX_PARTS} compressed parts")
         packed = zlib.decompressobj(wbits=31)
         try:
             part = packed.decompress(data, limit - size + 1)

@@ -16,6 +16,7 @@ from bevel_tui.records.events import EVENTS, FindingRaised
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.objects import get_metadata, parse_time
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.text.text_files import read_lines
 
 #: the number of newest runs that are searched
 _RUNS = 20
@@ -59,12 +60,11 @@ def _read_findings(journal: Path, _modified: int) -> tuple[FindingRaised, ...]:
     """The findings about failed Jobs in a journal, which is read again only after a change."""
     events = []
     try:
-        with journal.open(encoding="utf-8", errors="replace") as lines:
-            for line in lines:
-                if _CODE in line:
-                    event = EVENTS.validate_json(line)
-                    if isinstance(event, FindingRaised) and event.finding.code == _CODE:
-                        events.append(event)
+        for line in read_lines(journal):
+            if _CODE in line:
+                event = EVENTS.validate_json(line)
+                if isinstance(event, FindingRaised) and event.finding.code == _CODE:
+                    events.append(event)
     except (OSError, ValidationError):
         return tuple(events)
     return tuple(events)

@@ -8,11 +8,10 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, Literal
 
-from pydantic import ValidationError
-
 from bevel_tui import locations
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import EVENTS, AnyEvent
+from bevel_tui.records.text.text_files import read_lines
 from bevel_tui.views.report import facts, markdown, page
 from bevel_tui.views.state import RunView
 
@@ -86,14 +85,13 @@ def events(path: Path) -> Iterator[AnyEvent]:
     """
     event_count = 0
     try:
-        with path.open(encoding="utf-8", errors="replace") as file:
-            for line in file:
-                try:
-                    event = EVENTS.validate_json(line)
-                except (ValidationError, ValueError):
-                    continue
-                event_count += 1
-                yield event
+        for line in read_lines(path):
+            try:
+                event = EVENTS.validate_json(line)
+            except ValueError:
+                continue
+            event_count += 1
+            yield event
     except OSError as error:
         raise BevelError(Code.USAGE, f"{path} cannot be read: {error.strerror}", remedy="Check the path.") from None
     if not event_count:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import os
 import re
 from collections.abc import Iterator, Mapping, Sequence
@@ -13,9 +12,12 @@ from typing import Any
 from bevel_tui.platforms.ethereum.ledger.abi import Abi, Entry, format_type, parse_hex
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text import text_files
+from bevel_tui.records.text.bounded_parsers import load_json
 
 #: bytes of a file; solc's output for a whole project has syntax trees
 _MAX_SIZE = 64 * text_files.MIB
+#: each type of an ABI is parsed, and its record in the cluster holds only half as much
+_MAX_ABI = 2 * text_files.MIB
 #: folders with other people's contracts, or with further copies of the artifacts
 _SKIPPED = frozenset({"node_modules", "lib", "cache", "build-info", "broadcast", "ignition"})
 #: names of folders that say nothing about the contract in them
@@ -91,12 +93,15 @@ def _check_artifact(artifact: Artifact, *, needs_code: bool) -> Artifact:
     if needs_code and "__" in artifact.code:
         remedy = "Deploy the libraries first, and give their addresses to the compiler (solc and forge: --libraries)."
         raise BevelError(Code.USAGE, f"Contract {artifact.name} needs libraries that are not linked.", remedy=remedy)
+    if len(str(artifact.abi)) > _MAX_ABI:
+        message = f"The ABI in {artifact.path} is larger than {_MAX_ABI >> 20} MiB."
+        raise BevelError(Code.USAGE, message, remedy="Specify the file of a single contract.")
     try:
         parse_hex(artifact.code if needs_code else "")
         entries = [entry for entry in artifact.abi if not any(map(_LIBRARY_TYPE.search, _list_types(entry)))]
         Abi(entries)
         is_valid = all(is_encodable_type(kind) for entry in entries for kind in _list_types(entry))
-    except (ValueError, KeyError, TypeError, AttributeError):
+    except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
         is_valid = False
     if not is_valid:
         raise BevelError(
@@ -121,27 +126,19 @@ def _read_file(path: Path) -> Iterator[Artifact]:
     """The contracts in a file. Raises OSError and TooLargeError."""
     try:
         if path.suffix in (".bin", ".abi"):
-            abi = json.loads(text_files.read_text(path.with_suffix(".abi"), _MAX_SIZE))
+            abi = load_json(text_files.read_text(path.with_suffix(".abi"), _MAX_SIZE))
             code_file = path.with_suffix(".bin")
             document = {"abi": abi, "bin": text_files.read_text(code_file, _MAX_SIZE) if code_file.exists() else ""}
         else:
-            document = json.loads(text_files.read_text(path, _MAX_SIZE))
+            document = load_json(text_files.read_text(path, _MAX_SIZE))
         # solcjs names its files FILE_sol_CONTRACT, and Foundry can add the compiler's version
         for name, contract in _list_contracts(document, path.stem.rpartition("_sol_")[2].partition(".")[0]):
             code = contract.get("bin") or contract.get("evm", contract.get("data", contract)).get("bytecode") or ""
             code = (code["object"] if isinstance(code, Mapping) else code).strip().removeprefix("0x")
-            abi = json.loads(contract["abi"]) if isinstance(contract["abi"], str) else contract["abi"]
+            abi = load_json(contract["abi"]) if isinstance(contract["abi"], str) else contract["abi"]
             if isinstance(abi, list) and (code or abi):
                 yield Artifact(name, abi, code, path)
-    except (
-        ValueError,
-        KeyError,
-        TypeError,
-        AttributeError,
-        RecursionError,
-        FileNotFoundError,
-        text_files.NotTextError,
-    ):
+    except (ValueError, KeyError, TypeError, AttributeError, FileNotFoundError):
         return  # projects have many other files
 
 
