@@ -113,9 +113,9 @@ def cli(ctx: click.Context, /, preset: str | None, **options: Any) -> None:
         if any(ctx.get_parameter_source(name) is click.core.ParameterSource.COMMANDLINE for name in options):
             raise click.UsageError("--preset is missing: specify a file or a shipped preset.")
         from bevel_tui.cli import setup
-        from bevel_tui.cli.common.options import shows_screens
+        from bevel_tui.cli.common.options import has_terminal, is_served
 
-        if shows_screens():
+        if is_served() or has_terminal():
             ctx.exit(setup.run_wizard(speed=options["speed"], kubeconfig=options["kubeconfig"]))
         click.echo(ctx.get_help())
         ctx.exit(ExitCode.USAGE)

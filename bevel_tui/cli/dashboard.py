@@ -64,7 +64,7 @@ def command(
     if not shows_screens():
         raise BevelError(
             Code.USAGE,
-            "The dashboard needs a terminal.",
+            "The dashboard needs a terminal with a UTF-8 locale.",
             remedy="Without a terminal, use bevel-tui diagnose or bevel-tui check.",
         )
     shrink_tls_buffers()

@@ -90,7 +90,9 @@ async def _run_deployment(preset: str, options: DeployArguments) -> int:
     from bevel_tui.views.next_steps import after, lines
 
     if options.output == "screen" and not shows_screens():
-        raise BevelError(Code.USAGE, "-o screen needs a terminal.", remedy="Use -o text or -o jsonl.")
+        raise BevelError(
+            Code.USAGE, "-o screen needs a terminal with a UTF-8 locale.", remedy="Use -o text or -o jsonl."
+        )
     if options.local and (options.sandbox or shared.named_contexts()):
         message = "--local creates its own clusters, so it cannot be combined with --sandbox or --context."
         raise BevelError(Code.USAGE, message, remedy="Omit one of the options.")

@@ -230,6 +230,14 @@ class CheckDone(Event):
     result: CheckResult
 
 
+class CheckRetried(Event):
+    """The result of one attempt of a check that is repeated for another `seconds_left`. It is not final: `check-done` follows."""
+
+    type: Literal["check-retried"] = "check-retried"
+    result: CheckResult
+    seconds_left: float = 0.0
+
+
 class FindingRaised(Event):
     """A problem with a step that is waiting or has failed."""
 
@@ -366,6 +374,7 @@ AnyEvent = Annotated[
     | DnsWaiting
     | DnsReady
     | CheckDone
+    | CheckRetried
     | FindingRaised
     | LogLine
     | Notice

@@ -536,8 +536,11 @@ def is_served() -> bool:
     return bool(os.environ.get("TEXTUAL_DRIVER"))
 
 
-def shows_screens() -> bool:
-    """Whether a full screen can be shown."""
-    if is_served():
-        return True
+def has_terminal() -> bool:
+    """Whether the program can ask questions and move the cursor."""
     return sys.stdin.isatty() and sys.stdout.isatty() and os.environ.get("TERM", "") not in ("", "dumb")
+
+
+def shows_screens() -> bool:
+    """Whether a full screen can be shown. Its frames and signs need UTF-8."""
+    return is_served() or (has_terminal() and sys.stdout.encoding.lower() in ("utf-8", "utf8"))
