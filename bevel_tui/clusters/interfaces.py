@@ -41,6 +41,8 @@ class ClusterClient(Protocol):
     #: URL of the API server
     server: str
 
+    async def request(self, method: str, path: str) -> Any: ...
+
     async def get(self, ref: ObjectRef) -> dict[str, Any] | None: ...
 
     async def list(

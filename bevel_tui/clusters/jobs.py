@@ -19,6 +19,7 @@ from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError, ref_of
 from bevel_tui.clusters.kube.job_copies import copy_job
+from bevel_tui.clusters.mesh_sidecars import let_job_finish
 from bevel_tui.clusters.survey.permissions import find_missing_rights
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.diagnosis.relations import autoscaling
@@ -75,7 +76,7 @@ async def start_job(access: ConnectedCluster, job: Object) -> AsyncIterator[Star
     """Create a Job for a caller that talks to its pod, and delete it at the end. Raises JobFailed."""
     ref = ref_of(job)
     with _explain_api_errors(access, str(ref.namespace)):
-        await access.client.create(job)
+        await access.client.create(await let_job_finish(access.client, job))
     try:
         yield StartedJob(access, ref, str(get_pod_spec(job)["containers"][0]["name"]))
     finally:

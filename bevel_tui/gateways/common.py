@@ -9,7 +9,7 @@ from typing import Any
 
 from bevel_tui.gateways.chart_versions import GatewayChart
 from bevel_tui.network.model import Cluster, Network
-from bevel_tui.network.rules.load_balancers import AWS_INTERNAL, AWS_SCHEME, lacks_aws_internal
+from bevel_tui.network.rules.load_balancers import AWS_INTERNAL, AWS_SCHEME, has_aws_scheme, lacks_aws_internal
 from bevel_tui.platforms.common.release_steps import expected_objects
 from bevel_tui.platforms.common.step_ids import (
     address_step_id,
@@ -38,8 +38,6 @@ from bevel_tui.records.steps import (
 
 #: without it the AWS Load Balancer Controller and EKS Auto Mode create load balancers that only the VPC can reach
 _PUBLIC = {AWS_SCHEME: "internet-facing"}
-#: the preset selects the kind of load balancer with one of these
-_SCHEMES = (AWS_SCHEME, AWS_INTERNAL)
 
 #: nominal seconds until a cloud's load balancer has an address, and until the user has created the DNS records
 ADDRESS_SECONDS, DNS_SECONDS = 1.0, 2.0
@@ -99,7 +97,7 @@ def service_annotations(network: Network, cluster: Cluster, endpoints: Sequence[
     are listed one by one.
     """
     annotations = dict(cluster.gateway_annotations)
-    if cluster.provider == "aws" and not any(scheme in annotations for scheme in _SCHEMES):
+    if cluster.provider == "aws" and not has_aws_scheme(annotations):
         annotations |= _PUBLIC
     if lacks_aws_internal(annotations):
         annotations[AWS_INTERNAL] = "true"

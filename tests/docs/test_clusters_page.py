@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import shlex
+import subprocess
+import sys
 from collections.abc import AsyncIterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -11,8 +14,10 @@ from pathlib import Path
 import pytest
 
 from bevel_tui.clusters.kube.client import KubeClient, ref_of
+from bevel_tui.network.rules.load_balancers import AWS_SCHEME
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
+from bevel_tui.records.objects import get_annotations
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.services import BALANCER_ZONE
 from tests.cli.conftest import Run, bevel  # noqa: F401 - a fixture
@@ -23,6 +28,9 @@ pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 PRESET = "besu-haproxy"
 REFUSED = BevelError(Code.NOT_ADMITTED, "").exit_code
 AUTO, OWN_DOMAIN = (command.text for command in commands(ROOT / "docs" / "clusters.md") if "MY-EAST" in command.text)
+(WRITE_EKS_PRESET,) = (
+    command.text for command in commands(ROOT / "docs" / "clusters.md") if "> eks.yaml" in command.text
+)
 #: a label of the provider's nodes, and what such a node offers to pods
 EKS = ("eks.amazonaws.com/nodegroup", "1930m", "6900Mi")
 AKS = ("kubernetes.azure.com/cluster", "1900m", "4900Mi")
@@ -65,11 +73,17 @@ async def cloud(tmp_path: Path, bevel: Run) -> AsyncIterator[Cloud]:  # noqa: F8
         yield Cloud((east, west), running.kubeconfig, bevel)
 
 
-async def test_eks_refuses_domain_auto_and_takes_an_own_domain(cloud: Cloud) -> None:
+async def test_eks_refuses_domain_auto_and_takes_an_own_domain(cloud: Cloud, tmp_path: Path) -> None:
     await cloud.shape_nodes(*EKS)
     assert "--domain west=west.YOUR-DOMAIN" in await cloud.run(AUTO, REFUSED)
     assert await cloud.list_balancers() == []
-    await cloud.run(OWN_DOMAIN, 0)
+    path = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
+    await asyncio.to_thread(
+        subprocess.run, ["sh", "-c", WRITE_EKS_PRESET], cwd=tmp_path, env={**os.environ, "PATH": path}, check=True
+    )
+    await cloud.run(OWN_DOMAIN.replace("eks.yaml", shlex.quote(str(tmp_path / "eks.yaml"))), 0)
+    services = await cloud.clients[0].list("v1", "Service", "ingress-controller")
+    assert "internet-facing" in [get_annotations(service).get(AWS_SCHEME) for service in services]
     assert await cloud.list_balancers() == [("127-101-1-1.elb.example.net",), ("127-101-2-1.elb.example.net",)]
 
 

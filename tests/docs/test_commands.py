@@ -22,7 +22,7 @@ NOT_HERE = {
     r"bevel-tui (contract .* \./assets$|destroy fabric-two-clusters --purge-data)": "the network of --local",
     r"kubectl get prometheus ": "the types of the Prometheus operator",
     r"bevel-tui export .*alert-rules": "the preset of the page: tests/operations/export/test_alert_rules.py exports one",
-    r"bevel-tui deploy .*--domain ": "clusters of a cloud: tests/docs/test_clusters_page.py",
+    r"bevel-tui (deploy .*--domain |presets .* eks\.yaml)": "clusters of a cloud: tests/docs/test_clusters_page.py",
     r"kubectl .*(corda-passwords|fabric-passwords|substrate-genesis|substrate-sudo)": "another ledger than Besu",
     r"kubectl .*dns-credentials --from-file": "a file with the reader's credentials",
     r"\.venv/bin/python client\.py": "the environment is not installed: tests/operations/ledger/test_sandbox.py runs both commands",

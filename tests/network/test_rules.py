@@ -389,6 +389,7 @@ CASES: list[tuple[Json, list[tuple[str, Any]], set[tuple[str, str, str]]]] = [
     (FABRIC, [("organizations.1.name", "car-rier")], {(E, "organization-msp", "organizations[1].name")}),
     (FABRIC, [("organizations.1.name", "1carrier")], {(E, "organization-msp", "organizations[1].name")}),
     (FABRIC, [("organizations.1.name", "o" * 20)], set()),
+    (FABRIC, [("platform.channels", [{"name": "c" * 30 + "--d"}])], {(E, "value", "platform.channels[0].name")}),
     (FABRIC, [("organizations.1.name", "o" * 24), ("organizations.1.fabric.orderers", 2)], {
         (E, "name-too-long", "organizations[1].name")
     }),

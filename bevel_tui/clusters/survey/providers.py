@@ -26,6 +26,7 @@ _LABELS: tuple[tuple[str, Provider], ...] = (
 )
 _HOSTS: tuple[tuple[str, Provider], ...] = (
     (".eks.amazonaws.com", "EKS"),
+    (".eks.amazonaws.com.cn", "EKS"),
     (".azmk8s.io", "AKS"),
     (".k8s.ondigitalocean.com", "DOKS"),
 )
@@ -61,15 +62,16 @@ def describe_missing_balancer(nodes: Sequence[Object]) -> str | None:
 
 
 def detect_provider(version: str, server: str, nodes: Sequence[Object], groups: Iterable[str]) -> Provider:
-    """Return the provider of the cluster; `plain` if none is detected."""
+    """Return the provider of the cluster; `plain` if none is detected. `version` and `server` also tell it without nodes."""
     if "config.openshift.io" in set(groups):
         return "OpenShift"
     labels = {key for node in nodes for key in get_labels(node)}
     ids = [str(get_spec(node).get("providerID") or "") for node in nodes]
+    versions = " ".join([version, *(str(get_status(node).get("nodeInfo", {}).get("kubeletVersion")) for node in nodes)])
     host = urlsplit(server).hostname or ""
     detected = (
         next((name for label, name in _LABELS if label in labels), None)
-        or next((name for part, name in _VERSIONS if part in version), None)
+        or next((name for part, name in _VERSIONS if part in versions), None)
         or next((name for end, name in _HOSTS if host.endswith(end)), None)
         or next((name for start, name in _PROVIDER_IDS if any(i.startswith(start) for i in ids)), None)
     )

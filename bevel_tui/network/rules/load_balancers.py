@@ -25,6 +25,11 @@ AWS_INTERNAL = "service.beta.kubernetes.io/aws-load-balancer-internal"
 _AWS_TYPE = "service.beta.kubernetes.io/aws-load-balancer-type"
 
 
+def has_aws_scheme(annotations: Mapping[str, str]) -> bool:
+    """Whether annotations decide between a public and an internal load balancer."""
+    return AWS_SCHEME in annotations or AWS_INTERNAL in annotations
+
+
 def lacks_aws_internal(annotations: Mapping[str, str]) -> bool:
     """Whether annotations ask for an internal load balancer, but the built-in controller of EKS would create a public one."""
     is_for_other_controller = annotations.get(_AWS_TYPE) in ("external", "nlb-ip")

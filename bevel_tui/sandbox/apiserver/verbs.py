@@ -16,6 +16,7 @@ from bevel_tui.sandbox.apiserver import apply, structure, volume_claims
 from bevel_tui.sandbox.apiserver.admission import (
     admission_webhooks,
     defaults,
+    mesh_injection,
     object_names,
     pod_defaults,
     pod_security,
@@ -262,6 +263,7 @@ class Api:
                 newest = max(classes, key=lambda c: (c["metadata"]["creationTimestamp"], c["metadata"]["name"]))
                 obj["spec"]["storageClassName"] = newest["metadata"]["name"]
         elif kind.resource == "pods" and old is None:
+            mesh_injection.inject_proxies(self.store, obj)
             quota.apply_limits(self.store, obj)
             obj["status"]["qosClass"] = pod_defaults.quality_of_service(obj)
             namespace, account = obj["metadata"]["namespace"], obj["spec"]["serviceAccountName"]

@@ -10,6 +10,7 @@ from typing import Any, Protocol
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.records.objects import MutableObject, Object, get_status
+from bevel_tui.sandbox.apiserver.admission.mesh_injection import PROXIES
 from bevel_tui.sandbox.clock import timestamp
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 from bevel_tui.sandbox.workloads.behaviour_lookup import ContainerBehaviourMatch, workload_of
@@ -337,6 +338,8 @@ class ContainerRun:
 
         clock = self.pod.world.clock
         task = self._is_task(part)
+        if self.name in PROXIES:
+            return None
         if part is None and is_probe(self.pod.pod):
             await clock.sleep(TASK_SECONDS)
             return await simulate(self.pod.world, self.pod.site, self.spec, self._log)
@@ -444,9 +447,9 @@ class ContainerRun:
 
 
 def _runs_forever(spec: Object) -> bool:
-    """Whether a command obviously never ends: one that sleeps, or Istio's proxy container."""
+    """Whether a command obviously never ends."""
     command_line = " ".join([*(spec.get("command") or ()), *(spec.get("args") or ())])
-    return re.search(r"\bsleep infinity\b|\btail -f\b|^proxy sidecar\b", command_line) is not None
+    return re.search(r"\bsleep infinity\b|\btail -f\b", command_line) is not None
 
 
 def _plain_exit(spec: Object) -> int | None:

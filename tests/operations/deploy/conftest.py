@@ -129,6 +129,10 @@ class MemoryCluster:
             self._begin(key)
         return made
 
+    async def request(self, method: str, path: str) -> Any:
+        self._answer()
+        return {}
+
     async def try_create(self, obj: Mapping[str, Any]) -> dict[str, Any]:
         self._answer()
         return dict(obj)

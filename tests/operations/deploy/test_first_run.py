@@ -16,6 +16,7 @@ pytestmark = pytest.mark.sandbox
 ONE_CLUSTER = (("organizations.1", ...), ("clusters.1", ...))
 SMALL_NODE = {"cpu": "940m", "memory": "2867Mi"}
 EKS, GKE = {"eks.amazonaws.com/nodegroup": "a"}, {"cloud.google.com/gke-nodepool": "a"}
+PUBLIC = ("clusters.0.provider", "aws")
 ARM = {"kubernetes.io/arch": "arm64"}
 CONSOLE = change(FABRIC, ("organizations.0.fabric", {"orderers": 1, "console": True}))
 
@@ -59,8 +60,8 @@ async def test_several_small_nodes_refuse_the_production_size(cluster):
 async def test_domains_and_images_are_compared_with_the_nodes(cluster):
     client, options = cluster
     await change_nodes(client, EKS)
-    assert await examine(options, BESU, ("clusters.0.domain", "auto")) == [("failed", "DNS-ZONE")]
-    assert await examine(options, BESU) == [("warning", "DNS-ZONE")]
+    assert await examine(options, BESU, ("clusters.0.domain", "auto"), PUBLIC) == [("failed", "DNS-ZONE")]
+    assert await examine(options, BESU, PUBLIC) == [("warning", "DNS-ZONE")]
     await change_nodes(client, dict.fromkeys(EKS) | GKE | ARM)
     assert await examine(options, BESU, ("clusters.0.domain", "auto")) == []
     assert ("warning", "POD-IMG-ARCH") in await examine(options, CONSOLE, ("clusters.0.domain", "auto"))

@@ -2,13 +2,14 @@
 
 The API server decides, so Pod Security, LimitRanges, Kyverno, Gatekeeper and every other policy need no model here.
 Only a refusal that the real object would get too is certain. A namespace that does not exist yet cannot be tried, so
-the namespace `default` stands in for it.
+the namespace `default` stands in for it, and refusals that are about that namespace do not count.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+import re
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
@@ -50,6 +51,24 @@ class _Denial:
     is_certain: bool
     #: the ServiceAccount of the refused pod
     account: str
+
+    @property
+    def code(self) -> str:
+        if self.refusal is not None:
+            return self.refusal.code
+        return "QUOTA" if "quota" in self.message else "WL-CREATE"
+
+    @property
+    def parts(self) -> Mapping[str, str]:
+        """The parts of the message, such as ``policy`` and ``words``."""
+        match = self.refusal.words.search(self.message) if self.refusal else None
+        return match.groupdict("") if match else {}
+
+    @property
+    def is_about_namespace(self) -> bool:
+        """Whether the first policy in the message objects to the namespace itself."""
+        reason = re.sub(r"(failed at path \S+).*", r"\1", f"{self.parts.get('policy')} {self.parts.get('words')}")
+        return self.code == "WH-DENIED" and "namespace" in reason.lower()
 
 
 @dataclass(frozen=True, slots=True)
@@ -140,23 +159,25 @@ class DryRun:
     admitted: Mapping[tuple[str, str], Object]
     denials: tuple[_Denial, ...]
 
-    def list_obstacles(self, planned: Sequence[str] = ()) -> Iterator[Obstacle]:
-        """Yield one obstacle for each policy that has refused something. `planned` are namespaces that this one stands in for."""
-        groups: dict[tuple[str, str], list[_Denial]] = {}
-        for denial in sorted(self.denials, key=lambda denial: (denial.step, denial.subject)):
-            match = denial.refusal.words.search(denial.message) if denial.refusal else None
-            parts = match.groupdict() if match else {}
-            code = denial.refusal.code if denial.refusal else "QUOTA" if "quota" in denial.message else "WL-CREATE"
-            groups.setdefault((code, parts.get("policy") or parts.get("webhook") or ""), []).append(denial)
-        for (code, _), denials in groups.items():
-            if not planned:
-                yield self._describe(code, denials, self.namespace)
-            elif code not in ("QUOTA", "LIMIT"):  # these belong to the trial namespace
-                obstacle = self._describe(code, denials, planned[0])
-                cause = f"{obstacle.problem.cause} (tried in namespace {self.namespace}, because {planned[0]} does not exist yet)"
-                yield replace(obstacle, problem=replace(obstacle.problem, cause=cause, severity="warning"))
+    def list_obstacles(self) -> list[Obstacle]:
+        """Return one obstacle for each policy that has refused something."""
+        return [self._describe(denials, self.namespace) for denials in _group_by_policy(self.denials)]
 
-    def _describe(self, code: str, denials: Sequence[_Denial], namespace: str) -> Obstacle:
+    def list_general_obstacles(self, planned: str, has_own_level: bool) -> list[Obstacle]:
+        """Return warnings for the namespace that this one stands in for. `has_own_level`: this one has a label for Pod Security."""
+        own_codes = ("QUOTA", "LIMIT", "POD-SECURITY") if has_own_level else ("QUOTA", "LIMIT")
+        general = [denial for denial in self.denials if denial.code not in own_codes and not denial.is_about_namespace]
+        obstacles = []
+        for denials in _group_by_policy(general):
+            obstacle = self._describe(denials, planned)
+            cause = (
+                f"{obstacle.problem.cause} (tried in namespace {self.namespace}, because {planned} does not exist yet)"
+            )
+            obstacles.append(replace(obstacle, problem=replace(obstacle.problem, cause=cause, severity="warning")))
+        return obstacles
+
+    def _describe(self, denials: Sequence[_Denial], namespace: str) -> Obstacle:
+        code = denials[0].code
         # the level must admit all pods of the namespace
         worst = max(denials, key=lambda denial: (denial.is_certain, find_least_level(denial.message) == "privileged"))
         why, remedy = f"the API server rejects them: {worst.message}", "Correct `pods` in the preset."
@@ -177,3 +198,10 @@ class DryRun:
         more = f" and {len(subjects) - _NAMED} more" if len(subjects) > _NAMED else ""
         cause = f"{', '.join(subjects[:_NAMED])}{more} cannot get pods in namespace {namespace}: {why}"
         return Obstacle(self.cluster, worst.step, make_problem(code, cause, remedy, is_certain=worst.is_certain))
+
+
+def _group_by_policy(denials: Iterable[_Denial]) -> list[list[_Denial]]:
+    groups: dict[tuple[str, str | None], list[_Denial]] = {}
+    for denial in sorted(denials, key=lambda denial: (denial.step, denial.subject)):
+        groups.setdefault((denial.code, denial.parts.get("policy") or denial.parts.get("webhook")), []).append(denial)
+    return list(groups.values())

@@ -1,4 +1,4 @@
-"""New releases against the Kubernetes nodes of their cluster: taints, room, architecture, and what the provider means for domains.
+"""New releases against the Kubernetes nodes of their cluster: taints, room and architecture.
 
 Pure. Nothing here concerns a release that runs. The room is that of empty nodes, so the sum can only be too favourable. An
 autoscaler can add nodes that do not exist yet; then, and if the preset states sizes, a lack is a warning.
@@ -9,7 +9,6 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from bevel_tui.clusters.survey.providers import detect_provider
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.operations.deploy.admission.planned_workloads import WORKLOADS, PlannedRelease, list_containers
 from bevel_tui.operations.deploy.admission.quotas import Usage, measure_pod
@@ -21,15 +20,11 @@ from bevel_tui.platforms.common.volumes import get_size, list_claims
 from bevel_tui.records.objects import Object, get_labels, get_pod_spec, get_spec, get_status
 from bevel_tui.records.pods import RESOURCE_FIELDS, PodSettings
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.text import address_names
 from bevel_tui.records.text.quantities import number, quantity
 
 _ARCHITECTURE = "kubernetes.io/arch"
 #: parts of the names of images that exist only for amd64, also in a mirror
 _AMD64_IMAGES = ("hyperledger/bevel-", "hyperledger-labs/")
-#: names that public DNS cannot have, or that belong to nobody (RFC 2606)
-_RESERVED_DOMAIN = re.compile(r"(^|\.)(test|example|invalid|localhost|example\.(com|net|org))$")
-_CLOUDS = ("EKS", "AKS", "GKE", "DOKS")
 _CODES = {"cpu": "POD-SCHED-CPU", "memory": "POD-SCHED-MEM"}
 #: taints that a controller removes by itself, when a node is ready or its maintenance has ended
 _PASSING_TAINT = re.compile(
@@ -49,7 +44,6 @@ def judge_new_releases(running: Running, network: Network, releases: Sequence[Pl
     workloads = [obj for release in new_releases for obj in release.objects if obj["kind"] in WORKLOADS]
     problems = [
         *_check_architecture(nodes, workloads),
-        *_check_domain(network, cluster, nodes),
         *_check_small_volumes(network, cluster, workloads),
     ]
     # the placeholders of the gateways' charts do not show their tolerations
@@ -180,21 +174,3 @@ def _check_architecture(nodes: Sequence[Object], workloads: Sequence[Object]) ->
         if "amd64" in architectures:
             remedy = f"Set `pods.node_selector: {{{_ARCHITECTURE}: amd64}}` in the preset."
         yield make_problem("POD-IMG-ARCH", cause, remedy, is_certain=False)
-
-
-def _check_domain(network: Network, cluster: Cluster, nodes: Sequence[Object]) -> Iterator[Problem]:
-    if network.gateway.type == "none" or cluster.domain is None:
-        return
-    version = str((get_status(nodes[0]).get("nodeInfo") or {}).get("kubeletVersion", ""))
-    provider = detect_provider(version, "", nodes, ())
-    own_domain = (
-        f"Use a domain of your own: --domain {cluster.name}={cluster.name}.YOUR-DOMAIN, or `clusters[].domain`."
-    )
-    if address_names.is_placeholder(cluster.domain):
-        if provider == "EKS" and cluster.existing_gateway is None:
-            cause = "the domain `auto` needs an IP address, but the load balancers of EKS only have host names"
-            yield make_problem("DNS-ZONE", cause, own_domain)
-    elif provider in _CLOUDS and _RESERVED_DOMAIN.search(cluster.domain) and network.dns_mode(cluster) != "skip":
-        cause = f"{cluster.domain} cannot be in public DNS, and the ledger keeps its host names for ever"
-        remedy = own_domain if provider == "EKS" else f"{own_domain} Without one: --domain auto."
-        yield make_problem("DNS-ZONE", cause, remedy, is_certain=False)

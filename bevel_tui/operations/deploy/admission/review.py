@@ -14,6 +14,7 @@ from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.read_answers import Readers
 from bevel_tui.gateways.common import exposed_endpoints
 from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.admission.cloud_provider import ApiServerOf, judge_provider, read_api_server
 from bevel_tui.operations.deploy.admission.first_run import judge_new_releases
 from bevel_tui.operations.deploy.admission.gateway import judge_gateway
 from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelease, list_planned_releases
@@ -25,6 +26,7 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.masked_json import MASK
 from bevel_tui.plan.route_chart import list_needs
 from bevel_tui.plan.running.running import Forbidden, Running, apply_to_each
+from bevel_tui.records.objects import get_labels
 from bevel_tui.records.steps import ReleaseStep, Step
 
 
@@ -32,7 +34,7 @@ from bevel_tui.records.steps import ReleaseStep, Step
 class Submission:
     """What a run asks of its clusters.
 
-    `releases` are the changing ones with pods. `unsettled` are the ids of all releases that change or are not ready.
+    `releases` are the changing ones with pods. `unsettled` are the ids of all steps that change or are not ready.
     """
 
     network: Network
@@ -52,12 +54,13 @@ async def find_obstacles(
     )
     if not unsettled:
         return []
-    from bevel_tui.operations.deploy.admission.dry_run import (  # it loads the knowledge of the diagnosis
-        DryRunsOf,
-        try_releases,
-    )
+    # they load the knowledge of the diagnosis
+    from bevel_tui.operations.deploy.admission.dry_run import DryRunsOf, try_releases
+    from bevel_tui.operations.deploy.admission.new_namespaces import NamespaceTrial, try_namespace
 
     readers: Readers = {
+        ApiServerOf: lambda question: read_api_server(tools.clusters[question.cluster].client),
+        NamespaceTrial: lambda trial: try_namespace(tools.clusters[trial.cluster].client, trial),
         PatchTrial: lambda trial: try_patch(tools.clusters[trial.cluster], trial),
         DryRunsOf: lambda question: try_releases(tools.clusters[question.cluster], question, releases),
     }
@@ -70,7 +73,14 @@ def judge_admission(submission: Submission, running: Running) -> list[Obstacle]:
     """Return what the clusters would refuse. Raises Forbidden and NoAnswer."""
     rules = [
         partial(rule, submission, running, cluster.name)
-        for rule in (_judge_volumes, _judge_namespaces, _judge_nodes, _judge_gateway)
+        for rule in (
+            _judge_new_namespaces,
+            _judge_volumes,
+            _judge_namespaces,
+            _judge_nodes,
+            _judge_provider,
+            _judge_gateway,
+        )
         for cluster in submission.network.clusters
         if cluster.name in running.clusters
     ]
@@ -94,6 +104,17 @@ def _judge_nodes(submission: Submission, running: Running, cluster: str) -> list
     return judge_new_releases(running, submission.network, _list_releases(submission, cluster))
 
 
+def _judge_provider(submission: Submission, running: Running, cluster: str) -> list[Obstacle]:
+    return judge_provider(running, submission.network, _list_releases(submission, cluster))
+
+
+def _judge_new_namespaces(submission: Submission, running: Running, cluster: str) -> list[Obstacle]:
+    from bevel_tui.operations.deploy.admission.new_namespaces import judge_new_namespaces
+
+    steps = [step for step in submission.steps if step.cluster == cluster and step.id in submission.unsettled]
+    return judge_new_namespaces(running, cluster, steps) if submission.network.probe.admission else []
+
+
 def _judge_namespaces(submission: Submission, running: Running, cluster: str) -> list[Obstacle]:
     from bevel_tui.operations.deploy.admission.dry_run import TRIAL_NAMESPACE, DryRunsOf
 
@@ -107,14 +128,20 @@ def _judge_namespaces(submission: Submission, running: Running, cluster: str) ->
     def judge(question: DryRunsOf) -> list[Obstacle]:
         dry_run = running.answer(question)
         if question.planned == missing:
-            return list(dry_run.list_obstacles(missing))
-        obstacles = list(dry_run.list_obstacles())
+            return dry_run.list_general_obstacles(missing[0], _has_own_level(running, cluster, TRIAL_NAMESPACE))
+        obstacles = dry_run.list_obstacles()
         with suppress(Forbidden):
             own_releases = [release for release in releases if release.step.namespace == question.namespace]
             obstacles += judge_quotas(running, own_releases, dry_run.admitted)
         return obstacles
 
     return [obstacle for obstacles in apply_to_each(judge, questions) for obstacle in obstacles]
+
+
+def _has_own_level(running: Running, cluster: str, namespace: str) -> bool:
+    with suppress(Forbidden):
+        return "pod-security.kubernetes.io/enforce" in get_labels(running.namespace(cluster, namespace).manifest or {})
+    return False
 
 
 def _judge_gateway(submission: Submission, running: Running, cluster: str) -> list[Obstacle]:

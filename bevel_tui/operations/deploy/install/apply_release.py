@@ -9,6 +9,7 @@ from dataclasses import replace
 
 from bevel_tui.clusters.cluster_values import fill_cluster_values, fill_object_values
 from bevel_tui.clusters.helm.driver import HelmOperation, HelmOutcome
+from bevel_tui.clusters.mesh_sidecars import let_release_finish
 from bevel_tui.clusters.read_revisions import installed_objects, release_records
 from bevel_tui.clusters.stop_pause_retry import GRACE
 from bevel_tui.clusters.volume_expansion import expand_claims, read_planned_claims
@@ -157,7 +158,8 @@ async def _prepare_operation(
     folder = ctx.tools.folder / step.id.replace("/", "_")
     folder.mkdir(mode=0o700, parents=True, exist_ok=True)
     # A placeholder's manifests are made from the values, so they need the cluster's values. Secrets are never added.
-    chart = await ctx.tools.charts.prepare(replace(step, values=values), folder, ctx.handoffs.files_of(step.id))
+    step = await let_release_finish(access.client, replace(step, values=values))
+    chart = await ctx.tools.charts.prepare(step, folder, ctx.handoffs.files_of(step.id))
     return HelmOperation(
         verb="install" if decision.repair is None or decision.repair.verb is None else decision.repair.verb,
         release=step.release,
@@ -165,7 +167,7 @@ async def _prepare_operation(
         kubeconfig=access.kubeconfig,
         context=access.context,
         chart=chart,
-        values=ctx.tools.secrets.fill(values),
+        values=ctx.tools.secrets.fill(step.values),
         labels=labels,
         hook_timeout=hook_timeout,
     )

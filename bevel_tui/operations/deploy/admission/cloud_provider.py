@@ -1,0 +1,105 @@
+"""What the provider of a cluster means for a new gateway and for its domain.
+
+The detected provider only produces messages, and never enters the plan. `clusters[].provider` makes a load balancer of EKS
+public, and another scheme replaces its address, so only the user may set that.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.survey.providers import detect_provider
+from bevel_tui.network.model import Cluster, Network
+from bevel_tui.network.rules.load_balancers import AWS_SCHEME, has_aws_scheme
+from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelease
+from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
+from bevel_tui.plan.running.capacity import is_eks_auto_mode
+from bevel_tui.plan.running.running import Forbidden, Question, Running
+from bevel_tui.platforms.common.step_ids import gateway_ready_id
+from bevel_tui.records.problem import Problem
+from bevel_tui.records.survey import Provider
+from bevel_tui.records.text import address_names
+
+#: names that public DNS cannot have, or that belong to nobody (RFC 2606)
+_RESERVED_DOMAIN = re.compile(r"(^|\.)(test|example|invalid|localhost|example\.(com|net|org))$")
+_CLOUDS = ("EKS", "AKS", "GKE", "DOKS")
+#: API groups of the AWS Load Balancer Controller and of EKS Auto Mode
+_INTERNAL_BY_DEFAULT = frozenset({"elbv2.k8s.aws", "eks.amazonaws.com"})
+
+
+@dataclass(frozen=True, slots=True)
+class ApiServer:
+    """What every user may know about a cluster, also about one without nodes."""
+
+    version: str = ""
+    url: str = ""
+    groups: frozenset[str] = frozenset()
+
+
+@dataclass(frozen=True, slots=True)
+class ApiServerOf(Question[ApiServer]):
+    """The `ApiServer` of a cluster."""
+
+    cluster: str
+
+
+async def read_api_server(client: ClusterClient) -> ApiServer:
+    """Answer `ApiServerOf`. Raises ApiError."""
+    version, apis = await gather_all(client.request("GET", path) for path in ("/version", "/apis"))
+    groups = frozenset(group["name"] for group in apis.get("groups", ()))
+    return ApiServer(version.get("gitVersion", ""), client.server, groups)
+
+
+def judge_provider(running: Running, network: Network, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+    """Return the obstacles for the new ones among the releases of one cluster."""
+    new_steps = [release.step for release in releases if release.is_new]
+    if not new_steps or network.gateway.type == "none":
+        return []
+    cluster, server = network.cluster(new_steps[0].cluster), ApiServer()
+    with suppress(Forbidden):
+        server = running.answer(ApiServerOf(cluster.name))
+    nodes = running.list_if_allowed(cluster.name, "v1", "Node")
+    provider = detect_provider(server.version, server.url, nodes, server.groups)
+    if provider == "plain" and not nodes and cluster.provider == "aws":
+        provider = "EKS"
+    problems = list(_check_domain(network, cluster, provider)) if network.probe.admission else []
+    if provider == "EKS" and any(step.id == gateway_ready_id(cluster.name) for step in new_steps):
+        is_internal = is_eks_auto_mode(nodes) or not _INTERNAL_BY_DEFAULT.isdisjoint(server.groups)
+        problems += _check_scheme(cluster, is_internal=is_internal)
+    return [Obstacle(cluster.name, new_steps[0].id, problem) for problem in problems]
+
+
+def _check_scheme(cluster: Cluster, *, is_internal: bool) -> Iterator[Problem]:
+    """[aws-load-balancer-controller: docs/guide/service/annotations.md]"""
+    if cluster.provider == "aws" or has_aws_scheme(cluster.gateway_annotations):
+        return
+    result = "public, because the controller that is built into EKS creates it"
+    if is_internal:
+        result = "internal, as is the default of the cluster's controller, so that only its VPC can reach it"
+    cause = f"the preset does not choose a scheme for the gateway's load balancer on EKS. It will be {result}"
+    remedy = (
+        f"For a public one, set `provider: aws` for cluster {cluster.name} in the preset. For an internal one, set "
+        f"`gateway_annotations: {{{AWS_SCHEME}: internal}}` there. Choose now, because another scheme replaces the address."
+    )
+    yield make_problem("balancer-scheme", cause, remedy, is_certain=False)
+
+
+def _check_domain(network: Network, cluster: Cluster, provider: Provider) -> Iterator[Problem]:
+    if cluster.domain is None:
+        return
+    own_domain = (
+        f"Use a domain of your own: --domain {cluster.name}={cluster.name}.YOUR-DOMAIN, or `clusters[].domain`."
+    )
+    if address_names.is_placeholder(cluster.domain):
+        if provider == "EKS" and cluster.existing_gateway is None:
+            cause = "the domain `auto` needs an IP address, but the load balancers of EKS only have host names"
+            yield make_problem("DNS-ZONE", cause, own_domain)
+    elif provider in _CLOUDS and _RESERVED_DOMAIN.search(cluster.domain) and network.dns_mode(cluster) != "skip":
+        cause = f"{cluster.domain} cannot be in public DNS, and the ledger keeps its host names for ever"
+        remedy = own_domain if provider == "EKS" else f"{own_domain} Without one: --domain auto."
+        yield make_problem("DNS-ZONE", cause, remedy, is_certain=False)

@@ -1,0 +1,131 @@
+"""Server-side dry runs of the namespaces that a run would create.
+
+A policy may demand labels whose values only the user knows, and a preset has no field for them. A run uses an existing
+namespace as it is, so the remedy is a command that creates the namespaces with their labels in one request each.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+
+from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.diagnosis.messages.admission_refusals import find_refusal
+from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
+from bevel_tui.plan.running.running import Forbidden, Question, Running, apply_to_each
+from bevel_tui.records.labels import HOME, MANAGED_BY, network_labels
+from bevel_tui.records.objects import MutableObject
+from bevel_tui.records.steps import NamespaceStep, ReleaseStep, Step
+from bevel_tui.records.text.shell import kubectl, quoted
+
+_KEY = r"\w(?:[\w./-]*\w)?"
+#: how Kyverno, Gatekeeper's library and people name what is missing: a path, a list in quotes, or one word
+_DEMANDS = (
+    rf"/metadata/{{part}}s/({_KEY})",
+    r"(?i)\b{part}s?(?:\(s\))?:? ?[\[{{]([^\]}}]+)",
+    rf"(?i)\b{{part}}s?:? [`'\"<]({_KEY})",
+    rf"(?i)[`'\"]({_KEY})[`'\"] {{part}}\b",
+    rf"(?i)\bthe {{part}} ({_KEY})",
+)
+
+
+@dataclass(frozen=True, slots=True)
+class NamespaceTrial(Question[str]):
+    """The message with which a cluster's policies refuse a new namespace. Empty if they admit it."""
+
+    cluster: str
+    name: str
+    labels: tuple[tuple[str, str], ...]
+    annotations: tuple[tuple[str, str], ...] = ()
+
+    def build_manifest(self) -> MutableObject:
+        """Return the Namespace."""
+        metadata = {"name": self.name, "labels": dict(self.labels), "annotations": dict(self.annotations)}
+        return {"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}
+
+
+async def try_namespace(client: ClusterClient, trial: NamespaceTrial) -> str:
+    """Answer `NamespaceTrial`. Raises ApiError if the cluster does not respond."""
+    try:
+        await client.try_create(trial.build_manifest())
+    except ApiError as error:
+        if error.status in (0, 401):
+            raise
+        message = " ".join(error.message.split())
+        return message if find_refusal(message) else ""  # the review of permissions reports a missing right
+    return ""
+
+
+def judge_new_namespaces(running: Running, cluster: str, steps: Sequence[Step]) -> list[Obstacle]:
+    """Return an obstacle for each policy that refuses a namespace. `steps` are those of the cluster that will change."""
+
+    def find_message(trial: NamespaceTrial) -> str:
+        try:
+            exists = running.namespace(cluster, trial.name).manifest is not None
+        except Forbidden:
+            return ""
+        return "" if exists else running.answer(trial)
+
+    trials = _list_trials(running.network, cluster, steps)
+    by_policy: dict[str, dict[NamespaceTrial, str]] = {}
+    for trial, message in zip(trials, apply_to_each(find_message, trials), strict=True):
+        if message:
+            by_policy.setdefault(message.replace(trial.name, ""), {})[trial] = message
+    context = running.clusters[cluster].context
+    return [_describe(context, steps[0], refused) for refused in by_policy.values()]
+
+
+def _list_trials(network: str, cluster: str, steps: Sequence[Step]) -> list[NamespaceTrial]:
+    if not steps:
+        return []
+    trials = [NamespaceTrial(cluster, HOME, tuple(label for label in network_labels("").items() if label[1]))]
+    for step in steps:
+        if isinstance(step, NamespaceStep):
+            trials.append(
+                NamespaceTrial(cluster, str(step.namespace), (*step.labels, *network_labels(network).items()))
+            )
+        elif isinstance(step, ReleaseStep):  # with these marks, Helm accepts an existing object of its chart
+            owner = (
+                ("meta.helm.sh/release-name", step.release),
+                ("meta.helm.sh/release-namespace", str(step.namespace)),
+            )
+            names = [item.ref.name for item in step.expects if item.ref.kind == "Namespace"]
+            trials += [NamespaceTrial(cluster, name, ((MANAGED_BY, "Helm"),), owner) for name in names]
+    return list({trial.name: trial for trial in trials}.values())
+
+
+def _describe(context: str, step: Step, refused: dict[NamespaceTrial, str]) -> Obstacle:
+    message = next(iter(refused.values()))
+    cause = f"the cluster does not admit the new namespaces {', '.join(trial.name for trial in refused)}: {message}"
+    if "failed calling webhook" in message:
+        problem = make_problem("WL-CREATE", cause, "Check that the webhook's pods are running.", is_certain=False)
+        return Obstacle(step.cluster, step.id, problem)
+    remedy = "Ask the cluster's administrator to create them; bevel-tui then uses them as they are."
+    if command := write_creation(context, refused, message):
+        remedy = f"Create them with what the policy demands; bevel-tui then uses them as they are. Replace each VALUE, and run:\n{command}\n"
+    elif len(refused) > 1 or next(iter(refused)).name != HOME:
+        remedy += " An organization's namespace can have another name: `organizations[].namespace` in the preset."
+    return Obstacle(step.cluster, step.id, make_problem("WH-DENIED", cause, remedy))
+
+
+def write_creation(context: str, trials: Iterable[NamespaceTrial], message: str) -> str:
+    """Return a command that creates namespaces with the keys that a refusal names. Empty if it is about something else."""
+    demands = {f"{part}s": _list_keys(message, part) for part in ("label", "annotation") if part in message.lower()}
+    if not demands:
+        return ""
+    items = [trial.build_manifest() for trial in trials]
+    for item in items:
+        for part, keys in demands.items():
+            item["metadata"][part] |= dict.fromkeys(keys, "VALUE")
+    document = json.dumps({"apiVersion": "v1", "kind": "List", "items": items}, separators=(",", ":"))
+    return f"echo {quoted(document)} | {kubectl(context)} create -f -"
+
+
+def _list_keys(message: str, part: str) -> list[str]:
+    for pattern in _DEMANDS:
+        if keys := re.findall(_KEY, " ".join(re.findall(pattern.format(part=part), message.replace("~1", "/")))):
+            return keys
+    return ["KEY"]
