@@ -14,6 +14,7 @@ from typing import Any
 
 from bevel_tui.network.load import validate_data
 from bevel_tui.network.model import API_VERSION, Network
+from bevel_tui.network.rules.load_balancers import AWS_INTERNAL, AWS_SCHEME, has_aws_scheme
 from bevel_tui.network.save import to_tree
 from bevel_tui.network.wizard import proposals
 from bevel_tui.network.wizard.fields import field
@@ -33,6 +34,7 @@ SWITCHES: Mapping[str, tuple[str, ...]] = {
     "charts": ("default", "path", "repository", "oci"),
     "gateway-charts": ("default", "path", "repository", "oci"),
     "edge": ("install", "existing"),
+    "scheme": ("public", "internal"),
     "names": ("domain", "address"),
     "monitoring": ("none", "prometheus"),
     "reach": ("everyone", "ranges", "token", "no-rpc"),
@@ -381,12 +383,23 @@ class Draft:
             entry.pop("domain", None)
         if self.gateway == "none":
             entry.pop("gateway_annotations", None)
+        if self.asks_for_scheme(index) and self.get((SWITCH, "scheme", index)) == "internal":
+            internal = {AWS_SCHEME: "internal", AWS_INTERNAL: "true"}
+            entry["gateway_annotations"] = {**entry.get("gateway_annotations", {}), **internal}
         entry.pop("existing_gateway", None)
         if keys := self.list_existing_keys(index):
             answers = {key: self.get(("clusters", index, "existing_gateway", key)) for key in keys}
             answers["address"] = self.find_answer(("clusters", index, "existing_gateway", "address"))
             entry["existing_gateway"] = _without_empty(answers)
         return _without_empty(entry, keep=("existing_gateway",))
+
+    def asks_for_scheme(self, index: int) -> bool:
+        """Whether a cluster gets a new load balancer of EKS, whose scheme no annotation decides."""
+        row = self.facts(index)
+        if self.gateway == "none" or self.list_existing_keys(index) or (row and self.get(("name",)) in row.networks):
+            return False
+        annotations = self.find_answer(("clusters", index, "gateway_annotations")) or {}
+        return self.get(("clusters", index, "provider")) == "aws" and not has_aws_scheme(annotations)
 
     def list_existing_keys(self, index: int) -> tuple[str, ...]:
         """The fields that name the existing gateway of a cluster. Empty if it uses none."""

@@ -129,6 +129,8 @@ def gateway(draft: Draft) -> tuple[FieldGroup, ...]:
                 cluster_fields += [field((*root, key), advanced=key == "ingress_class") for key in keys]
             else:
                 cluster_fields.append(field(("clusters", i, "gateway_annotations"), advanced=True))
+        if draft.asks_for_scheme(i):
+            cluster_fields.append(replace(_new_switch("scheme", "Load balancer"), path=(SWITCH, "scheme", i)))
         if draft.by_address:
             cluster_fields.append(field(("clusters", i, "public_ip")))
         if cluster_fields:
