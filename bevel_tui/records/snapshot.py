@@ -109,6 +109,8 @@ class ChangedObject:
     by: str = ""
     when: str = ""
     values: Mapping[str, tuple[str, str]] = field(default_factory=dict)
+    #: a JSON patch that removes what people added, which Helm would leave alone
+    undo: str = ""
 
 
 @with_config(_STRICT)
@@ -151,7 +153,7 @@ class ClusterSnapshot:
     #: namespaces that were read completely; empty: all. Other namespaces contribute only objects that affect the
     #: whole cluster
     namespaces: tuple[str, ...] = ()
-    #: objects that differ from their releases; compared only in namespaces with problems
+    #: objects that differ from their releases, and policies that somebody added
     changed: tuple[ChangedObject, ...] = ()
     #: path of the kubeconfig with `context`, if only this cluster uses it; empty: the one of all clusters
     kubeconfig: str = ""
@@ -276,10 +278,10 @@ class LedgerFigures:
 
     - `asked`: time of the request, in seconds since the epoch.
     - `since`: seconds for which `height` has not changed, as observed.
-    - `channels`: Fabric channels that the node has joined; None if it cannot report them.
-    - `expected_channels`: channels that the network's document assigns to it.
+    - `channels`, `expected_channels`: unused. Stored snapshots have these fields.
     - `channel`: the channel to which the figures apply. A node with channels has one record for each.
     - `has_leader`: whether a voter leads or follows a leader; None for other nodes. Its `peers` are the other active voters.
+    - `is_leader`, `active_voters`, `voters`: whether such a voter leads, and how many of all voters it counts as active.
     - `block_age`: seconds from the newest block until `asked`, on a chain that makes blocks all the time.
     - `waiting`: transactions in the node's pool that are ready for a block. `committed`: all that it has seen in blocks.
     - `waited`: seconds for which transactions have waited while none was committed, as observed.
@@ -302,6 +304,44 @@ class LedgerFigures:
     waiting: int | None = None
     committed: int | None = None
     waited: float = 0.0
+    is_leader: bool = False
+    active_voters: int | None = None
+    voters: int | None = None
+
+
+#: what a node does for the transaction of a client
+RequestStep = Literal["endorsement", "chaincode", "ordering", "commit", "pool"]
+
+
+@with_config(_STRICT)
+@dataclass(frozen=True, slots=True)
+class RequestCounts:
+    """The requests of clients at one step of a node. Only the step ``chaincode`` has a channel and a contract.
+
+    - `passed`, `failed`, `refused`: since the node's start. A failure is the fault of the way, and a refusal may be the client's.
+    - `waiting`: the requests that have not ended. `errors`: the node's names for the failures, or else for the refusals.
+
+    The other fields come from earlier readings:
+
+    - `recent_failed`, `recent_refused`: since the last request that passed. `failed_at`: when one was last added.
+    - `waited`: seconds for which requests have waited while none passed or was refused.
+    - `is_passing`: a request has passed since the reading before.
+    """
+
+    step: RequestStep
+    channel: str = ""
+    contract: str = ""
+    passed: int = 0
+    failed: int = 0
+    refused: int = 0
+    waiting: int = 0
+    errors: tuple[str, ...] = ()
+    asked: float = 0.0
+    recent_failed: int = 0
+    recent_refused: int = 0
+    failed_at: float = 0.0
+    waited: float = 0.0
+    is_passing: bool = False
 
 
 #: ``silent``: its port took a request and gave no answer. ``unasked``: the request did not reach it
@@ -314,7 +354,9 @@ class ProgramAnswer:
     """Whether a program in the pod of a ledger node has answered. `detail` says why not, for example which right is missing.
 
     `start` identifies the start of the pod's containers, so that an answer does not outlive a restart.
-    `partner` is set if the node has passed the request on: it is the organization whose answer this is.
+    `partner` is set if the node has passed the request on: it is the organization whose answer this is. With a `contract`, it is
+    the answer of that organization's chaincode in `channel`.
+    `has_metrics`: whether the answer was a page of metrics, with `requests`. None for other programs and in earlier snapshots.
     """
 
     network: str
@@ -325,6 +367,10 @@ class ProgramAnswer:
     detail: str = ""
     start: str = ""
     partner: str = ""
+    channel: str = ""
+    contract: str = ""
+    has_metrics: bool | None = None
+    requests: tuple[RequestCounts, ...] = ()
 
 
 @with_config(_STRICT)
