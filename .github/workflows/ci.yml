@@ -15,22 +15,32 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v5
+      - uses: actions/setup-python@v7
         with:
           python-version: |
             3.13
             3.11
       # Go and micromamba provide the real control planes. Without them, those tests are skipped.
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v7
         with:
           go-version: stable
           cache: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       # .ci/run installs these only as root
-      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends haproxy jq shellcheck tmux bind9 knot
+      - name: Install gateways and name servers
+        run: |
+          sudo apt-get update
+          sudo apt-get install -y --no-install-recommends haproxy jq shellcheck tmux bind9 bind9-dnsutils knot
+      # The tests start their own servers, with files in temporary folders, which Ubuntu's profile for named forbids.
+      - name: Let the tests start named
+        run: |
+          sudo systemctl stop named knot haproxy
+          if sudo grep --quiet named /sys/kernel/security/apparmor/profiles; then
+            sudo apparmor_parser --remove /etc/apparmor.d/usr.sbin.named
+          fi
       - run: bash .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }}
 
   charts:
@@ -39,14 +49,14 @@ jobs:
     env:
       BEVEL_CHARTS: /tmp/bevel
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
           fetch-depth: 0
-      - uses: actions/setup-python@v5
+      - uses: actions/setup-python@v7
         with:
           python-version: "3.11"
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: |
           python3 -m venv .venv
           .venv/bin/pip install --quiet --constraint constraints.txt --editable '.[test]'

@@ -50,7 +50,7 @@ def send(tmp_path: Path, check: str = "", **said: str) -> tuple[CheckResult, lis
     wanted = command(network, chaincode, sender, (sender, other))
     environment = {"METADATA_SAID": KNOWN, "INVOKE_SAID": SENT, "BLOCK": "0a44088a0312205ac9", **said}
     done = subprocess.run(
-        ["/bin/sh", "-c", wanted.script],
+        ["/bin/sh", "-c", wanted.script.replace("/tmp/", f"{tmp_path}/")],
         env={
             **wanted.environment,
             **environment,
