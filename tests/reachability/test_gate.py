@@ -45,6 +45,9 @@ class Script:
         answers = self.rounds.pop(0) if len(self.rounds) > 1 else self.rounds[0]
         return merge_answers(name, self.zone, answers)
 
+    async def find_private_view(self, public: Lookup) -> None:
+        return None
+
     async def here(self, lookup: Lookup) -> tuple[Answer, ...]:
         assert lookup.outcome == "answer", "no resolver may be asked for what an authority does not have"
         if self.resolvers is None:

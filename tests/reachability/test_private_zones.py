@@ -33,12 +33,12 @@ PRIVATE_ZONES = {
     "hosts.corp.test": f"rpc A {GATEWAY}",
     "alias.corp.test": "* CNAME lb.cloud.internal.",
     "cloud.internal": f"lb A {GATEWAY}\n*.east A {GATEWAY}",
-    "split.test": f"*.east A {GATEWAY}\n*.old A 10.20.0.99",
+    "split.test": f"*.east A {GATEWAY}\n*.old A 10.20.0.99\n*.stale A 10.20.0.99",
 }
 PUBLIC_ZONES = {
     "test": f"ns A {PUBLIC}\ncorp NS ns.test.\nsplit NS ns.test.\nabove NS ns.test.",
     "corp.test": "*.open A 203.0.113.7\n*.shop A 203.0.113.1\nshop A 203.0.113.80",
-    "split.test": "*.east A 203.0.113.80",
+    "split.test": f"*.east A 203.0.113.80\n*.west A {GATEWAY}\n*.stale A {GATEWAY}",
     "above.test": "* A 203.0.113.80",
 }
 
@@ -78,6 +78,14 @@ async def check_domain(resolver, domain, gateway=GATEWAY):
         gate(domain, (f"rpc.{domain}",), (gateway,), resolver=resolver, patience=0)
     ) as states:
         return await anext(states)
+
+
+@pytest.mark.parametrize(("domain", "present"), [("stale.split.test", ["10.20.0.99"]), ("west.split.test", [])])
+async def test_private_zone_that_hides_right_records_is_reported(cloud, domain, present):
+    state = await check_domain(cloud.resolver(), domain)
+    assert (state.is_hidden, state.zone) == (True, "split.test")
+    change = (await read_changes(cloud.resolver(), records(domain, (GATEWAY,), 300), (GATEWAY,)))[0]
+    assert change.is_private and [record.value for record in change.present] == present
 
 
 async def check(resolver, domain, *, is_reachable=True):

@@ -156,6 +156,23 @@ def test_terraform_reads_the_file_and_finds_it_formatted(provider):
     assert sum(head.startswith("resource") for head in heads) == 6
 
 
+#: the arguments that each provider's documentation requires for a record with values
+REQUIRED_ARGUMENTS = {
+    ("aws", False): {"zone_id", "name", "type", "ttl", "records"},
+    ("azure", False): {"resource_group_name", "zone_name", "name", "ttl", "records"},
+    ("azure", True): {"private_dns_zone_id", "name", "ttl", "records"},
+    ("gcp", False): {"managed_zone", "name", "type", "ttl", "rrdatas"},
+    ("digitalocean", False): {"domain", "name", "type", "ttl", "value"},
+}
+
+
+@pytest.mark.parametrize(("provider", "is_private"), REQUIRED_ARGUMENTS)
+def test_terraform_resources_have_their_providers_arguments(provider, is_private):
+    changes = make_state("north.corp.test", "10.0.0.1", is_private=is_private).changes
+    block = render_changes(changes, "terraform", provider).rpartition('resource "')[2]
+    assert {line.split()[0] for line in block.splitlines()[1:-1]} == REQUIRED_ARGUMENTS[provider, is_private]
+
+
 def list_commands(changes, form):
     return [" ".join(shlex.split(line)) for line in render_changes(changes, form).splitlines()]
 

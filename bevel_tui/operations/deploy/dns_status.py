@@ -80,7 +80,7 @@ async def _read_domain_state(
                 hindrance = f"{external_dns_check.summary}. {external_dns_check.remedy or ''}".strip()
     return state.model_copy(
         update={
-            "ready": dns_state.ready,
+            "ready": dns_state.ready and not dns_state.is_hidden,
             "addresses": gateway_addresses,
             "records": dns_state.records,
             "changes": dns_state.changes,

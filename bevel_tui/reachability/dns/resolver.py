@@ -128,6 +128,13 @@ class Resolver:
             return replace(public, zone=replace(public.zone, name=private.zone.name), answers=private.answers)
         return public
 
+    async def find_private_view(self, public: Lookup) -> Lookup | None:
+        """Return the answer of a private zone that hides a public answer from this machine. None without such a zone."""
+        if self.authorities or public.source != "authorities" or not public.addresses or not public.zone.name:
+            return None
+        private = await look_up_privately(self.wire, self.recursive, public, is_in_use=False)
+        return private if private is not None and private.source == "private-zone" else None
+
     async def find_gateway_addresses(self, addresses: Sequence[str]) -> tuple[str, ...]:
         """Return the addresses behind the host names among a gateway's `addresses`.
 

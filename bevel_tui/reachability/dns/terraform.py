@@ -19,6 +19,9 @@ _NAME_SERVERS = {
     "digitalocean": ".digitalocean.com",
 }
 PROVIDERS = tuple(_NAME_SERVERS)
+#: the others replace an existing record, AWS with ``allow_overwrite``
+_NO_OVERWRITE = ("azure", "digitalocean")
+_AZURERM_4 = "# For azurerm 4, replace private_dns_zone_id with zone_name and resource_group_name."
 
 
 def detect_provider(name_servers: Iterable[str], cluster_provider: str) -> str | None:
@@ -38,7 +41,7 @@ def render(changes: Sequence[DnsChange], provider: str | None) -> Iterator[str]:
             blocks.append(f"# Delete {each.name} {each.type} first.")
             continue
         shared, *resources = _WRITERS[provider](each)
-        if each.present and provider != "aws":
+        if each.present and provider in _NO_OVERWRITE:
             resources[0] = f"# {each.name} {each.type} exists. Import or delete it first.\n{resources[0]}"
         blocks += [shared, *resources]
     yield "\n\n".join(dict.fromkeys(filter(None, blocks)))
@@ -58,17 +61,20 @@ def _write_aws(each: RecordSet) -> list[str]:
 
 
 def _write_azure(each: RecordSet) -> list[str]:
-    variable = f"{_name_zone(each)}_resource_group"
+    zone, group = _name_zone(each), f"{_name_zone(each)}_resource_group"
+    shared = _write_variable(group, f"The resource group of the zone {each.zone}")
+    place = {"resource_group_name": f"var.{group}", **_encode(zone_name=each.zone)}
+    if each.is_private:  # [terraform-provider-azurerm: website/docs/guides/5.0-upgrade-guide.html.markdown]
+        lookup = {"resource_group_name": f"var.{group}", **_encode(name=each.zone)}
+        shared += f"\n\n{_AZURERM_4}\n" + _write_block(f'data "azurerm_private_dns_zone" "{zone}"', lookup)
+        place = {"private_dns_zone_id": f"data.azurerm_private_dns_zone.{zone}.id"}
     kind = f"azurerm_{'private_' if each.is_private else ''}dns_{each.type.lower()}_record"
     arguments = {
-        "resource_group_name": f"var.{variable}",
-        **_encode(zone_name=each.zone, name=each.relative_name, ttl=each.ttl),
+        **place,
+        **_encode(name=each.relative_name, ttl=each.ttl),
         **(_encode(record=each.values[0].rstrip(".")) if each.type == "CNAME" else _encode(records=each.values)),
     }
-    return [
-        _write_variable(variable, f"The resource group of the zone {each.zone}"),
-        _write_block(f'resource "{kind}" "{_name_resource(each)}"', arguments),
-    ]
+    return [shared, _write_block(f'resource "{kind}" "{_name_resource(each)}"', arguments)]
 
 
 def _write_gcp(each: RecordSet) -> list[str]:

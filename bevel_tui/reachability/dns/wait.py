@@ -4,7 +4,7 @@ servers.
 Bevel's playbooks fail if the DNS records do not exist in time. This wait ends by itself. It asks the authoritative
 servers until all of them agree (see `resolver`), and then the recursive resolvers. It waits for a resolver with an
 old answer only if its caching time is known, because later steps use the same resolver. It reports the others without
-waiting.
+waiting. So it does with a private zone that hides the right public records, because the nodes may not use that zone.
 """
 
 from __future__ import annotations
@@ -44,6 +44,10 @@ class GateResolver(Protocol):
         """The addresses behind a gateway's host names."""
         ...
 
+    async def find_private_view(self, public: Lookup) -> Lookup | None:
+        """The answer of a private zone that hides a public answer from this machine."""
+        ...
+
     async def here(self, lookup: Lookup) -> tuple[Answer, ...]:
         """The answers of the recursive resolvers for a name that the authoritative servers have. Raises ValueError
         for other names."""
@@ -59,6 +63,7 @@ class GateState:
     - `elsewhere`: the addresses with which the authoritative servers answer instead of the gateway's.
     - `waiting_for`: one line for progress views.
     - `is_only_inside`: pods resolve the names, but this machine does not.
+    - `is_hidden`: the public records are right, but this machine uses a private zone that `waiting_for` names.
     - `changes`: `records` compared with their zones. The caller of `gate` adds them.
     """
 
@@ -74,6 +79,7 @@ class GateState:
     elsewhere: tuple[str, ...] = ()
     is_only_inside: bool = False
     changes: tuple[DnsChange, ...] = ()
+    is_hidden: bool = False
 
 
 async def gate(
@@ -131,6 +137,7 @@ async def gate(
                     waiting_for="the recursive resolvers to answer",
                 )
             round_result = await behind_them.follow(round_result)
+            round_result = await _look_for_private_zone(round_result, domain, expected, resolver)
         state = GateState(
             domain,
             round_result.ready,
@@ -143,6 +150,7 @@ async def gate(
             round_result.behind if round_result.ready else {},
             round_result.elsewhere,
             round_result.is_only_inside,
+            is_hidden=round_result.is_hidden,
         )
         if state != last:
             yield state
@@ -171,6 +179,7 @@ class _Round(NamedTuple):
     late: int = 0
     elsewhere: tuple[str, ...] = ()
     is_only_inside: bool = False
+    is_hidden: bool = False
 
 
 class _Followers:
@@ -233,6 +242,19 @@ class _Followers:
         if not passes or seconds is None:
             return None
         return seconds, f"the old answer from {resolver} for {lookup.name} to expire, in {seconds} s"
+
+
+async def _look_for_private_zone(
+    agreed: _Round, domain: str, expected: Sequence[str], resolver: GateResolver
+) -> _Round:
+    """A resolver's other answer does not expire if it comes from a zone of its own."""
+    private = await resolver.find_private_view(agreed.agreed[0]) if agreed.behind else None
+    if private is None or _leads_to_gateway(private, expected, await resolver.find_gateway_addresses(expected)):
+        return agreed
+    zone = f"the private zone {private.zone.name}" if private.zone.name else "a private zone"
+    answer = f"{private.name}: {_describe_wrong_answer(private, expected)}"
+    problem = f"the records for {domain} in {zone}, which hides the right public records from this machine ({answer})"
+    return agreed._replace(ready=True, late=0, waiting_for=problem, zone=private.zone.name, is_hidden=True)
 
 
 def _resolver_of(answer: Answer) -> str:

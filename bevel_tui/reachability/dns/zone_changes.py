@@ -113,6 +113,8 @@ def _is_host(name: str, names: Sequence[str]) -> bool:
 async def _read_name(resolver: Resolver, name: str, addresses: Sequence[str], *, is_host: bool) -> NameContent:
     domain = name.removeprefix("*.")
     view = await resolver.lookup(f"{PROBE_LABEL}.{domain}", accept=lambda lookup: _leads_to(lookup, addresses))
+    if _leads_to(view, addresses) and (private := await resolver.find_private_view(view)):
+        view = view if _leads_to(private, addresses) else private
     zone = view.zone.name if "." in (view.zone.name or "") else None  # the registry's zone only lacks the delegation
     is_private = view.source == "private-zone"
     server = next(

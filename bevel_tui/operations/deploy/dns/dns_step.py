@@ -164,6 +164,9 @@ async def _report_ready(ctx: RunContext, step: DnsStep, state: GateState) -> Non
             behind=dict(state.behind),
         )
     )
+    if state.is_hidden:
+        text = f"Correct {state.waiting_for}. Pods that use this zone do not reach the gateway either."
+        ctx.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=text, code="dns-split-horizon"))
     if state.is_only_inside:
         text = f"Pods in cluster {step.cluster} resolve the names in {step.domain}, but this machine does not. {ONLY_INSIDE_REMEDY}"
         ctx.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=text, code=ONLY_INSIDE))
