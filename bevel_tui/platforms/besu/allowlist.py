@@ -10,7 +10,7 @@ The patch and the placeholder chart both take the container from here.
 from __future__ import annotations
 
 from bevel_tui.platforms.common import manifest_builders
-from bevel_tui.platforms.common.versions.version_facts import read_image
+from bevel_tui.platforms.common.versions.version_facts import list_images
 from bevel_tui.records.objects import MutableObject
 
 #: the names of the patch and of its container
@@ -33,7 +33,7 @@ def build_filter(script: str) -> MutableObject:
     return {
         **manifest_builders.container(
             CONTAINER,
-            read_image("node"),
+            list_images("node")[0],
             env=[*manifest_builders.env(environment), address],
             mounts={"besu-keys": "/keys", "static-nodes": "/config/static"},
         ),

@@ -16,7 +16,7 @@ from bevel_tui.platforms.common.container_changes import (
     change_containers,
 )
 from bevel_tui.platforms.common.shared_names import full_name
-from bevel_tui.platforms.common.versions.version_facts import read_image
+from bevel_tui.platforms.common.versions.version_facts import list_images
 from bevel_tui.platforms.ethereum import rpc_interfaces
 from bevel_tui.records.steps import ReleaseStep
 
@@ -36,10 +36,12 @@ _TESSERA = {
     "mysql-db": ContainerChange(image="docker.io/mysql/mysql-server:8.0.32"),
     "mysql-init": ContainerChange(image=TOOLS_IMAGE),
 }
+#: `corrections.correct_node_js` replaces it
+_FIRST_NODE_JS = list_images("node")[0]
 
 
 def _with_key_tool(folders: tuple[str, ...] = ()) -> ContainerChange:
-    return replace(WITH_TOOLS, image=read_image("node"), programs=("kubectl", "jq", "curl"), folders=folders)
+    return replace(WITH_TOOLS, image=_FIRST_NODE_JS, programs=("kubectl", "jq", "curl"), folders=folders)
 
 
 def change_genesis_containers(step: ReleaseStep) -> ReleaseStep:
@@ -61,7 +63,7 @@ def change_node_containers(step: ReleaseStep, *, has_tessera: bool) -> ReleaseSt
         f"{name}-cleanup": WITH_TOOLS,
         f"{step.release}-besu": ContainerChange(readiness=_READINESS),
         "volume-permission-besu": ContainerChange(is_removed=True),
-        rpc_interfaces.CONTAINER: ContainerChange(image=read_image("node")),
+        rpc_interfaces.CONTAINER: ContainerChange(image=_FIRST_NODE_JS),
         **(_TESSERA if has_tessera else {}),
     }
     return change_containers(step, changes)

@@ -6,9 +6,11 @@ Append new ones at the end. Besu's container keeps all keys of its node, because
 from __future__ import annotations
 
 from dataclasses import replace
+from itertools import pairwise
 
 from bevel_tui.platforms.besu import allowlist
 from bevel_tui.platforms.common.container_changes import ContainerChange, correct_containers, correct_root
+from bevel_tui.platforms.common.versions.version_facts import list_images
 from bevel_tui.platforms.ethereum import rpc_interfaces
 from bevel_tui.platforms.ethereum.patch_names import (
     DIRECT_PEERS,
@@ -68,9 +70,23 @@ def correct_node(network: Network, step: ReleaseStep, role: Role, *, has_tessera
     probes = (PATIENT_LIVENESS, STARTUP_PROBE) if network.has_current_defaults else (PATIENT_LIVENESS,)
     for correction, patches in ((PATIENT_PROBES, probes), (KEPT_POOL, (SAVED_POOL,)), (SAFE_BASE64, (JAVA_BASE64,))):
         step = mark_correction(correction, step, replace(step, patches=(*step.patches, *patches)))
-    if not network.has_current_defaults:
-        return step
-    return mark_correction(LATE_DNS, step, replace(step, patches=(*step.patches, PEER_NAMES)))
+    if network.has_current_defaults:
+        step = mark_correction(LATE_DNS, step, replace(step, patches=(*step.patches, PEER_NAMES)))
+    return correct_node_js(step)
+
+
+def correct_node_js(step: ReleaseStep) -> ReleaseStep:
+    """Return a release with the current image of Node.js. Each replacement of that image is a correction."""
+    for old, new in pairwise(list_images("node")):
+        changes = step.values["global"].get("containerChanges", {})
+        names = [name for name, change in changes.items() if change.get("image") == old]
+        names += [allowlist.CONTAINER] if allowlist.PEER_FILTER in step.patches else []
+        version = new.rpartition(":")[2].partition("-")[0]
+        correction = Correction(f"node-js-{version}", "Its Node.js lacks security updates.", is_security=True)
+        step = mark_correction(
+            correction, step, correct_containers(step, dict.fromkeys(names, ContainerChange(image=new)))
+        )
+    return step
 
 
 def _correct_containers(network: Network, step: ReleaseStep, role: Role, *, has_tessera: bool) -> ReleaseStep:

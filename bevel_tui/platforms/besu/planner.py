@@ -10,7 +10,7 @@ from typing import Any, cast
 from bevel_tui.platforms.besu import containers, expected_objects, keys, versions
 from bevel_tui.platforms.besu.chain_rule_steps import add_confirmations
 from bevel_tui.platforms.besu.chain_rules import TIMED_SETTINGS, build_node_values
-from bevel_tui.platforms.besu.corrections import correct_node
+from bevel_tui.platforms.besu.corrections import correct_node, correct_node_js
 from bevel_tui.platforms.besu.expected_objects import BEHAVIOURS, VERSION
 from bevel_tui.platforms.besu.genesis import build_additions
 from bevel_tui.platforms.besu.history import read_history
@@ -126,7 +126,9 @@ class _BesuPlanner(EthereumPlanner):
         if additions and "rawGenesisConfig" in step.values:
             values = {**step.values, "rawGenesisConfig": {**step.values["rawGenesisConfig"], "additions": additions}}
             step = replace(step, values=values)
-        return containers.change_genesis_containers(step) if self.network.has_current_defaults else step
+        return (
+            correct_node_js(containers.change_genesis_containers(step)) if self.network.has_current_defaults else step
+        )
 
     def adapt_node(self, release: NamedRelease, step: ReleaseStep) -> ReleaseStep:
         if not self.network.has_current_defaults:

@@ -42,9 +42,10 @@ def read_current(platform: str) -> str:
     return str(_load_facts()["defaults"][platform]["version"])
 
 
-def read_image(name: str) -> str:
-    """The full name and tag of an image in the table ``defaults``."""
-    return f"{_load_facts()['defaults'][name]['repository']}:{read_current(name)}"
+def list_images(name: str) -> list[str]:
+    """The full names of an image in the table ``defaults`` that new networks have got, the oldest first."""
+    entry = _load_facts()["defaults"][name]
+    return [f"{entry['repository']}:{version}" for version in (*entry["earlier"], entry["version"])]
 
 
 def list_unreviewed_defaults(today: date) -> dict[str, date]:
