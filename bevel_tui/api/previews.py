@@ -62,6 +62,22 @@ async def preview(network: Network, options: RunOptions | None = None) -> Previe
     return await preview_deployment(network, None, options)
 
 
+async def preview_removal(network: Network, options: RunOptions) -> Preview:
+    """What `destroy` would do now to the organizations that remain. Raises BevelError if no consent would allow it."""
+    from bevel_tui.operations.deploy import plan_diff
+
+    return await plan_diff.preview_removal(network, options)
+
+
+async def find_own_rules(network: Network) -> str:
+    """What the nodes of a deployed network need beyond their preset, such as changes of a chain's rules. Empty if nothing."""
+    from bevel_tui.clusters.options import RunOptions
+    from bevel_tui.operations.deploy.propose import propose
+
+    async with propose(network, RunOptions(), "read") as (proposal, _):
+        return "" if proposal.former_record is None else proposal.former_record.describe_own_rules()
+
+
 async def missing_roles(network: Network, options: RunOptions | None = None) -> Mapping[str, str]:
     """The permissions that the user lacks for a deployment, as one YAML stream for each cluster. Clusters are only read.
 

@@ -11,7 +11,7 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.confirmation import describe_contexts
-from bevel_tui.cli.common.effects_question import confirm_effects
+from bevel_tui.cli.common.effects_question import confirm_effects, needs_new_consent
 from bevel_tui.cli.common.run_output import show_run, write_summary
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.cli.deploy import RUN_BUDGET
@@ -72,11 +72,7 @@ def command(
     )
     if dry_run:
         ctx.exit(_print_changes(network, run_options, output))
-    if not yes:
-        question = f"Close network {network.name} in {describe_contexts(network)}? Its nodes restart one at a time."
-        remedy = "Add --yes to close the network without a prompt, or --dry-run to see the changes."
-        asyncio.run(confirm_effects(question, network, run_options, remedy=remedy))
-    ctx.exit(asyncio.run(_close_network(network, run_options, output, color)))
+    ctx.exit(asyncio.run(_close_network(network, run_options, output, color, yes=yes)))
 
 
 def _refuse_adopted_network(network: Network) -> None:
@@ -97,9 +93,15 @@ def _print_changes(network: Network, run_options: RunOptions, output: str) -> in
     return ExitCode.OK
 
 
-async def _close_network(network: Network, run_options: RunOptions, output: str, color: str) -> int:
+async def _close_network(network: Network, run_options: RunOptions, output: str, color: str, *, yes: bool) -> int:
+    if not yes:
+        question = f"Close network {network.name} in {describe_contexts(network)}? Its nodes restart one at a time."
+        remedy = "Add --yes to close the network without a prompt, or --dry-run to see the changes."
+        run_options = await confirm_effects(question, network, run_options, remedy=remedy)
     with cancel_on_signals() as cancel:
         code, view = await show_run(api.deploy(network, run_options, cancel=cancel), output, color)
+    if output != "jsonl" and needs_new_consent(view):
+        return await _close_network(network, run_options, output, color, yes=yes)
     if output != "jsonl":
         write_summary(view, color, ())
     return code

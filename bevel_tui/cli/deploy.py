@@ -19,7 +19,7 @@ from bevel_tui import api
 from bevel_tui.cli.common import help_format
 from bevel_tui.cli.common import options as shared
 from bevel_tui.cli.common.confirmation import describe_contexts
-from bevel_tui.cli.common.effects_question import confirm_effects
+from bevel_tui.cli.common.effects_question import confirm_effects, needs_new_consent
 from bevel_tui.cli.common.local_deployment import deploy_in_started_clusters, start_local_clusters
 from bevel_tui.cli.common.options import is_served, shows_screens
 from bevel_tui.cli.common.run_output import onto_path, show_run, write_summary
@@ -30,6 +30,7 @@ from bevel_tui.views.confirmation_text import size
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
+    from bevel_tui.views.state import RunView
 
 
 #: seconds for a whole run without --timeout
@@ -83,11 +84,8 @@ def deploy(preset: str, **options: object) -> int:
 
 
 async def _run_deployment(preset: str, options: DeployArguments) -> int:
-    from bevel_tui.cli.output import short_summary
-    from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.clusters.local_networks import is_local
     from bevel_tui.clusters.options import RunOptions
-    from bevel_tui.views.next_steps import after, lines
 
     if options.output == "screen" and not shows_screens():
         raise BevelError(
@@ -116,7 +114,7 @@ async def _run_deployment(preset: str, options: DeployArguments) -> int:
         left_alone=shared.get_left_alone(),
     )
     if not (options.sandbox or options.local or options.yes):
-        await confirm_effects(
+        run_options = await confirm_effects(
             f"Deploy network {network.name}: {size(plan)} to {describe_contexts(network)}?",
             network,
             run_options,
@@ -136,27 +134,34 @@ async def _run_deployment(preset: str, options: DeployArguments) -> int:
                     network, replace(run_options, kubeconfig=kubeconfig), cancel, start_clusters
                 )
                 code, view = await show_run(events, options.output, options.color)
+    if options.output != "jsonl" and needs_new_consent(view):  # JSON lines describe one run
+        return await _run_deployment(preset, options)
     if options.output in ("text", "plain") or (options.output == "screen" and not is_served()):
-        steps = after(
-            view.finished,
-            preset_file,
-            flags=shared.repeat_options(options.own),
-            kubeconfig=options.kubeconfig,
-            rehearsal=options.sandbox,
-            records_missing=bool(view.list_missing_domains()),
-            checks=view.checks,
-            network=None if options.sandbox else network,
-        )
-        if options.output != "plain" and short_summary.is_short(view) and view.finished is not None:
-            short_summary.write(
-                results(colour=options.color),
-                view,
-                view.finished,
-                (*onto_path(), *steps[: 2 if is_local(network) else 1]),
-            )
-        else:
-            write_summary(view, options.color, lines((*onto_path(), *steps)), is_short=options.output != "plain")
+        _write_result(view, network, preset_file, options)
     return code
+
+
+def _write_result(view: RunView, network: Network, preset_file: str | None, options: DeployArguments) -> None:
+    from bevel_tui.cli.output import short_summary
+    from bevel_tui.cli.output.choose_renderer import results
+    from bevel_tui.clusters.local_networks import is_local
+    from bevel_tui.views.next_steps import after, lines
+
+    steps = after(
+        view.finished,
+        preset_file,
+        flags=shared.repeat_options(options.own),
+        kubeconfig=options.kubeconfig,
+        rehearsal=options.sandbox,
+        records_missing=bool(view.list_missing_domains()),
+        checks=view.checks,
+        network=None if options.sandbox else network,
+    )
+    if options.output != "plain" and short_summary.is_short(view) and view.finished is not None:
+        first_steps = (*onto_path(), *steps[: 2 if is_local(network) else 1])
+        short_summary.write(results(colour=options.color), view, view.finished, first_steps)
+    else:
+        write_summary(view, options.color, lines((*onto_path(), *steps)), is_short=options.output != "plain")
 
 
 # ---------------------------------------------------------------- parts of the above

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+import sys
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 import click
@@ -10,6 +12,7 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.confirmation import confirm, describe_contexts
+from bevel_tui.cli.common.effects_question import needs_new_consent
 from bevel_tui.cli.common.run_output import show_run, write_summary
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.cli.deploy import RUN_BUDGET
@@ -17,6 +20,8 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text.shell import quoted
 
 if TYPE_CHECKING:
+    from bevel_tui.clusters.options import RunOptions
+    from bevel_tui.network.model import Network
     from bevel_tui.views.state import RunView
 
 
@@ -24,6 +29,12 @@ if TYPE_CHECKING:
 @options.preset
 @click.option("--purge-data", is_flag=True, help="Also delete ledger data: volumes, keys and namespaces.")
 @options.kubeconfig
+@click.option(
+    "--allow-destructive",
+    type=click.Choice(["quorum"]),
+    multiple=True,
+    help="Allow a purge that stops the ledger of the remaining organizations for good.",
+)
 @options.forget
 @options.timeout
 @options.yes
@@ -73,25 +84,25 @@ def destroy(
     yes: bool,
     output: str,
     color: str,
+    allow_destructive: tuple[str, ...] = (),
 ) -> int:
     """Ask, remove the network, show the result. Raises BevelError for errors before the run starts."""
-    from bevel_tui.clusters.local_networks import is_local
     from bevel_tui.clusters.options import RunOptions
 
     network = options.load_network(preset, own, decide=False)
-    places = "local clusters" if is_local(network) else "namespaces"
-    effect_on_data = f"its ledger data, keys and {places} WILL BE DELETED" if purge_data else "ledger data stays"
-    confirm(f"Remove network {network.name} from {describe_contexts(network)} ({effect_on_data})?", yes=yes)
     run_options = RunOptions(
         kubeconfig=kubeconfig,
         purge_data=purge_data,
+        allow_destructive=allow_destructive,
         forget_clusters=forget_clusters,
         timeout=timeout or RUN_BUDGET,
     )
 
     async def run() -> tuple[int, RunView]:
+        confirmed = run_options if yes else await _confirm_removal(network, run_options)
         with cancel_on_signals() as cancel:
-            return await show_run(api.destroy(network, run_options, cancel=cancel), output, color)
+            code, view = await show_run(api.destroy(network, confirmed, cancel=cancel), output, color)
+        return await run() if output == "text" and needs_new_consent(view) else (code, view)
 
     code, view = asyncio.run(run())
     if output == "text":
@@ -104,6 +115,32 @@ def destroy(
         target = f"--preset {quoted(preset)}" if needs_file else network.name
         write_summary(view, color, _next_steps(view, target + flags))
     return code
+
+
+async def _confirm_removal(network: Network, run_options: RunOptions) -> RunOptions:
+    """Show what the others lose, ask, and return the options for a run that does no more. Raises BevelError."""
+    from bevel_tui.api.previews import preview_removal
+    from bevel_tui.cli.output.text_stream import TextStream
+    from bevel_tui.clusters.local_networks import is_local
+
+    # local clusters may be stopped, and are then deleted as a whole
+    is_whole_and_local = is_local(network) and all(each.managed for each in network.organizations)
+    if sys.stdin.isatty() and sys.stderr.isatty() and not is_whole_and_local:
+        preview = await preview_removal(network, run_options)
+        run_options = replace(run_options, shown=preview.shown)
+        if needed := [change for change in preview.changes if change.needs]:
+            raise BevelError(
+                Code.DESTRUCTIVE,
+                "The purge would stop the ledger of the other organizations for good.",
+                details=tuple(change.cause for change in needed),
+                remedy=f"If nobody needs the ledger any more, add: --allow-destructive {needed[0].needs}",
+            )
+        for effect in preview.effects:
+            TextStream(sys.stderr).line(f"  ! {effect}")
+    places = "local clusters" if is_local(network) else "namespaces"
+    loss = f"its ledger data, keys and {places} WILL BE DELETED" if run_options.purge_data else "ledger data stays"
+    confirm(f"Remove network {network.name} from {describe_contexts(network)} ({loss})?", yes=False)
+    return run_options
 
 
 def _next_steps(view: RunView, flags: str) -> tuple[str, ...]:

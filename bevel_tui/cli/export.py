@@ -75,6 +75,7 @@ def export(
             raise click.UsageError("--to is missing: specify a folder.")
         return write_alert_rules(network, output, force=force)
     _require_domains(network)
+    _refuse_own_rules()
     if form == "network-yaml":
         return write_network_yaml(network, output, force=force)
     existing = [organization.name for organization in network.organizations if organization.state == "existing"]
@@ -105,6 +106,19 @@ def _keep_versions(network: Network, form: str) -> Network:
             err=True,
         )
     return assume_running(network)
+
+
+def _refuse_own_rules() -> None:
+    """Raises BevelError(destructive) if the network was found in clusters, and its nodes need more than the files would have."""
+    from bevel_tui.api.previews import find_own_rules
+
+    deployed = options.get_found_network()
+    if deployed is not None and (rules := asyncio.run(find_own_rules(deployed.network))):
+        raise BevelError(
+            Code.DESTRUCTIVE,
+            f"An export cannot contain the {rules}. Nodes from its files would leave the ledger of {deployed.network.name}.",
+            remedy="Keep managing this network with `bevel-tui deploy`. For a new network, export the preset's file.",
+        )
 
 
 def _refuse_source_folders(network: Network) -> None:

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Literal
 
+from bevel_tui.records.effects import ShownEffects
 from bevel_tui.records.steps import StepKind
 
 #: timeout in seconds per step; None: only the timeout of the run applies (the user may create DNS records at any time)
@@ -38,7 +39,9 @@ class RunOptions:
     - `helm_per_cluster`, `helm_processes`: maximum number of simultaneous Helm operations
     - `purge_data` (destroy): also delete ledger data, keys, and the namespaces that bevel-tui created
     - `allow_destructive`: names of releases and organizations that a deployment may remove with their data; ``genesis``
-      permits a new ledger
+      permits a new ledger, and ``quorum`` a purge that stops the ledger of the other organizations
+    - `shown`: `Preview.shown` of the preview that the user has confirmed. If the run would do more, it changes nothing
+      and ends with the code ``confirmation-needed``. None: all effects are accepted
     - `forget_clusters`: clusters that are gone for ever. The preset does not contain them any more, and nothing is removed
       from them
     - `vantage`: run the reachability checks from this machine, from a temporary pod in every cluster, or both; None:
@@ -68,6 +71,7 @@ class RunOptions:
     corrections: bool = False
     fail_on_exposure: bool = False
     left_alone: tuple[str, ...] = ()
+    shown: ShownEffects | None = None
     helm_per_cluster: int = 8
     helm_processes: int = field(default_factory=_default_helm_processes)
     budgets: Mapping[StepKind, float | None] = field(default_factory=dict)

@@ -42,7 +42,7 @@ from bevel_tui.records.steps import ObjectRef
 #: by the type of a question, the function that answers it. It may raise BevelError and ApiError
 Readers = Mapping[type, Callable[[Any], Awaitable[Any]]]
 #: maximum number of parallel requests per cluster
-_AT_ONCE = 8
+_AT_ONCE = 32
 _ERRORS: Mapping[int, type[BevelError]] = {403: Forbidden, 404: UnknownKind}
 
 
@@ -62,15 +62,23 @@ def list_first_questions(network: Network, clusters: Iterable[str], command: Com
         if command.plan is None:
             yield ObjectList(name, "v1", "ConfigMap", HOME)
             yield ObjectList(name, "storage.k8s.io/v1", "StorageClass")
-    for organization in network.organizations if command.name in {"deploy", "destroy", "check"} else ():
+    goal = command.goal
+    for organization in network.organizations if goal.uses_data or goal.changes_releases else ():
         cluster, namespace = organization.cluster, namespace_of(network, organization)
         if organization.managed and cluster in clusters:
-            yield OneObject(cluster, ObjectRef("v1", "Namespace", namespace))
-            yield Releases(cluster, namespace)
-            yield ObjectList(cluster, "v1", "Secret", namespace, fields=WITHOUT_HELM_RECORDS)
+            yield from list_namespace_questions(cluster, namespace)
             yield ObjectList(cluster, "v1", "PersistentVolumeClaim", namespace)
-            if command.name != "destroy":
+            if goal.uses_data:
                 yield ObjectList(cluster, "apps/v1", "StatefulSet", namespace, labels=STOPPED)
+            if goal.changes_releases:
+                yield ObjectList(cluster, "apps/v1", "StatefulSet", namespace)
+
+
+def list_namespace_questions(cluster: str, namespace: str) -> Iterator[Question[Any]]:
+    """Yield what tells whether a namespace has releases or keys."""
+    yield OneObject(cluster, ObjectRef("v1", "Namespace", namespace))
+    yield Releases(cluster, namespace)
+    yield ObjectList(cluster, "v1", "Secret", namespace, fields=WITHOUT_HELM_RECORDS)
 
 
 def _describe_cluster(access: ConnectedCluster, *, is_former: bool) -> ObservedCluster:

@@ -7,7 +7,7 @@ yet a fact: `settle` corrects it by what the clusters show. Only the modules tha
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Container, Mapping
+from collections.abc import Callable, Container, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal
 
@@ -79,6 +79,24 @@ class Past(PermanentFacts):
         if observe_ledger is None or wanted.platform.type != self.founding.platform.type:
             return self
         return replace(self, ledger=observe_ledger(self, wanted, now, read, read_height))
+
+    def recover(self, read_objects: Callable[[], Mapping[str, Sequence[Object]]]) -> Past:
+        """The past with what the objects of each organization show and the record lacks; itself if it lacks nothing."""
+        recover_facts = getattr(platform(self.founding.platform.type).history(), "recover", None)
+        recovered: Past = self if recover_facts is None else recover_facts(self, read_objects())
+        return recovered
+
+    def describe_own_rules(self) -> str:
+        """What the nodes need beyond their preset and their genesis to follow the ledger. Empty if there is nothing."""
+        return self._ask_history("describe_own_rules")
+
+    def describe_joint_change(self) -> str:
+        """The change that all organizations must make in one run. Empty if there is none."""
+        return self._ask_history("describe_joint_change")
+
+    def _ask_history(self, question: str) -> str:
+        describe = getattr(platform(self.founding.platform.type).history(), question, None)
+        return "" if describe is None else str(describe(self))
 
     def with_exposure(self, names: Container[str], exposure: Literal["closed"] | None) -> Past:
         """The past in which these organizations are recorded as closed, or as open (None). Adopted ones stay as they are."""

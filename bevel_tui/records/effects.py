@@ -29,6 +29,8 @@ CHANNEL = "channel/"
 USER, IDENTITY, CERTIFICATE = "user/", "identity/", "certificate/"
 #: `Effect.code`: a certificate gives a user rights that the preset does not
 USER_STAYS = "user-stays-valid"
+#: `Notice.code`: the preset omits a setting, and the network keeps the value of an earlier preset
+SETTING_KEPT = "setting-kept"
 #: `Notice.code`: a removal concerned only some organizations of the network
 OTHERS_STAY = "others-stay"
 
@@ -43,12 +45,14 @@ StateAction = Literal[
     "create-keys",
     "replace-key",
     "begin-ledger",
+    "use-ledger",
+    "change-part",
 ]
 #: what an effect does that cannot be undone; the gate has rows for each
 Action = (
     StateAction
     | Literal["set-field", "delete-data", "remove-shared", "reinstall", "replace-release", "roll-back"]
-    | Literal["import-bundle", "restore"]
+    | Literal["delete-keys", "import-bundle", "restore"]
 )
 
 
@@ -131,6 +135,19 @@ class Effect:
         if self.path:
             return f"{self.path}: {self.before} -> {self.after}: {self.reason}"
         return self.reason or self.subject
+
+
+@dataclass(frozen=True, slots=True)
+class ShownEffects:
+    """What a user has seen before a yes. A run that gets it refuses to do more.
+
+    `stored_preset` is the text that the clusters stored at that time (None: it is not compared), and `allowed` are the
+    values of ``--allow-destructive`` with which the effects were found.
+    """
+
+    effects: frozenset[Effect] = frozenset()
+    stored_preset: str | None = field(default=None, repr=False)
+    allowed: frozenset[str] = frozenset()
 
 
 def make_effect(code: str, subject: str, sentence: str, kind: Kind = "note", consent: str = "") -> Effect:

@@ -267,6 +267,8 @@ class SecretStep(Step):
     applied_by: ObjectRef | None = None
     #: why a running network cannot apply other content; empty if it can. Such a Secret is kept with the data
     fixed_reason: str = ""
+    #: the Unix time from which the Secret must not be created, because pods have gone on without it; 0: no limit
+    too_late_at: int = 0
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

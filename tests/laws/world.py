@@ -35,7 +35,7 @@ from bevel_tui.plan.running.running import (
     Running,
 )
 from bevel_tui.records.errors import Code
-from bevel_tui.records.labels import DEFAULTS, HOME, NETWORK, RESTORED, network_labels
+from bevel_tui.records.labels import CLOSED, DEFAULTS, HOME, NETWORK, RESTORED, network_labels
 from bevel_tui.records.objects import get_labels, ref_of
 from bevel_tui.records.release_revision import group_revisions
 from bevel_tui.records.steps import NamespaceStep, ObjectRef, ReleaseStep
@@ -155,6 +155,7 @@ class World:
         elif isinstance(step, ReleaseStep):
             labels = {"owner": "helm", "name": step.release, "version": "1", "status": "deployed"}
             labels |= {NETWORK: proposal.shared.owner(step, name), DEFAULTS: "2026"}
+            labels |= {CLOSED: "true"} if step.is_closed else {}
             objects[_record_of(step)] = _make(_record_of(step), labels, values=step.values)
             data = [(product.ref, (*product.keys, *product.private)) for product in step.produces]
             for item in step.expects:

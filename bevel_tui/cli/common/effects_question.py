@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from bevel_tui import api
@@ -14,12 +15,16 @@ if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.network.model import Network
     from bevel_tui.operations.deploy.plan_diff import Change
+    from bevel_tui.views.state import RunView
 
 
 async def confirm_effects(
     question: str, network: Network, options: RunOptions, *, notes: Sequence[str] = (), remedy: str | None = None
-) -> None:
-    """Show what a deployment would do, and ask. Raises BevelError as `confirm` and `api.preview` do, and for a refusal."""
+) -> RunOptions:
+    """Show what a deployment would do, ask, and return the options for a run that does no more.
+
+    Raises BevelError as `confirm` and `api.preview` do, and for a refusal.
+    """
     from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.views.effects import list_effect_lines
 
@@ -33,8 +38,19 @@ async def confirm_effects(
             if change.obstacle:
                 printer.line(f"  {change.cause}")
         judge_changes(preview.changes, exit_code=False)
-        notes = (*notes, *preview.notes)
+        notes, options = (*notes, *preview.notes), replace(options, shown=preview.shown)
     confirm(question, yes=False, details=tuple(dict.fromkeys(notes)), remedy=remedy)
+    return options
+
+
+def needs_new_consent(view: RunView) -> bool:
+    """Whether a run has stopped before its changes, because they were no longer those that the user had confirmed."""
+    from bevel_tui.cli.output.text_stream import TextStream
+
+    if view.finished is None or view.finished.code != Code.CONFIRMATION:
+        return False
+    TextStream(sys.stderr).line("The network has changed since your answer, so bevel-tui asks again.")
+    return True
 
 
 def judge_changes(changes: Sequence[Change], *, exit_code: bool) -> int:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Literal
 
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
@@ -12,6 +13,7 @@ from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
 from bevel_tui.plan.decide.decision import list_available_corrections
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.adopted_release_values import list_kept_secrets
+from bevel_tui.records.effects import Effect
 from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import ReleaseStep, Step
 
@@ -55,13 +57,24 @@ def announce_decisions(run: Run, proposal: Proposal) -> None:
     run.emit(Notice(text=text))
 
 
-def announce_effects(run: Run, proposal: Proposal) -> None:
-    """Say what happens to a network that exists, and which corrections it still lacks afterwards."""
-    if proposal.former_state is None:
-        return
-    for effect in proposal.effects:
+def emit_effects(run: Run, effects: Iterable[Effect]) -> None:
+    """Send a notice for each effect."""
+    for effect in effects:
         level: Literal["info", "warning"] = "info" if effect.kind == "note" else "warning"
         run.emit(Notice(level=level, text=str(effect), code=effect.code or None, is_effect=True))
+
+
+def _has_ledger_releases(proposal: Proposal) -> bool:
+    """A network without records may still run."""
+    decisions = (proposal.decisions.get(step.id) for step in proposal.plan.steps if step.organization is not None)
+    return any(decision is not None and decision.records for decision in decisions)
+
+
+def announce_effects(run: Run, proposal: Proposal) -> None:
+    """Say what happens to a network that exists, and which corrections it still lacks afterwards."""
+    if proposal.former_state is None and not _has_ledger_releases(proposal):
+        return
+    emit_effects(run, proposal.effects)
     if corrections := list_available_corrections(proposal.decisions):
         security = sum(correction.is_security for correction in corrections)
         text = (

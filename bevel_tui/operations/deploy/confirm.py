@@ -12,27 +12,59 @@ from bevel_tui.operations.deploy.propose import make_proposal
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.step_readers import list_step_readers
+from bevel_tui.plan.decide.consent import require_consent
+from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.adopted_release_values import list_kept_secrets
 from bevel_tui.plan.decide.steps.step_actions import add_decisions
+from bevel_tui.plan.decide.steps.step_effects import judge_step_effects
+from bevel_tui.plan.running.stored_records import NETWORK_KEY
 from bevel_tui.records.errors import BevelError, Code
 
 
 async def confirm_proposal(run: Run, locked: Iterable[str]) -> None:
     """Observe and decide again, and take the new permit. `locked` are the clusters whose Lease the run holds.
 
-    Raises BevelError if the command is refused now, or if another run has changed the network.
+    Raises BevelError as `merge_decisions` does.
     """
-    before = run.proposal.running
     fresh = await make_proposal(run.preset, run.clusters, replace(run.command, scope="plan"), run.options, run.backends)
+    run.proposal = merge_decisions(run.proposal, fresh, locked)
+
+
+def merge_decisions(first: Proposal, fresh: Proposal, locked: Iterable[str]) -> Proposal:
+    """Return the first proposal with the permit of the one under the Leases. Pure.
+
+    Raises BevelError if the command is refused now, would do more than was confirmed, or if another run has changed the network.
+    """
+    require_consent(fresh)
     for name in locked:
-        if fresh.running.records_in(name).founding != before.records_in(name).founding:
+        before, now = first.running.records_in(name), fresh.running.records_in(name)
+        if (now.founding, now.inventory.get(NETWORK_KEY)) != (before.founding, before.inventory.get(NETWORK_KEY)):
             raise BevelError(
                 Code.LEASE_HELD,
-                f"Another run has changed network {before.network} since this run read cluster {name}.",
+                f"Another run has changed network {first.running.network} since this run read cluster {name}.",
                 remedy="Run the same command again.",
             )
     fresh.enforce()
-    run.proposal = replace(run.proposal, refusals=fresh.refusals, permit=fresh.permit)
+    return replace(first, refusals=fresh.refusals, permit=fresh.permit)
+
+
+async def confirm_steps(ctx: RunContext) -> None:
+    """Decide the steps again after a takeover, because the former holder may have changed releases since they were read.
+
+    Raises BevelError if they are refused now, or would do more than was confirmed.
+    """
+    await decide_steps_again(ctx)
+    if ctx.proposal.command.plan is not None:  # a plan of the caller has no effects
+        return
+    running = begin_observation(ctx.network, ctx.clusters)
+    proposal = replace(ctx.proposal, running=running, decisions=ctx.decisions)
+
+    def judge(current: Proposal) -> None:
+        judged = judge_step_effects(current)
+        judged.enforce()
+        require_consent(judged)
+
+    await apply_rule(judge, proposal, ctx.clusters, list_step_readers(ctx.tools))
 
 
 async def decide_steps_again(ctx: RunContext, only: str | None = None) -> None:

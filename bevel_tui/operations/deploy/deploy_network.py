@@ -21,6 +21,7 @@ from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.step_tools import StepTools, resolve_secrets
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.auto_domains import find_undecided
+from bevel_tui.plan.decide.consent import require_consent
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.proposal import Proposal
 
@@ -55,6 +56,7 @@ async def _observe_and_decide(run: Run) -> Proposal:
         return await _observe_and_decide(run)
     announce_decisions(run, proposal)
     proposal.enforce()
+    require_consent(proposal)
     announce_effects(run, proposal)
     return proposal
 
@@ -73,6 +75,8 @@ async def _decide_with_gateways(run: Run, proposal: Proposal) -> Proposal | None
         return None
     await run.close()
     run.preset = proposal.network
+    if run.command.shown is not None:  # the first phase may have stored the preset itself
+        run.command = replace(run.command, shown=replace(run.command.shown, stored_preset=None))
     with_addresses = await run.cancel.unless_stopped(_observe_and_decide(run))
     if with_addresses is None:
         gateways_first.skip_rest(run, Result("cancelled", "stopped"))

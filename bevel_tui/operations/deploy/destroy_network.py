@@ -11,6 +11,7 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import observe
 from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
 from bevel_tui.clusters.state import recorded_state
+from bevel_tui.operations.deploy.announce import emit_effects
 from bevel_tui.operations.deploy.confirm import confirm_proposal
 from bevel_tui.operations.deploy.plan_readers import list_readers
 from bevel_tui.operations.deploy.propose import list_used_clusters
@@ -21,6 +22,7 @@ from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.running.founding_record import settle_before_removal
 from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.decide.consent import require_consent
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removals import records_id
@@ -54,10 +56,12 @@ async def _observe_and_decide(run: Run) -> Proposal:
     proposal = decide(run.preset, running, run.command)
     run.adopt(proposal)
     proposal.enforce()
+    require_consent(proposal)
     order = removal_order(proposal.all_steps)
     for step in order:
         run.progress.steps.setdefault(step.id, step)
     run.started(order)
+    emit_effects(run, proposal.effects)
     return proposal
 
 

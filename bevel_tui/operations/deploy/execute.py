@@ -17,7 +17,7 @@ from bevel_tui.clusters.state import interrupted_checks
 from bevel_tui.clusters.state.lease import delete_dead_lease
 from bevel_tui.operations.deploy import gateways_first
 from bevel_tui.operations.deploy.announce import announce_network_changes
-from bevel_tui.operations.deploy.confirm import confirm_proposal, decide_steps_again
+from bevel_tui.operations.deploy.confirm import confirm_proposal, confirm_steps, decide_steps_again
 from bevel_tui.operations.deploy.execute_plan import begin_execution, execute_plan
 from bevel_tui.operations.deploy.install.node_turns import wait_for_removals
 from bevel_tui.operations.deploy.remove.destroy import Removal, found_releases
@@ -91,7 +91,7 @@ async def _change_clusters(
     async with hold_leases(run, names) as taken_over:
         await confirm_proposal(run, names)
         if taken_over:
-            await decide_steps_again(ctx)
+            await confirm_steps(ctx)
         await gather_all(write_records(ctx.clusters[name], records) for name, records in outdated_records.items())
         await volumes.mark_before_changes(
             run, list_changed_releases(run.proposal, ctx.decisions) if run.command.plan is None else ()
@@ -110,12 +110,18 @@ async def _change_clusters(
         finally:
             with contextlib.suppress(BevelError):  # the volumes then keep the cautious marks from before the run
                 await volumes.mark_after_changes(run, changing_steps)
+            is_complete = is_complete and not _leaves_unfinished(run.proposal)
             await founding_record.write_after_changes(run, record, is_complete=is_complete)
         await _clear_marks(run, ctx, marked_clusters | ctx.checks.pending_clusters)
         if run.control is not None and run.control.rollback:
             await roll_back(run, ctx, former_inventories)
             newly_marked = marked_clusters - ctx.checks.pending_clusters
             await interrupted_checks.remove_marks((ctx.clusters[name] for name in newly_marked), network)
+
+
+def _leaves_unfinished(proposal: Proposal) -> bool:
+    """Whether organizations that the run leaves alone still lack the changes of an earlier run."""
+    return bool(proposal.skipped) and proposal.former_state is not None and not proposal.former_state.is_complete
 
 
 async def _finish_revocations(run: Run) -> None:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import contextlib
 import json
 from collections.abc import AsyncIterator, Iterable, Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any, Literal
 
 from bevel_tui.clusters.connect_clusters import close_connections, connect_all
@@ -20,11 +20,12 @@ from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.build_images import read_versions
 from bevel_tui.operations.deploy.deployment_readers import list_deployment_readers
-from bevel_tui.operations.deploy.propose import list_used_clusters, make_command
+from bevel_tui.operations.deploy.propose import list_used_clusters, make_command, propose
 from bevel_tui.operations.deploy.run.step_tools import StepTools, open_tools
 from bevel_tui.plan.corrections import AvailableCorrection
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
+from bevel_tui.plan.decide.consent import describe_shown
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.decision import Action, Decision, list_available_corrections, may_change
 from bevel_tui.plan.decide.destructive_changes import begins_new_ledger, is_harmless
@@ -39,7 +40,7 @@ from bevel_tui.plan.masked_json import MASK, is_secret_key, masked
 from bevel_tui.plan.running.release_records import unpacked
 from bevel_tui.platforms.common.step_ids import gateway_ready_id
 from bevel_tui.platforms.common.versions.version_facts import describe_maintenance
-from bevel_tui.records.effects import GENESIS, USER_STAYS, Effect, Fact, make_effect
+from bevel_tui.records.effects import GENESIS, SETTING_KEPT, USER_STAYS, Effect, Fact, ShownEffects, make_effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import get_metadata
 from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, ReleaseStep, SecretValue, Step
@@ -173,13 +174,17 @@ class Change:
 class Preview:
     """What a deployment would do now: `effects` on the ledger, and the `changes` of releases and objects behind them.
 
-    `notes` are about the version that would run. `corrections` would remain available (`RunOptions.corrections`).
+    `notes` are about the version that would run, and about omitted settings. `corrections` would remain available (`RunOptions.corrections`).
     """
 
     effects: tuple[Effect, ...] = ()
     changes: tuple[Change, ...] = ()
     notes: tuple[str, ...] = ()
     corrections: tuple[AvailableCorrection, ...] = ()
+    #: sentences about the manual changes that the run leaves alone
+    manual_changes: tuple[str, ...] = ()
+    #: the value for `RunOptions.shown` after the user has confirmed this preview
+    shown: ShownEffects | None = field(default=None, compare=False, repr=False, kw_only=True)
 
 
 @contextlib.asynccontextmanager
@@ -238,15 +243,27 @@ async def preview_deployment(
     return Preview(
         effects,
         tuple(changes),
-        tuple(describe_maintenance(proposal.network)),
+        (*describe_maintenance(proposal.network), *(n.text for n in proposal.notices if n.code == SETTING_KEPT)),
         list_available_corrections(proposal.decisions),
+        tuple(notice.text for notice in proposal.notices if notice.code == "manual-change-stays"),
+        shown=describe_shown(proposal),
     )
+
+
+async def preview_removal(network: Network, options: RunOptions) -> Preview:
+    """Return what `destroy` would do. A purge that lacks a consent is in the result. Raises BevelError for other refusals."""
+    async with propose(network, options, "destroy") as (proposal, _):
+        if proposal.conflict is not None:
+            raise proposal.conflict
+        loss_gate.enforce(refusal for refusal in proposal.refusals if refusal.is_about_state)
+        removals = [Change(step.id, "remove", "the network is removed", "remove") for step in proposal.removed]
+        return Preview(proposal.effects, (*_destructive_changes(proposal), *removals), shown=describe_shown(proposal))
 
 
 async def _list_changes(proposal: Proposal, tools: StepTools) -> tuple[list[Change], list[Effect]]:
     """Return the changes, and the warnings about what the clusters may refuse."""
     state_refusals = [refusal for refusal in proposal.refusals if refusal.is_about_state]
-    loss_gate.enforce(v for v in state_refusals if v.effect.action in {"use-genesis", "use-unfinished"})
+    loss_gate.enforce(v for v in state_refusals if v.effect.action in {"use-genesis", "use-unfinished", "change-part"})
     all_changes = [*map(_describe_refusal, state_refusals), *_destructive_changes(proposal)]
     all_changes += [
         Change(missing.step, "refuse", f"{missing.cause}. {external_dns_credentials.advise([missing])}", "refuse")

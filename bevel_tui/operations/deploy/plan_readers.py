@@ -2,19 +2,26 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Mapping
 from functools import partial
 
-from bevel_tui.clusters.connect_clusters import connect_each
+from bevel_tui.clusters.connect_clusters import close_connections, connect_all, connect_each
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.chain_height import read_chain_height
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.read_answers import Readers
+from bevel_tui.clusters.read_answers import Readers, begin_observation, list_namespace_questions, read_answers
 from bevel_tui.operations.deploy.dns.dns_cleanup import has_dns_records
 from bevel_tui.operations.deploy.probe.newest_blocks import read_newest_blocks
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
+from bevel_tui.plan.running.cluster_identities import SYSTEM
 from bevel_tui.plan.running.ledger_members import LedgerMembers
-from bevel_tui.plan.running.questions import ChainHeight, FormerCluster, HasDnsRecords, NewestBlocks
+from bevel_tui.plan.running.questions import ChainHeight, FormerCluster, HasDnsRecords, NewestBlocks, OtherCluster
+from bevel_tui.plan.running.running import NoAnswer, OneObject, Running
+from bevel_tui.records.errors import Code
+
+#: seconds for a look at a cluster that the run does not need
+_LOOK = 15
 
 
 def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, backends: BackendFactories) -> Readers:
@@ -40,8 +47,25 @@ def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, bac
 
     return {
         FormerCluster: connect,
+        OtherCluster: partial(_look_at_cluster, options, backends),
         LedgerMembers: partial(backends.members, clusters),
         NewestBlocks: read_blocks,
         ChainHeight: read_height,
         HasDnsRecords: read_dns,
     }
+
+
+async def _look_at_cluster(options: RunOptions, backends: BackendFactories, question: OtherCluster) -> Running:
+    name, network = question.name, question.network
+    asked = [each for namespace in question.namespaces for each in list_namespace_questions(name, namespace)]
+    clusters: dict[str, ConnectedCluster] = {}
+    try:
+        async with asyncio.timeout(_LOOK):
+            clusters = await connect_all(network, [name], options.kubeconfig, backends.connect)
+            return await read_answers(
+                [OneObject(name, SYSTEM), *asked], begin_observation(network, clusters), clusters, {}
+            )
+    except TimeoutError:
+        raise NoAnswer(Code.CLUSTER_UNREACHABLE, f"Cluster {name} does not respond.") from None
+    finally:
+        await close_connections(clusters.values())

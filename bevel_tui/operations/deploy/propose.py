@@ -42,6 +42,7 @@ def make_command(name: CommandName, options: RunOptions, plan: Plan | None = Non
         allowed=tuple(options.allow_destructive),
         forgotten=tuple(options.forget_clusters),
         left_alone=tuple(options.left_alone),
+        shown=options.shown,
         purge=options.purge_data,
         close=options.close,
         corrections=options.corrections,
@@ -52,9 +53,9 @@ def make_command(name: CommandName, options: RunOptions, plan: Plan | None = Non
 
 def list_used_clusters(plan: Plan, command: Command) -> set[str]:
     """Return the clusters that a command connects to."""
-    if command.name == "deploy":
+    if command.goal.runs_preset:
         names = {cluster for step in plan.steps if step.managed for cluster in acting_in(step)}
-    elif command.name == "destroy":
+    elif command.goal.changes_releases:
         names = {cluster_of(step) for step in removal_order(plan.steps)}
     else:
         names = {step.cluster for step in plan.steps if step.managed and isinstance(step, CheckStep | ReleaseStep)}

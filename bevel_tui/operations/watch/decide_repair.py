@@ -6,7 +6,7 @@ lead to another cluster. The uid of the object tells both.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
 from bevel_tui.clusters.kube.guarded_client import is_irreplaceable
@@ -14,13 +14,19 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.running import stored_records
 from bevel_tui.plan.running.running import Question, Running, apply_to_each
+from bevel_tui.platforms.besu import running_rules
 from bevel_tui.records.actions import Action
-from bevel_tui.records.effects import Effect
+from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.kubernetes.permit import Permit
-from bevel_tui.records.objects import Object, get_metadata, get_name, ref_of
+from bevel_tui.records.objects import Object, get_metadata, get_name, get_pod_spec, get_spec, ref_of
 from bevel_tui.records.problem import Problem, ProblemError
 from bevel_tui.records.steps import ObjectRef
+
+#: the kinds of objects that decide who reaches a node
+_ACCESS_KINDS = frozenset(
+    {"Service", "Ingress", "Mapping", "TCPMapping", "Host", "HTTPRoute", "TLSRoute", "TCPRoute", "NetworkPolicy"}
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,16 +70,51 @@ def _decide_rollback(action: Action, running: Running) -> RepairProposal:
         raise ProblemError(Problem(f"Revision {action.revision} of release {action.name} no longer exists."))
     newest = running.get(action.cluster, ObjectRef("v1", "Secret", revisions[-1].secret, namespace.name))
     _require_same_object(action, newest or {}, f"The newest revision of release {action.name}")
-    earlier, present = apply_to_each(
+    deployed = next((each for each in reversed(revisions) if each.status == "deployed"), None)
+    earlier, present, complete = apply_to_each(
         lambda each: running.answer(RevisionObjects(action.cluster, namespace.name, each.secret)),
-        (target, revisions[-1]),
+        (target, revisions[-1], deployed or target),
     )
+    effects = [describe_helm_rollback(action.name, present, earlier)]
+    is_opened = deployed is not None and deployed.is_closed and not target.is_closed
+    if is_opened or _describe_access(complete) != _describe_access(earlier):
+        effects.append(_describe_undoing(action.name, "change who can reach the nodes"))
+    if _undoes_rules(complete, present, earlier, namespace.secrets):
+        effects.append(_describe_undoing(action.name, "start the node with other rules than its chain has"))
     try:
-        permit = loss_gate.issue_permit([describe_helm_rollback(action.name, present, earlier)])
+        permit = loss_gate.issue_permit(effects)
     except BevelError as error:
         raise ProblemError(Problem(" ".join((error.message, *error.details)), error.remedy)) from None
-    deployed = [each.revision for each in revisions if each.status == "deployed"]
-    return RepairProposal(earlier, permit, deployed[-1] if deployed else None)
+    return RepairProposal(earlier, permit, deployed.revision if deployed else None)
+
+
+def _describe_undoing(release: str, outcome: str) -> Effect:
+    subject = f"release {release}"
+    return Effect(action="roll-back", subject=subject, facts=Fact.OTHER_CONTENT, words={"outcome": outcome})
+
+
+def _describe_access(objects: Iterable[Object]) -> dict[ObjectRef, object]:
+    """Return the routes, Services and policies, and the containers of each node, among which are its proxies and filters."""
+    access: dict[ObjectRef, object] = {}
+    for obj in objects:
+        if obj["kind"] in _ACCESS_KINDS:
+            access[ref_of(obj)] = get_spec(obj)
+        elif obj["kind"] == "StatefulSet":
+            access[ref_of(obj)] = {container["name"] for container in get_pod_spec(obj).get("containers", ())}
+    return access
+
+
+def _undoes_rules(
+    complete: Sequence[Object], present: Sequence[Object], earlier: Sequence[Object], secrets: Sequence[Object]
+) -> bool:
+    """Whether the `earlier` objects lack a change of the last `complete` revision, or a confirmed one of the `present`."""
+    known = running_rules.find_newest_rules(earlier).time
+    tried = running_rules.find_newest_rules(present).time
+    return (
+        known < running_rules.find_newest_rules(complete).time
+        or (known < tried and tried in running_rules.list_confirmed_times(secrets))
+        or running_rules.find_gas_target(earlier) != running_rules.find_gas_target(complete)
+    )
 
 
 def _require_same_object(action: Action, obj: Object, name: str) -> None:

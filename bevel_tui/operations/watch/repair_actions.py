@@ -201,31 +201,39 @@ def _release_actions(
                 **common,
             )
         )
-    revision, kind_of_action = release_state.revision, "put-back"
-    if release_state.status != "deployed" or not _is_changed(cluster_snapshot, kind, namespace, name):
-        revision, kind_of_action = _last_good(cluster_snapshot, release_state), "rollback"
+    # A complete revision is what the preset says. Only a deployment judges another one, so there is no rollback of it.
+    if release_state.status != "deployed":
+        revision = _last_good(cluster_snapshot, release_state)
+        fields = {
+            "kind": "rollback",
+            "title": f"Roll release {release} back to revision {revision}?",
+            "effect": f"Helm reapplies the objects from revision {revision}. That undoes the unfinished change, also if it "
+            "restricts access, and restarts the pods that have it. The next deployment tries the change again.",
+        }
+    else:
+        revision = release_state.revision if _is_changed(cluster_snapshot, kind, namespace, name) else 0
+        fields = {
+            "kind": "put-back",
+            "title": f"Undo the manual changes to release {release}?",
+            "effect": f"Helm reapplies the objects from revision {revision}, and pods whose settings change restart."
+            + _describe_overwritten(cluster_snapshot, release_state),
+        }
     if revision:
-        put_back = kind_of_action == "put-back"
-        actions.append(
-            Action(
-                kind="put-back" if put_back else "rollback",
-                title=f"Undo the manual changes to release {release_state.name}?"
-                if put_back
-                else f"Roll release {release_state.name} back to revision {revision}?",
-                effect=f"Helm reapplies the objects from revision {revision} as a new revision."
-                + ("" if put_back else " If this fails, the current revision is restored."),
-                command=_rollback_command(tools.helm, str(namespace), release_state.name, revision),
-                name=release_state.name,
-                revision=revision,
-                uid=_uid_of(
-                    cluster_snapshot.find("Secret", namespace, f"{SECRET_PREFIX}{release}.v{release_state.revision}")
-                    or {}
-                ),
-                network=network,
-                **common,
-            )
-        )
+        newest = cluster_snapshot.find("Secret", namespace, f"{SECRET_PREFIX}{release}.v{release_state.revision}")
+        command = _rollback_command(tools.helm, str(namespace), release_state.name, revision)
+        place = {**common, **fields, "name": release_state.name, "network": network}
+        actions.append(Action(command=command, revision=revision, uid=_uid_of(newest or {}), **place))
     return actions
+
+
+def _describe_overwritten(cluster_snapshot: ClusterSnapshot, release: ReleaseState) -> str:
+    """Helm applies the whole release, so the changes of all its objects are lost."""
+    changes = [
+        f"{', '.join(each.fields)} of {each.kind} {each.name}"
+        for each in cluster_snapshot.changed
+        if (each.namespace, each.release) == (release.namespace, release.name)
+    ]
+    return f" This overwrites {'; '.join(changes)}." if changes else ""
 
 
 def _rollback_command(helm_command: str, namespace: str, release: str, revision: int) -> str:

@@ -16,16 +16,19 @@ from bevel_tui.plan.removal_order import cluster_of
 from bevel_tui.plan.running import cluster_identities, fingerprints, stored_records
 from bevel_tui.plan.running.questions import FormerCluster
 from bevel_tui.plan.running.running import Running, apply_to_each
-from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import (
     Step,
 )
+from bevel_tui.records.text.address_names import is_placeholder
 from bevel_tui.records.text.shell import quoted
 
 NAMESAKE = "a cluster of another network with the same name"
+#: the settings of a platform that tell two ledgers apart
+_LEDGER_SETTINGS = ("type", "consensus", "chain_id", "network_id", "chain")
 
 
 def list_wrong_clusters(proposal: Proposal) -> list[Effect]:
@@ -37,13 +40,41 @@ def list_wrong_clusters(proposal: Proposal) -> list[Effect]:
     recorded = stored_records.recall_uids(running.records)
     effects = []
     for name, cluster in running.clusters.items():
+        running.require_identity(name)
         subject = NAMESAKE if name in running.namesakes else ""
-        if not subject and not running.records_in(name).is_restored:
-            subject = cluster_identities.describe_other_cluster(name, running.identities.get(name, ""), recorded)
+        stored = running.records_in(name)
+        if not subject and not stored.is_restored:
+            # whoever may not read the identity can still see under which name the cluster has stored the network
+            uid = running.identities.get(name) or recorded.get(stored.name_cluster(""), "")
+            subject = cluster_identities.describe_other_cluster(name, uid, recorded)
         if subject and (subject != cluster_identities.UNKNOWN or _has_unproven_data(proposal, name)):
             words = {"network": running.network, "context": quoted(cluster.context)}
             effects.append(Effect(action="use-cluster", subject=subject, cluster=name, words=words))
     return effects
+
+
+def list_other_ledger(proposal: Proposal) -> list[Effect]:
+    """Return the use of a ledger that the preset does not describe. In a single cluster, nothing else reveals a namesake."""
+    if proposal.former_state is None:
+        return []
+    running, wanted = _identify_ledger(proposal.former_state.founding), _identify_ledger(proposal.network)
+    differences = [
+        f"{name} is {value} in the preset, but {running[name]} in the clusters"
+        for name, value in wanted.items()
+        if running.get(name, value) != value
+    ]
+    contexts = " ".join(f"--context {quoted(each.context)}" for each in proposal.running.clusters.values())
+    words = {"network": proposal.network.name, "contexts": contexts}
+    return [Effect(action="use-ledger", subject=difference, words=words) for difference in differences]
+
+
+def _identify_ledger(network: Network) -> dict[str, object]:
+    first = founder(network)
+    marks = {f"platform.{name}": getattr(network.platform, name, None) for name in _LEDGER_SETTINGS}
+    marks["the first organization"] = first.name
+    if not is_placeholder(domain := domain_of(network, first)):
+        marks[f"the domain of {first.name}"] = domain
+    return {name: value for name, value in marks.items() if value is not None}
 
 
 def _has_unproven_data(proposal: Proposal, cluster: str) -> bool:
@@ -58,7 +89,7 @@ def _has_unproven_data(proposal: Proposal, cluster: str) -> bool:
             continue
         namespace = running.namespace(cluster, namespace_of(past.applied, organization))
         keys = known_keys.get(organization.name, {})
-        if keys and proposal.command.name in {"deploy", "check"} and organization.name in planned_names:
+        if keys and proposal.command.goal.uses_data and organization.name in planned_names:
             continue  # `network_state` compares these keys, and offers a consent
         if has_keys(namespace, organization.name, proposal.former_steps) and not fingerprints.matches(
             keys, namespace.secrets

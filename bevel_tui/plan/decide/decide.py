@@ -1,6 +1,6 @@
 """The one decision of every command: from a preset and what runs, to a plan with its effects and refusals.
 
-Rules are about states, not about commands. So each command passes the same rules, as far as it could reach such a state.
+Rules are about states, not about commands: they ask for the `Goal`, and compare the state that runs with the one that would result.
 The rules that need charts and passwords come last, so that a refused deployment does not fetch them.
 """
 
@@ -12,7 +12,14 @@ from dataclasses import replace
 
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
-from bevel_tui.plan.decide import cluster_rules, loss_gate, network_state, removals, shared_gateways
+from bevel_tui.plan.decide import (
+    cluster_rules,
+    loss_gate,
+    network_state,
+    remaining_organizations,
+    removals,
+    shared_gateways,
+)
 from bevel_tui.plan.decide.cluster_rules import list_wrong_clusters
 from bevel_tui.plan.decide.final_plan import plan_command
 from bevel_tui.plan.decide.listener_names import name_listeners
@@ -43,14 +50,15 @@ def decide(network: Network, running: Running, command: Command) -> Proposal:
         proposal = _share_clusters(plan_command(network, running, command))
     else:
         proposal = Proposal(command=command, running=running, network=network, plan=command.plan)
-    if command.name == "read" or proposal.conflict is not None:
+    goal = command.goal
+    if not goal.uses_clusters or proposal.conflict is not None:
         return proposal
     proposal = _judge_clusters(proposal)
-    if command.name == "deploy":
+    if goal.runs_preset:
         return decide_steps(_decide_deployment(proposal))
-    if command.name == "destroy" and not proposal.refusals:
+    if goal.changes_releases and not proposal.refusals:
         return _decide_destroy(proposal)
-    if command.name == "check":
+    if goal.uses_data:
         return proposal.judge(network_state.list_state_effects(proposal))
     return proposal
 
@@ -60,22 +68,27 @@ def _share_clusters(proposal: Proposal) -> Proposal:
     steps, command, name = proposal.plan.steps, proposal.command, proposal.network.name
     shared = proposal.shared.without(_list_releases(proposal.former_steps) - _list_releases(steps))
     try:
-        if command.name == "deploy":
+        if command.goal.runs_preset:
             shared_gateways.refuse_shared_domains(steps, shared)
         joined = shared_gateways.join_shared_releases(steps, shared, name)
-        if command.name == "deploy":
-            shared_gateways.refuse_taken_ports(steps, shared)
-            shared_gateways.refuse_unenforced_ranges(steps, shared, name)
+        if command.goal.runs_preset:
+            proposal = _judge_shared_gateways(proposal, shared)
     except BevelError as conflict:
         # other commands change nothing that the networks share, and a backup must stay possible
-        return replace(proposal, conflict=conflict) if command.name in {"deploy", "destroy"} else proposal
-    if command.name == "deploy":
-        texts = shared_gateways.describe_ignored_annotations(steps, shared, name)
-        notices = [Notice(level="warning", text=text, code="gateway-annotations-differ") for text in texts]
-        proposal = replace(proposal, notices=(*proposal.notices, *notices))
-    if command.name == "destroy":
+        return replace(proposal, conflict=conflict) if command.goal.changes_releases else proposal
+    if command.goal.changes_releases:
         joined = cluster_rules.exclude_clusters(joined, command.forgotten)
     return proposal if joined == steps else replace(proposal, plan=replace(proposal.plan, steps=joined))
+
+
+def _judge_shared_gateways(proposal: Proposal, shared: shared_gateways.OtherNetworks) -> Proposal:
+    """Warn of settings that a shared gateway ignores. Raises BevelError if it cannot serve the network."""
+    steps, name = proposal.plan.steps, proposal.network.name
+    shared_gateways.refuse_taken_ports(steps, shared)
+    shared_gateways.refuse_unenforced_ranges(steps, shared, name)
+    texts = shared_gateways.describe_ignored_annotations(steps, shared, name)
+    notices = [Notice(level="warning", text=text, code="gateway-annotations-differ") for text in texts]
+    return replace(proposal, notices=(*proposal.notices, *notices))
 
 
 def _list_releases(steps: Iterable[Step]) -> set[tuple[str, str, str]]:
@@ -87,7 +100,7 @@ def _judge_clusters(proposal: Proposal) -> Proposal:
     past, renamed = proposal.former_state, []
     if past is not None:
         renamed = cluster_rules.list_renamed_clusters(proposal.network, proposal.plan.steps, past, proposal.running)
-        if not renamed and proposal.command.name in {"deploy", "destroy"}:
+        if not renamed and proposal.command.goal.changes_releases:
             cluster_rules.require_former_clusters(proposal, past, proposal.removals)
     return proposal.judge([*renamed, *cluster_rules.list_wrong_clusters(proposal)])
 
@@ -100,6 +113,7 @@ def _decide_deployment(proposal: Proposal) -> Proposal:
         Effect(action="use-data", steps=tuple(step.id for step in proposal.plan.steps)),
         *proposal.effects,
         *removals.list_for_deployment(proposal, present),
+        *remaining_organizations.list_partial_changes(proposal, present),
     ]
     proposal = _pass_gate(proposal, effects)
     kept_ids = loss_gate.list_kept_steps(proposal.refusals)
@@ -120,7 +134,10 @@ def _is_existing(running: Running, step: Step) -> bool:
 
 def _decide_destroy(proposal: Proposal) -> Proposal:
     present = removals.select_present(proposal, removal_order(proposal.all_steps), purge=proposal.command.purge)
-    proposal = _pass_gate(proposal, removals.list_for_destroy(proposal, present))
+    if other_ledger := cluster_rules.list_other_ledger(proposal):
+        return proposal.judge(other_ledger)
+    effects = (*removals.list_unnamed(proposal, present), *remaining_organizations.list_departure_effects(proposal))
+    proposal = _pass_gate(replace(proposal, effects=effects), [*effects, *removals.list_for_destroy(proposal, present)])
     shared_ids = loss_gate.list_kept_steps(proposal.refusals, ["share"])
     proposal = replace(proposal, removed=tuple(step for step in present if step.id not in shared_ids))
     if proposal.command.scope == "plan" or proposal.error is not None:
@@ -154,5 +171,5 @@ def decide_operation(network: Network, running: Running, command: Command) -> Pr
         network = resolve_defaults(network, applied)
         proposal = Proposal(command=command, running=running, network=network, plan=command.planner(network, None))
     with contextlib.suppress(Forbidden):
-        return proposal.judge(list_wrong_clusters(proposal) if command.name == "operate" else ())
+        return proposal.judge(list_wrong_clusters(proposal) if command.goal.uses_clusters else ())
     return proposal

@@ -5,7 +5,7 @@ They know the permanent facts of the ledger, the addresses of the gateways, and 
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 
@@ -25,14 +25,21 @@ from bevel_tui.plan.decide.single_node_clusters import choose_small_sizes
 from bevel_tui.plan.ownership import acting_in
 from bevel_tui.plan.running import stored_records
 from bevel_tui.plan.running.ledger_members import find_ledger_lists
-from bevel_tui.plan.running.past import presume_defaults, presume_exposure, recall_past, resolve_recorded, settle_past
+from bevel_tui.plan.running.past import (
+    correct_by_nodes,
+    presume_defaults,
+    presume_exposure,
+    recall_past,
+    resolve_recorded,
+    settle_past,
+)
 from bevel_tui.plan.running.questions import ChainHeight
 from bevel_tui.plan.running.running import NoAnswer, Running, apply_to_each
 from bevel_tui.plan.unapplied_changes import list_unapplied_changes
 from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.effects import GENESIS, Effect, Fact
+from bevel_tui.records.effects import GENESIS, SETTING_KEPT, Effect, Fact, format_value
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.network import Cluster
@@ -47,9 +54,12 @@ _ALLOWED_LEDGER = "you have allowed a new ledger. Without --allow-destructive ge
 
 def plan_command(preset: Network, running: Running, command: Command) -> Proposal:
     """Return a proposal with the plan, its effects and its removals. Nothing is judged yet. Raises BevelError."""
-    if command.name == "deploy":
+    if command.goal.runs_preset:
         cluster_rules.refuse_forgotten_clusters(preset, command.forgotten)
     past = recall_past(preset, running)
+    # while a run replaces the ledger, the nodes are still those of the former one
+    if past is not None and command.goal.changes_releases and _find_tried_network(running, past) is None:
+        past = correct_by_nodes(past, running)
     network, plan = resolve_recorded(preset, past, running), command.planner(preset, None)
     decided = auto_domains.decide_domains(network, plan, running, past, command.allowed)
     if decided is not network or (past is None and network != resolve_defaults(preset)):
@@ -58,19 +68,41 @@ def plan_command(preset: Network, running: Running, command: Command) -> Proposa
     proposal = Proposal(command=command, running=running, network=network, plan=plan, shared=shared)
     if past is None:
         proposal, past = _presume_unrecorded(proposal, preset)
-    return _plan_new_network(proposal) if past is None else _plan_existing_network(proposal, past)
+    if past is None:
+        return _plan_new_network(proposal)
+    if command.goal.runs_preset:
+        proposal = replace(proposal, notices=tuple(_name_kept_settings(preset, proposal.network, past)))
+    return _plan_existing_network(proposal, past)
+
+
+def _name_kept_settings(preset: Network, network: Network, past: Past) -> Iterator[Notice]:
+    """Name each omitted setting that keeps a value from an earlier preset. Deleting its line has not undone it."""
+    record = platform(preset.platform.type)
+    if preset.earlier_settings is not None or preset.platform.type != past.founding.platform.type:
+        return  # a shipped preset has no edits
+    without_edits = {name: getattr(past.founding.platform, name) for name in record.new_settings(preset)}
+    without_edits |= {name: getattr(preset.platform, name) for name in record.kept_settings}
+    for name, plain_value in without_edits.items():
+        value = getattr(network.platform, name)
+        if name not in preset.platform.model_fields_set and value != plain_value:
+            text = f"The preset omits platform.{name}, so the network keeps {format_value(value)}. To change it, state a value."
+            yield Notice(text=text, code=SETTING_KEPT)
 
 
 def _presume_unrecorded(proposal: Proposal, preset: Network) -> tuple[Proposal, Past | None]:
     """Return the past of a network whose records are lost, if its data or its releases show that it was deployed."""
     running = proposal.running
     created = lost_keys.find_unrecorded(proposal)
-    if not created and not (
-        preset.defaults is None and lost_keys.has_unrecorded_bevel_defaults(proposal.network, running)
-    ):
+    has_bevel_defaults = preset.defaults is None and lost_keys.has_unrecorded_bevel_defaults(proposal.network, running)
+    is_running = bool(created or has_bevel_defaults)
+    stated = preset.model_copy(update={"clusters": proposal.network.clusters})
+    network = presume_defaults(stated, running) if is_running else proposal.network
+    presumed = replace(Past.of(network, proposal.shared.taken()), created=created)
+    past = correct_by_nodes(presumed, running) if proposal.command.goal.changes_releases else presumed
+    if past is not presumed:
+        network = resolve_defaults(stated, past.deployed, past.founding)
+    elif not is_running:
         return proposal, None
-    network = presume_defaults(preset.model_copy(update={"clusters": proposal.network.clusters}), running)
-    past = replace(Past.of(network, proposal.shared.taken()), created=created)
     return replace(proposal, network=network), presume_exposure(past, running)
 
 
@@ -82,7 +114,7 @@ def _plan_new_network(proposal: Proposal) -> Proposal:
             f"Network {proposal.network.name} is not deployed in these clusters, so there is nothing to close.",
             remedy="New networks are closed from the start: bevel-tui deploy --preset FILE",
         )
-    if command.name == "deploy":
+    if command.goal.runs_preset:
         proposal = choose_small_sizes(proposal)
         refuse_new_network(proposal.network, has_own_charts=command.has_own_charts)
     taken_ports = proposal.shared.taken()
@@ -104,7 +136,9 @@ def _plan_existing_network(proposal: Proposal, past: Past) -> Proposal:
     if recorded.is_begun:
         past = replace(settle_past(recorded, recorded_steps, running), applied=past.applied)
     former_steps = recorded_steps if tried is None else _plan_applied(command, past)
-    if command.name == "deploy":
+    if command.goal.uses_data and tried is None:
+        past = replace(past, created=past.created | lost_keys.find_bound_by_genesis(proposal, past))
+    if command.goal.runs_preset:
         read_height = partial(running.answer, ChainHeight(past.deployed, tuple(former_steps)))
         past = past.observe(proposal.network, running.time, running.get_if_connected, read_height)
         past = replace(past, leaving=_find_leaving_signers(proposal, past, former_steps))
@@ -113,8 +147,8 @@ def _plan_existing_network(proposal: Proposal, past: Past) -> Proposal:
         proposal,
         former_record=past,
         former_steps=cluster_rules.exclude_clusters(former_steps, command.forgotten),
-        losses=lost_keys.find_losses(proposal, past, former_steps) if command.name in {"deploy", "check"} else (),
-        was_deployed=command.name == "deploy" and lost_keys.is_deployed(running, former_steps),
+        losses=lost_keys.find_losses(proposal, past, former_steps) if command.goal.uses_data else (),
+        was_deployed=command.goal.runs_preset and lost_keys.is_deployed(running, former_steps),
     )
     proposal = _plan_next_state(replace(proposal, effects=_list_effects(proposal, past)), past)
     tried_steps = [
@@ -131,9 +165,8 @@ def _add_ledger_lists(proposal: Proposal, past: Past, former_steps: tuple[Step, 
         return proposal, past
     effects = list_effects(past, proposal.network)
     moved = {effect.name for effect in effects if effect.kind == "move"}
-    if any(effect.kind in {"found", "never"} for effect in effects) or not needs_ledger_lists(
-        past, proposal.network, moved
-    ):
+    ends_ledger = any(effect.kind in {"found", "never"} and effect.path for effect in effects)
+    if ends_ledger or not needs_ledger_lists(past, proposal.network, moved):
         return proposal, past
     try:
         listed = find_ledger_lists(proposal.running, past, replace(proposal.plan, steps=former_steps))

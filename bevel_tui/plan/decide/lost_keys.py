@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from bevel_tui.network import membership
 from bevel_tui.network.change_rules import is_in_genesis
+from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.permanent_facts import predict_facts
 from bevel_tui.plan.decide.proposal import Proposal
@@ -81,6 +82,30 @@ def find_losses(proposal: Proposal, past: PermanentFacts, steps: Iterable[Step])
     losses = _add_unknown_clusters(running, mark_listed(losses, past, network), recorded_uids)
     is_presumed = is_all_gone and set(running.identities.values()).isdisjoint(recorded_uids.values())
     return tuple(loss.with_facts({Fact.PRESUMED: is_presumed}) for loss in losses)
+
+
+def find_bound_by_genesis(proposal: Proposal, past: Past) -> frozenset[str]:
+    """Return the organizations whose keys are in the genesis of a first deployment that has not completed.
+
+    A run names the organizations with keys only at its end, so a killed one has bound keys that no record knows.
+    """
+    founding, first = past.founding, founder(past.founding)
+    unknown = {each.name for each in founding.organizations if each.managed} - past.created - {first.name}
+    if past.is_complete or past.completed is not None or not unknown or not proposal.running.has_records:
+        return frozenset()
+    namespace = namespace_of(founding, first)
+    needed = {release_id(first.cluster, namespace, r.name) for r in releases(founding, first) if r.role == "genesis"}
+    sources = set()
+    for step in reversed(proposal.command.planner(founding, Past.of(founding)).steps):
+        if step.id in needed:  # needs precede the steps that have them
+            needed.update(step.needs)
+            sources.add(step.organization)
+    rules = platform(founding.platform.type).change_rules()
+    return frozenset(
+        name
+        for name in unknown & sources
+        if is_in_genesis(past, name) or _is_listed(past, name) or (rules and rules.bound(past, name))
+    )
 
 
 def _list_steps_with_keys(proposal: Proposal, steps: tuple[Step, ...]) -> tuple[Step, ...]:

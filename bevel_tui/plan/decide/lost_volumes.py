@@ -1,12 +1,14 @@
 """Nodes that a deployment would start without their volumes, so that they begin a new ledger beside the old one.
 
-A single node catches up. Validators that can make blocks alone, and most of the nodes that order transactions, do not.
+So does a sole validator with a volume from a backup, from that backup's last block on. A single node catches up.
+ Validators that can make blocks alone, and most of the nodes that order transactions, do not.
 """
 
 from __future__ import annotations
 
 import contextlib
 from collections.abc import Collection, Iterable, Sequence
+from dataclasses import replace
 from itertools import compress
 
 from bevel_tui.network.model import Network
@@ -21,7 +23,9 @@ from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import GENESIS, Effect
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.labels import RESTORED
 from bevel_tui.records.objects import (
+    get_annotations,
     get_name,
 )
 from bevel_tui.records.steps import (
@@ -30,6 +34,9 @@ from bevel_tui.records.steps import (
     Step,
 )
 from bevel_tui.records.text.shell import quoted
+
+#: the value for ``--allow-destructive`` that starts a sole validator with a volume from a backup
+OLDER_VOLUME = "older-volume"
 
 
 def list_new_ledgers(proposal: Proposal) -> list[Effect]:
@@ -78,13 +85,15 @@ def list_lost_majority(proposal: Proposal, absent: Sequence[ReleaseStep], total:
 
 
 def _list_sole_validators(proposal: Proposal, applied: Network) -> list[Effect]:
-    """Return the start of validators without a volume that make blocks alone, if another node reports blocks."""
+    """Return the start of validators that make blocks alone, if another node has blocks that their volumes lack."""
     majority = platform(proposal.network.platform.type).checks().majority
     if majority is None or majority(applied) != 1:
         return []
     nodes, validator_ids = list_reachable_nodes(proposal.network, proposal.plan.steps), list_founder_validators(applied)
     validators = [step for step in nodes if step.id in validator_ids]
-    absent = _list_absent(proposal, validators, ignored=("uninstalled", "uninstalling", "pending-install", "failed"))
+    installed = _list_installed(proposal, validators, ("uninstalled", "uninstalling", "pending-install", "failed"))
+    backups = {step.id: _find_backup_time(proposal, step) for step in validators if step not in installed}
+    absent = [s for s in validators if s.id in backups and (backups[s.id] or not proposal.running.claims_of(s))]
     other_nodes = _list_installed(proposal, [step for step in nodes if step not in absent]) if absent else []
     if not other_nodes or not has_same_genesis(proposal, absent[0], other_nodes):
         return []
@@ -94,8 +103,21 @@ def _list_sole_validators(proposal: Proposal, applied: Network) -> list[Effect]:
     if not newest.get(highest.id):
         return []
     holder = f"{highest.release} in cluster {highest.cluster}"
-    lack = f"has no volume, but {holder} has the ledger up to block {newest[highest.id]}."
-    return [_describe_new_ledger(proposal, step, f"Validator {step.release} {lack}", holder) for step in absent]
+    effects = []
+    for step in absent:
+        lack = f"has a volume from the backup of {backups[step.id]}" if backups[step.id] else "has no volume"
+        subject = f"Validator {step.release} {lack}, but {holder} has the ledger up to block {newest[highest.id]}."
+        effect = _describe_new_ledger(proposal, step, subject, holder)
+        if backups[step.id]:
+            effect = replace(effect, name=OLDER_VOLUME, consents=effect.consents | {OLDER_VOLUME})
+        effects.append(effect)
+    return effects
+
+
+def _find_backup_time(proposal: Proposal, step: ReleaseStep) -> str:
+    """Return the time of the backup from which a volume comes that no node has opened since. Empty for other volumes."""
+    claims = (proposal.running.find(step.cluster, ref) or {} for ref in proposal.running.claims_of(step))
+    return max((get_annotations(claim).get(RESTORED, "") for claim in claims), default="")
 
 
 def _describe_new_ledger(proposal: Proposal, step: ReleaseStep, subject: str, holder: str = "") -> Effect:
@@ -113,9 +135,9 @@ def _describe_new_ledger(proposal: Proposal, step: ReleaseStep, subject: str, ho
     )
 
 
-def _list_absent(proposal: Proposal, steps: Sequence[ReleaseStep], ignored: Collection[str] = ()) -> list[ReleaseStep]:
+def _list_absent(proposal: Proposal, steps: Sequence[ReleaseStep]) -> list[ReleaseStep]:
     """Return this operator's nodes that have neither a release nor a volume."""
-    installed = _list_installed(proposal, steps, ignored)
+    installed = _list_installed(proposal, steps)
     return [step for step in steps if step not in installed and not proposal.running.claims_of(step)]
 
 

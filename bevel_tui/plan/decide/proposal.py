@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Literal
+from typing import Literal, NamedTuple
 
 from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network, Organization
@@ -20,7 +20,7 @@ from bevel_tui.plan.running.running import Running, RunningNamespace
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.step_ids import release_id
-from bevel_tui.records.effects import Effect
+from bevel_tui.records.effects import Effect, ShownEffects
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice
 from bevel_tui.records.kubernetes.permit import Permit
@@ -33,12 +33,41 @@ from bevel_tui.records.steps import (
 
 #: creates the plan of a network with its past
 Planner = Callable[[Network, PermanentFacts | None], Plan]
-#: ``read`` only wants the plan of what runs. ``operate`` is for other commands that change clusters, such as a backup: they
-#: must be the recorded ones. ``check`` also reports each state that would block a deployment
+#: ``operate`` is for commands that change something else than releases, such as a backup
 CommandName = Literal["deploy", "destroy", "check", "operate", "read"]
 #: how far a decision goes. ``plan``: the plan, and what it does to the ledger. ``preview``: also what each step does and what
 #: the clusters would reject, even after a refusal. ``execution``: also the user's rights; it ends at the first refusal
 Scope = Literal["plan", "preview", "execution"]
+
+
+class Goal(NamedTuple):
+    """The state that a command leads to. Rules ask for this, so that two ways to one state get one answer."""
+
+    #: it acts in the clusters, or reports whether a run could. Otherwise it only wants the plan of what runs
+    uses_clusters: bool = False
+    #: nodes are to run with the keys and volumes that the clusters hold
+    uses_data: bool = False
+    #: this operator's releases afterwards: as they are, those of the preset, or none
+    releases: Literal["kept", "planned", "removed"] = "kept"
+
+    @property
+    def runs_preset(self) -> bool:
+        """Whether the releases of the preset run afterwards."""
+        return self.releases == "planned"
+
+    @property
+    def changes_releases(self) -> bool:
+        """Whether releases may be installed, changed or removed."""
+        return self.releases != "kept"
+
+
+_GOALS: Mapping[CommandName, Goal] = {
+    "deploy": Goal(uses_clusters=True, uses_data=True, releases="planned"),
+    "destroy": Goal(uses_clusters=True, releases="removed"),
+    "check": Goal(uses_clusters=True, uses_data=True),
+    "operate": Goal(uses_clusters=True),
+    "read": Goal(),
+}
 
 
 def remember_plans() -> Planner:
@@ -68,6 +97,8 @@ class Command:
     forgotten: tuple[str, ...] = ()
     #: organizations of this operator that this one command must not change (``--as``)
     left_alone: tuple[str, ...] = ()
+    #: what the user has confirmed; None: everything
+    shown: ShownEffects | None = field(default=None, kw_only=True)
     purge: bool = False
     close: bool = False
     corrections: bool = False
@@ -79,6 +110,11 @@ class Command:
     #: a plan of the caller, which is used unchanged
     plan: Plan | None = None
     planner: Planner = field(default_factory=remember_plans, compare=False, repr=False)
+
+    @property
+    def goal(self) -> Goal:
+        """The state that the command leads to."""
+        return _GOALS[self.name]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -129,6 +165,8 @@ class Proposal:
     notices: tuple[Notice, ...] = ()
     #: what each step does, by its id. Only a deployment has these, and not with the scope ``plan``
     decisions: Mapping[str, Decision] = field(default_factory=dict, repr=False)
+    #: the ids of the steps that would change something, but belong to organizations that are left alone
+    skipped: frozenset[str] = frozenset()
     returning: ReturningNodes = field(default_factory=ReturningNodes)
     #: by step, why a release that stays as it is needs a repair
     repairs: Mapping[str, str] = field(default_factory=dict)

@@ -17,7 +17,7 @@ from bevel_tui.plan.removal_order import cluster_of, is_kept_with_data, removal_
 from bevel_tui.plan.running.questions import HasDnsRecords
 from bevel_tui.plan.running.running import Forbidden, apply_to_each
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.records.effects import Effect
+from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.labels import is_ours
 from bevel_tui.records.objects import (
     ref_of,
@@ -117,6 +117,16 @@ def list_for_destroy(proposal: Proposal, present: Sequence[Step]) -> list[Effect
             )
         )
     return [*effects, _describe_records(clusters if purge else ())]
+
+
+def list_unnamed(proposal: Proposal, present: Sequence[Step]) -> list[Effect]:
+    """Return a warning for each organization that `destroy` removes, although only the records name it."""
+    named = {None, *(organization.name for organization in proposal.network.organizations)}
+    outcome = "is deleted with its data" if proposal.command.purge else "stops"
+    return [
+        make_effect("organization-unnamed", name, f"{name}, which the preset does not name, {outcome} too", "warning")
+        for name in dict.fromkeys(str(step.organization) for step in present if step.organization not in named)
+    ]
 
 
 def list_for_rollback(

@@ -17,7 +17,7 @@ from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.running import stored_records
 from bevel_tui.plan.running.ledger_members import find_node_keys
 from bevel_tui.plan.running.questions import ImportedBundles, ReleaseValues
-from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.plan.running.running import Forbidden, Running, apply_to_each
 from bevel_tui.platforms.common.membership import list_nodes
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
@@ -27,6 +27,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.readiness import judge_readiness
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import (
+    Object,
     get_name,
 )
 from bevel_tui.records.release_revision import Record
@@ -70,6 +71,32 @@ def recall_past(network: Network, running: Running) -> Past | None:
     created = past.created if past.has_created else _presume_created(past, running, applied)
     is_founded = founder(past.founding).name in created or has_genesis(past.founding, running)
     return replace(past, created=created, has_created=True) if is_founded else None
+
+
+def correct_by_nodes(past: Past, running: Running) -> Past:
+    """Return the past with what the nodes show, if its record is lost or older than they are; otherwise `past` itself."""
+    network = past.applied
+    is_recorded = any(stored.founding for stored in running.records.values())
+    own = [each for each in network.organizations if each.state == "new" and each.cluster in running.clusters]
+
+    def list_objects(organization: Organization) -> tuple[Object, ...] | None:
+        cluster, namespace = organization.cluster, namespace_of(network, organization)
+        genesis = ObjectRef("v1", "ConfigMap", f"{network.platform.type}-genesis", namespace)
+        try:
+            return (
+                *running.list(cluster, "apps/v1", "StatefulSet", namespace),
+                *running.namespace(cluster, namespace).secrets,
+                *filter(None, [None if is_recorded else running.get(cluster, genesis)]),
+            )
+        except Forbidden:  # another operator's namespace, or a right whose lack the review of permissions reports
+            return None
+
+    def read_objects() -> dict[str, tuple[Object, ...]]:
+        found = zip(own, apply_to_each(list_objects, own), strict=True)
+        return {each.name: objects for each, objects in found if objects is not None and each.cluster not in namesakes}
+
+    namesakes = running.namesakes
+    return past.recover(read_objects)
 
 
 def resolve_recorded(network: Network, past: PermanentFacts | None, running: Running) -> Network:

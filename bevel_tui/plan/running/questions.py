@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
-from bevel_tui.plan.running.running import Question
+from bevel_tui.plan.running.running import Question, Running
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import AddressStep, DnsStep, Step
 
@@ -39,6 +39,15 @@ class FormerCluster(Question[None]):
     """A connection to a cluster that only an earlier preset uses. `Running.clusters` then has it."""
 
     cluster: str
+    network: Network = field(compare=False, repr=False)
+
+
+@dataclass(frozen=True, slots=True)
+class OtherCluster(Question[Running]):
+    """A look at the identity and at these namespaces of a cluster that the run does not change. It stays unconnected."""
+
+    name: str
+    namespaces: tuple[str, ...]
     network: Network = field(compare=False, repr=False)
 
 

@@ -9,6 +9,7 @@ another fact raises `NotObserved`, which names the questions. `clusters.observe`
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -197,6 +198,11 @@ class Running:
             return str(get_metadata(self.get(cluster, cluster_identities.SYSTEM) or {}).get("uid") or "")
         except BevelError:
             return ""
+
+    def require_identity(self, cluster: str) -> None:
+        """Raises NoAnswer if the identity is unknown for another reason than the user's rights. A guard must not go on then."""
+        with contextlib.suppress(Forbidden):
+            self.get(cluster, cluster_identities.SYSTEM)
 
     @cached_property
     def identities(self) -> Mapping[str, str]:

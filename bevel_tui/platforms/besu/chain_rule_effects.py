@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator
+from datetime import UTC, datetime
 from itertools import pairwise
 
 from bevel_tui.platforms.besu import versions
@@ -17,7 +18,7 @@ from bevel_tui.platforms.common.versions.supported_node_versions import Version,
 from bevel_tui.platforms.common.versions.version_facts import read_current, read_since
 from bevel_tui.platforms.ethereum.besu_settings import FORKS, HIGHEST_GAS_LIMIT
 from bevel_tui.platforms.ethereum.consensus_limits import idle_period
-from bevel_tui.records.effects import GENESIS, Effect, Kind, format_value
+from bevel_tui.records.effects import GENESIS, Effect, Fact, Kind, format_value, make_effect
 from bevel_tui.records.network import Network
 
 #: `Effect.code` of a change that the chain follows, and of one that it cannot
@@ -29,9 +30,21 @@ _ADOPTED = "bevel-tui does not change the pods and the genesis of an adopted org
 
 def list_rule_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """One effect for each rule that changes, and one for a version that cannot read the earlier changes."""
+    if time := read_history(past).forgotten_change:
+        yield _describe_forgotten_change(wanted, time)
+        return
     yield from _list_timed_effects(past, wanted)
     yield from _list_gas_effects(past, wanted)
     yield from _find_unfit_version(past, wanted)
+
+
+def _describe_forgotten_change(wanted: Network, time: int) -> Effect:
+    sentence = (
+        f"the chain changed its rules on {datetime.fromtimestamp(time, UTC):%Y-%m-%d at %H:%M} UTC, but neither the network's "
+        "records nor a node has these rules any more. To keep the ledger, restore a later backup, which has the records"
+    )
+    effect = make_effect("rules-are-lost", wanted.name, sentence, "found", GENESIS)
+    return effect.with_facts({Fact.LACKS_RECORDS: True})
 
 
 def _make_effect(setting: str, old: object, new: object, kind: Kind, reason: str) -> Effect:

@@ -1,7 +1,8 @@
 """The steps that confirm the changes of a chain's rules. `chain_rules` explains the design. Pure.
 
-While a change is proposed, its Jobs wait for the nodes of all organizations, and create the confirmations. Afterwards the
-confirmations are ordinary Secrets of the plan, which new, restored and resumed nodes get before they start.
+The confirmations of a proposed change wait for the same steps, so a run writes them at the same moment. A Job for each
+would need a pod first, and could fail in one cluster only. Afterwards they are ordinary Secrets of the plan, which new,
+restored and resumed nodes get before they start. The Jobs wait for the blocks that follow the change.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ from bevel_tui.platforms.besu.versions import read_settings
 from bevel_tui.platforms.common import release_steps
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.steps import ReleaseStep, Step
+from bevel_tui.records.steps import ReleaseStep, SecretStep, Step
 
 
 def add_confirmations(network: Network, past: PermanentFacts | None, steps: Sequence[Step], account: str) -> list[Step]:
@@ -27,7 +28,7 @@ def add_confirmations(network: Network, past: PermanentFacts | None, steps: Sequ
     if past is None or not changes:
         return list(steps)
     confirmations = [
-        release_steps.secret_step(network, organization, change.secret, ((CONFIRMED_KEY, "yes"),))
+        _plan_confirmation(network, organization, change)
         for organization in network.organizations
         for change in changes
         if change.state != "proposed"
@@ -39,15 +40,34 @@ def add_confirmations(network: Network, past: PermanentFacts | None, steps: Sequ
         planned.append(replace(step, needs=(*step.needs, *own_ids)) if own_ids else step)
     # validators that leave do not get the change, so they must be voted out before it
     earlier = [step for step in steps if isinstance(step, ReleaseStep) and step.chart in ("besu-node", CHART)]
-    jobs = [_plan_job(network, one, changes[-1], earlier, account) for one in network.organizations]
+    needs: tuple[str, ...] = ()
+    if changes[-1].state == "proposed":
+        needs = tuple(step.id for step in earlier)
+        proposed = [_plan_confirmation(network, one, changes[-1]) for one in network.organizations]
+        planned += [replace(step, needs=needs, too_late_at=changes[-1].confirm_by) for step in proposed]
+        needs += tuple(step.id for step in proposed)
+    jobs = [
+        _plan_job(network, one, changes[-1], needs or _list_own_ids(earlier, one), account)
+        for one in network.organizations
+    ]
     if changes[-1].state == "reached":  # a node that joins later may need hours to download the ledger
         return [*planned, *map(membership.without_wait, jobs)]
     delay = estimate_delay(read_settings(past.founding), changes[:-1], changes[-1])
     return [*planned, *(replace(job, waits_up_to=2 * delay) for job in jobs)]
 
 
+def _list_own_ids(steps: Sequence[Step], organization: Organization) -> tuple[str, ...]:
+    return tuple(step.id for step in steps if step.organization == organization.name)
+
+
+def _plan_confirmation(network: Network, organization: Organization, change: RuleChange) -> SecretStep:
+    """It stays with the data, so that the volumes of a stopped chain still show that its rules have changed."""
+    step = release_steps.secret_step(network, organization, change.secret, ((CONFIRMED_KEY, "yes"),))
+    return replace(step, fixed_reason="a change of the chain's rules cannot be withdrawn")
+
+
 def _plan_job(
-    network: Network, organization: Organization, change: RuleChange, earlier: Sequence[ReleaseStep], account: str
+    network: Network, organization: Organization, change: RuleChange, needs: tuple[str, ...], account: str
 ) -> ReleaseStep:
     environment = {
         "SECRET": change.secret,
@@ -56,6 +76,5 @@ def _plan_job(
         "CHANGE_BLOCK": str(change.block),
         "URLS": membership.join_urls(network, organization, releases(network, organization)[1:]),
     }
-    needs = tuple(step.id for step in earlier if change.state == "proposed" or step.organization == organization.name)
     step = membership.plan_job(network, organization, CONFIRMATION, {"environment": environment}, account, needs)
-    return membership.finish_job(replace(step, about="confirm the new rules, and wait for a block that follows them"))
+    return membership.finish_job(replace(step, about="wait for a block that follows the new rules"))

@@ -4,7 +4,7 @@ The founding genesis never changes, because its text identifies the ledger. A no
 starts (`apply_chain_rules.sh`).
 
 All nodes must switch at the same block, but they restart one at a time, and a run can end after any of them. So a change
-has two phases. First each node gets the change with its time. Then a Job in each organization confirms it with a Secret.
+has two phases. First each node gets the change with its time. Then a Secret in each organization confirms it.
 A node that has no confirmation shortly before that time restarts without the change, so the chain keeps its rules.
 
 Besu reads the `block` of a transition as a time at or after the first fork that has a time, and as a block number before
@@ -23,12 +23,12 @@ from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
 
 #: The settings that all nodes must change at one block. The gas limit follows the proposers' target instead.
 TIMED_SETTINGS = ("block_period", "empty_block_period", "evm_version")
-#: the release of the Job that confirms a change, and the entry of its Secret
+#: the release of the Job that waits for a change, and the entry of the Secret that confirms it
 CONFIRMATION, CONFIRMED_KEY = "confirm-rules", "confirmed"
 #: where a node mounts that Secret
 CONFIRMATION_FOLDER = "/etc/chain-rules"
 
-#: Seconds before a change at which a node gives it up without a confirmation, and after which no Job confirms it. A kubelet
+#: Seconds before a change at which a node gives it up without a confirmation, and after which nobody confirms it. A kubelet
 #: needs up to 90 seconds to show a new Secret to a pod.
 _WITHDRAWAL_LEAD, _CONFIRMATION_LEAD = 30, 150
 _SECONDS_PER_NODE, _SPARE_SECONDS = 90, 300
@@ -71,13 +71,18 @@ class RuleChange:
 
     @property
     def confirm_by(self) -> int:
-        """The time after which no Job confirms the change."""
+        """The time after which nobody confirms the change."""
         return self.time - _CONFIRMATION_LEAD
 
     @property
     def withdraw_at(self) -> int:
         """The time at which a node without a confirmation restarts without the change."""
         return self.time - _WITHDRAWAL_LEAD
+
+
+def find_change_time(withdraw_at: int) -> int:
+    """The inverse of `RuleChange.withdraw_at`."""
+    return withdraw_at + _WITHDRAWAL_LEAD
 
 
 def choose_room(node_count: int) -> int:

@@ -15,6 +15,7 @@ from bevel_tui.platforms.common.versions.supported_node_versions import format_v
 from bevel_tui.platforms.common.versions.version_facts import read_since
 from bevel_tui.platforms.ethereum import change_rules
 from bevel_tui.platforms.ethereum.besu_settings import Besu
+from bevel_tui.platforms.ethereum.consensus_limits import quorum
 from bevel_tui.platforms.ethereum.history import count_voting
 from bevel_tui.platforms.ethereum.members import VALIDATORS, VOTE_OUT_FIRST, has_left
 from bevel_tui.platforms.ethereum.node_versions import find_refusal
@@ -27,7 +28,7 @@ def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     yield from change_rules.list_effects(past, wanted)
     yield from list_rule_effects(past, wanted)
     yield from _find_other_accounts(read_settings(past.founding), read_settings(wanted))
-    yield from _find_stopped_leavers(past)
+    yield from _find_stopped_leavers(past, wanted)
     yield from _find_allowlist_change(past, wanted)
     old_tag, new_tag = read_settings(past.deployed).version, read_settings(wanted).version
     # a version that no node starts with is refused by the rules for all Ethereum ledgers
@@ -59,8 +60,26 @@ def _describe_accounts(besu: Besu) -> str:
     return ", ".join(sorted(f"{one.address.lower()} with {one.ether} ether" for one in besu.accounts)) or "none"
 
 
-def _find_stopped_leavers(past: PermanentFacts) -> Iterator[Effect]:
-    if names := ", ".join(name for name in read_history(past).stopped_leavers if not has_left(past, name)):
+def _find_stopped_leavers(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+    """A vote needs blocks, and the address of the validator that leaves, which only its release tells."""
+    ledger, total = read_history(past), sum(count_voting(past).values())
+    absent = [one for one in ledger.absent_leavers if not has_left(past, one.release)]
+    idle = [one for one in ledger.failed_leavers if not has_left(past, one.release)]
+    if not past.is_complete and past.completed is None and not past.listed.members:
+        idle += absent  # the first deployment has not reached them, and no node has a block
+    idle = [one for one in idle if one.organization in count_voting(past)]
+    needed = quorum(total, read_settings(past.founding).consensus)
+    if idle and total - len(idle) < needed:
+        names = ", ".join(one.release for one in idle)
+        sentence = (
+            f"a vote needs blocks, and a block needs {needed} of the {total} validators, but these do not work: {names}. "
+            "To keep the ledger, first deploy the previous preset until they run, and then this one"
+        )
+        yield make_effect("no-blocks-for-vote", names, sentence, "found", GENESIS)
+        return
+    staying = {organization.name for organization in wanted.organizations}
+    # an incomplete run may have voted them out and uninstalled them
+    if past.is_complete and (names := ", ".join(one.release for one in absent if one.organization in staying)):
         sentence = (
             f"the ledger cannot vote out validators that are not running, and would count them as failed permanently: {names}. "
             "First deploy the previous preset, which starts them, and then this one"

@@ -1,21 +1,23 @@
 """The history of a running Besu network: its validators, and the changes of its chain's rules. Pure.
 
 A run stores a change as proposed before it restarts the first node. If it ends early, the next run finds out from the
-confirmations whether the change counts (`observe`).
+confirmations whether the change counts (`observe`). The record itself can be lost or outdated (`recover`).
 """
 
 from __future__ import annotations
 
 import json
 import math
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any, get_args
 
+from bevel_tui.platforms.besu import running_rules
 from bevel_tui.platforms.besu.chain_rules import CONFIRMATION, ChainRules, RuleChange, State, choose_room
 from bevel_tui.platforms.besu.founding import can_found_together
 from bevel_tui.platforms.besu.names import releases
 from bevel_tui.platforms.besu.versions import read_settings
+from bevel_tui.platforms.common.membership import Member, list_nodes
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.common.shared_names import full_name
@@ -24,11 +26,14 @@ from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
 from bevel_tui.platforms.ethereum.consensus_limits import count_validators, quorum
 from bevel_tui.platforms.ethereum.history import MostValidators
 from bevel_tui.platforms.ethereum.names import besu_roles
+from bevel_tui.records.kubernetes.readiness import judge_readiness
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.objects import Object
+from bevel_tui.records.objects import Object, get_pod_spec
 from bevel_tui.records.steps import ObjectRef
 
 _CHANGES_KEY, _GAS_TARGET_KEY = "rule-changes.json", "gas-target"
+#: Earlier versions would undo changes that they do not know. They read this entry as a number, so the remark stops them
+_COUNT_KEY, _REMARK = "validators", "; this version of bevel-tui would undo the changes of the chain's rules"
 #: seconds by which a Job's clock may be behind that of this machine, with the time for its request
 _CLOCK_TOLERANCE = 60
 
@@ -44,12 +49,15 @@ class BesuHistory(MostValidators):
     has_gas_target: bool = False
     #: this run creates the genesis with the validators of all organizations; not stored
     founds_together: bool = field(default=False, compare=False)
+    #: the time of a change that the chain has made, but whose rules neither a record nor a node tells; not stored
+    forgotten_change: int = field(default=0, compare=False)
     #: The results of `observe`, which are not stored: its Unix time, the chain's newest block if a change needs it, the
-    #: seconds that a new change needs at least, and the validators that are to be voted out but do not run.
+    #: seconds that a new change needs at least, and the validators to be voted out that are absent, or not ready.
     observed_at: int = field(default=0, compare=False)
     newest_block: int | None = field(default=None, compare=False)
     least_room: int = field(default=0, compare=False)
-    stopped_leavers: tuple[str, ...] = field(default=(), compare=False)
+    absent_leavers: tuple[Member, ...] = field(default=(), compare=False)
+    failed_leavers: tuple[Member, ...] = field(default=(), compare=False)
 
 
 def read_history(past: PermanentFacts | None) -> BesuHistory:
@@ -68,14 +76,17 @@ def plan_change(past: PermanentFacts, network: Network) -> RuleChange | None:
     ledger, rules = read_history(past), ChainRules.of(read_settings(network))
     if rules == read_rules(past):
         return None
-    node_count = sum(len(releases(network, organization)) - 1 for organization in network.organizations)
-    room = max(choose_room(node_count), ledger.least_room)
+    room = max(_choose_room(network), ledger.least_room)
     earliest = max([ledger.observed_at, *(change.time for change in ledger.changes)])
     if rules.evm_version != FORKS[0]:
         return RuleChange(earliest + room, rules, room)
     # the block after the newest one may be due already
     most_blocks = math.ceil((earliest + room - ledger.observed_at) / read_rules(past).block_period) + 1
     return RuleChange(earliest + room, rules, room, block=(ledger.newest_block or 0) + most_blocks)
+
+
+def _choose_room(network: Network) -> int:
+    return choose_room(sum(len(releases(network, organization)) - 1 for organization in network.organizations))
 
 
 def _with_validators(ledger: BesuHistory, validators: MostValidators) -> BesuHistory:
@@ -107,6 +118,65 @@ def settle(past: PermanentFacts, installed: Mapping[str, Installed]) -> BesuHist
     return replace(ledger, changes=tuple(replace(change, state="reached") for change in ledger.changes))
 
 
+def recover(past: PermanentFacts, objects: Mapping[str, Sequence[Object]]) -> PermanentFacts:
+    """The past with the rules that the chain really has; `past` itself if it knows them.
+
+    `objects` are the Secrets and StatefulSets of each organization that can be read, and the genesis if no record has it.
+    """
+    everything = [obj for own_objects in objects.values() for obj in own_objects]
+    founded = running_rules.read_genesis(everything, read_settings(past.founding))
+    ledger, rules = read_history(past), read_settings(past.applied)
+    if founded.model_dump() != read_settings(past.founding).model_dump():
+        rules = rules.model_copy(update={**asdict(ChainRules.of(founded)), "gas_limit": founded.gas_limit})
+        past = replace(past, founding=past.founding.model_copy(update={"platform": founded}))
+    node = running_rules.find_newest_rules(everything)
+    if node.time > _find_last_time(ledger):
+        confirmed = running_rules.list_confirmed_times(everything)
+        changes = running_rules.rebuild_changes(founded, node, confirmed, _choose_room(past.applied))
+        ledger = replace(ledger, changes=changes) if changes else replace(ledger, forgotten_change=node.time)
+        rules = rules.model_copy(update=asdict(changes[-1].rules) if changes else {})
+    if not ledger.has_gas_target and (target := running_rules.find_gas_target(everything)):
+        ledger, rules = replace(ledger, has_gas_target=True), running_rules.with_gas_limit(rules, target)
+    if (time := _find_last_confirmed(past.applied, objects)) > _find_last_time(ledger):
+        ledger = replace(ledger, forgotten_change=time)
+    if ledger == read_history(past) and not ledger.forgotten_change and rules is read_settings(past.applied):
+        return past
+    applied = past.applied.model_copy(update={"platform": rules})
+    return replace(past, ledger=ledger, applied=applied, is_complete=False, completed=None)
+
+
+def _find_last_time(ledger: BesuHistory) -> int:
+    return ledger.changes[-1].time if ledger.changes else 0
+
+
+def _find_last_confirmed(network: Network, objects: Mapping[str, Sequence[Object]]) -> int:
+    """The time of the latest change that the confirmations make count. 0 without one."""
+    times = {name: running_rules.list_confirmed_times(own_objects) for name, own_objects in objects.items()}
+    for time in sorted(set[int]().union(*times.values()), reverse=True):
+        unconfirmed = [one for one in network.organizations if one.name in times and time not in times[one.name]]
+        if not _keeps_former_rules(network, unconfirmed):
+            return time
+    return 0
+
+
+def _keeps_former_rules(network: Network, unconfirmed: Sequence[Organization]) -> bool:
+    """Validators without a confirmation keep the former rules. If they are a quorum, so does the chain."""
+    needed = quorum(count_validators(network), read_settings(network).consensus)
+    return sum(besu_roles(organization).validators for organization in unconfirmed) >= needed
+
+
+def describe_own_rules(past: PermanentFacts) -> str:
+    """What the nodes need beyond their preset and their genesis. Empty if there is nothing."""
+    ledger = read_history(past)
+    return "changes of the chain's rules" if ledger.changes or ledger.has_gas_target else ""
+
+
+def describe_joint_change(past: PermanentFacts) -> str:
+    """The change of this history that all organizations must make in one run. Empty if there is none."""
+    is_open = any(change.state == "proposed" for change in read_history(past).changes)
+    return "the change of the chain's rules" if is_open else ""
+
+
 def observe(
     past: PermanentFacts, wanted: Network, now: float, read: Read, read_height: Callable[[], int | None] = lambda: None
 ) -> BesuHistory:
@@ -116,11 +186,13 @@ def observe(
     """
     ledger = _settle_last_change(past, now, read)
     change = plan_change(replace(past, ledger=ledger), wanted)
+    leavers = _find_leavers(past, wanted, read)
     return replace(
         ledger,
         observed_at=int(now),
         newest_block=read_height() if change is not None and change.block else None,
-        stopped_leavers=_list_stopped_leavers(past, wanted, read),
+        absent_leavers=tuple(leaver for leaver, workload in leavers.items() if workload is None),
+        failed_leavers=tuple(leaver for leaver, workload in leavers.items() if workload and not _is_ready(workload)),
     )
 
 
@@ -130,18 +202,19 @@ def _settle_last_change(past: PermanentFacts, now: float, read: Read) -> BesuHis
         return ledger
     *earlier, change = ledger.changes
     network = past.applied
+    jobs = {one.name: _find_job(network, one, change, read) for one in network.organizations}
     unconfirmed = [
         organization
         for organization in network.organizations
         if read(organization.cluster, _locate(network, organization, "v1", "Secret", change.secret)) is None
+        and not _is_ready(jobs[organization.name])  # the volumes remember a confirmation whose Secret is lost
     ]
-    has_begun = len(unconfirmed) < len(network.organizations) or _has_confirming_job(network, change, read)
+    has_begun = len(unconfirmed) < len(network.organizations) or any(jobs.values())
     if unconfirmed and has_begun and now < change.confirm_by + _CLOCK_TOLERANCE:
-        return ledger  # a Job may still confirm it
-    # Validators without a confirmation keep the former rules. If they are a quorum, so does the chain.
-    needed = quorum(count_validators(network), read_settings(network).consensus)
-    if sum(besu_roles(organization).validators for organization in unconfirmed) >= needed:
-        return replace(ledger, changes=tuple(earlier), least_room=2 * change.room if has_begun else 0)
+        return ledger  # it can still be confirmed everywhere
+    if _keeps_former_rules(network, unconfirmed):
+        was_too_short = has_begun or (now >= change.confirm_by and _has_reached_all_nodes(network, change, read))
+        return replace(ledger, changes=tuple(earlier), least_room=2 * change.room if was_too_short else 0)
     return replace(ledger, changes=(*earlier, replace(change, state="confirmed")))
 
 
@@ -149,29 +222,42 @@ def _locate(network: Network, organization: Organization, api_version: str, kind
     return ObjectRef(api_version, kind, name, namespace_of(network, organization))
 
 
-def _has_confirming_job(network: Network, change: RuleChange, read: Read) -> bool:
-    jobs = (read(o.cluster, _locate(network, o, "batch/v1", "Job", CONFIRMATION)) for o in network.organizations)
-    containers = (container for job in jobs if job for container in job["spec"]["template"]["spec"]["containers"])
-    return any({"name": "SECRET", "value": change.secret} in container.get("env", ()) for container in containers)
+def _is_ready(workload: Object | None) -> bool:
+    return bool(workload) and judge_readiness(str((workload or {}).get("kind")), workload).state == "ready"
 
 
-def _list_stopped_leavers(past: PermanentFacts, wanted: Network, read: Read) -> tuple[str, ...]:
-    """No plan installs a validator that has left the preset. Without its release, nobody knows its address either."""
-    if not past.is_complete:  # an incomplete run may have voted them out and uninstalled them
-        return ()
-    recorded = {organization.name: organization for organization in past.applied.organizations}
-    stopped = []
-    for organization in wanted.organizations:
-        former, roles = recorded.get(organization.name), besu_roles(organization)
-        if former is None or former.state != "new" or not organization.managed:
-            continue
-        count = besu_roles(former).validators
-        former = former.model_copy(update={"besu": roles.model_copy(update={"validators": count, "members": 0})})
-        for node in releases(past.applied, former)[1 + roles.validators :]:
-            ref = _locate(past.applied, former, "apps/v1", "StatefulSet", full_name(node.chart, node.name))
-            if read(former.cluster, ref) is None:
-                stopped.append(node.name)
-    return tuple(stopped)
+def _find_job(network: Network, organization: Organization, change: RuleChange, read: Read) -> Object | None:
+    """The Job that waits for this change. It starts after the confirmation, or writes that itself."""
+    job = read(organization.cluster, _locate(network, organization, "batch/v1", "Job", CONFIRMATION))
+    containers = get_pod_spec(job or {}).get("containers", ())
+    is_own = any({"name": "SECRET", "value": change.secret} in container.get("env", ()) for container in containers)
+    return job if is_own else None
+
+
+def _read_node(network: Network, organization: Organization, node: str, read: Read) -> Object | None:
+    ref = _locate(network, organization, "apps/v1", "StatefulSet", full_name("besu-node", node))
+    return read(organization.cluster, ref)
+
+
+def _has_reached_all_nodes(network: Network, change: RuleChange, read: Read) -> bool:
+    for organization in network.organizations:
+        for node in releases(network, organization)[1:]:
+            workload = _read_node(network, organization, node.name, read)
+            if not workload or running_rules.find_newest_rules([workload]).time != change.time:
+                return False
+    return True
+
+
+def _find_leavers(past: PermanentFacts, wanted: Network, read: Read) -> dict[Member, Object | None]:
+    """The StatefulSet of each validator of this operator that has left the preset. No plan installs or repairs it."""
+    staying = set(list_nodes(wanted, "validator"))
+    foreign_names = {organization.name for organization in wanted.organizations if not organization.managed}
+    own = {one.name: one for one in past.applied.organizations if one.managed and one.state == "new"}
+    return {
+        Member(name, node): _read_node(past.applied, own[name], node, read)
+        for name, node in list_nodes(past.applied, "validator")
+        if (name, node) not in staying and name in own and name not in foreign_names
+    }
 
 
 def grew(past: PermanentFacts) -> bool:
@@ -186,6 +272,8 @@ def to_data(ledger: BesuHistory) -> dict[str, str]:
         data[_CHANGES_KEY] = json.dumps([asdict(change) for change in ledger.changes], sort_keys=True)
     if ledger.has_gas_target:
         data[_GAS_TARGET_KEY] = "yes"
+    if ledger.changes or ledger.has_gas_target:
+        data[_COUNT_KEY] += _REMARK
     return data
 
 
@@ -193,7 +281,8 @@ def of_data(data: Mapping[str, str], founding: Network) -> BesuHistory:
     """Read the history from these entries. Raises ValueError, KeyError or TypeError for invalid data."""
     changes = tuple(_read_change(entry) for entry in json.loads(data.get(_CHANGES_KEY) or "[]"))
     ledger = BesuHistory(changes=changes, has_gas_target=_GAS_TARGET_KEY in data)
-    return _with_validators(ledger, history.of_data(data, founding))
+    count = data.get(_COUNT_KEY, "").partition(";")[0]
+    return _with_validators(ledger, history.of_data({**data, _COUNT_KEY: count}, founding))
 
 
 def _read_change(entry: Mapping[str, Any]) -> RuleChange:

@@ -178,10 +178,15 @@ async def test_release_is_rolled_back_unless_its_data_may_be_newer(ground: Groun
         return str(told["data"]["tag"])
 
     assert (await driver.run(HelmOperation(verb="install", values={"tag": "one", "version": "1.0"}, **common))).ok
-    assert "rollback" not in {
-        a.kind for a in api.actions(await ground.snapshot(), Subject("east", "Release", "org", "demo"))
-    }
-    assert (await driver.run(HelmOperation(verb="upgrade", values={"tag": "two", "version": "1.0"}, **common))).ok
+
+    async def upgrade_and_fail(revision: int, **values: str) -> None:
+        assert (await driver.run(HelmOperation(verb="upgrade", values=values, **common))).ok
+        offered = api.actions(await ground.snapshot(), Subject("east", "Release", "org", "demo"))
+        assert "rollback" not in {action.kind for action in offered}  # of a complete revision
+        record = ObjectRef("v1", "Secret", f"sh.helm.release.v1.demo.v{revision}", "org")
+        await ground.client.patch(record, {"metadata": {"labels": {"status": "failed"}}})
+
+    await upgrade_and_fail(2, tag="two", version="1.0")
     action = await ground.offered("Release", "demo", "rollback")
     assert action.command.endswith("-n org rollback demo 1") and f"--kubeconfig {ground.kubeconfig}" in action.command
     ground.client.manager = "kubectl"
@@ -198,7 +203,7 @@ async def test_release_is_rolled_back_unless_its_data_may_be_newer(ground: Groun
     live = await ground.client.get(deployment)
     assert live is not None and live["spec"]["replicas"] == 1
 
-    assert (await driver.run(HelmOperation(verb="upgrade", values={"tag": "three", "version": "2.0"}, **common))).ok
+    await upgrade_and_fail(5, tag="three", version="2.0")
     await ground.until(
         "Pod", "ledger-", lambda pod: ready(pod) and pod["spec"]["containers"][0]["image"].endswith("2.0")
     )

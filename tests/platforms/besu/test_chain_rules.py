@@ -27,6 +27,12 @@ from tests.platforms.networks import besu
 NOW = 1_800_000_000
 OLD = {"evm_version": "london", "block_period": 10}
 NEW = {"evm_version": "osaka", "block_period": 2}
+READY = {
+    "kind": "StatefulSet",
+    "metadata": {"name": "node", "generation": 1},
+    "spec": {"replicas": 1},
+    "status": {"observedGeneration": 1, "replicas": 1, "readyReplicas": 1, "updatedReplicas": 1},
+}
 
 
 def chain(validators=(3, 1), **settings):
@@ -90,7 +96,11 @@ def test_a_confirmation_follows_all_nodes_and_precedes_new_ones():
     begun = begin(Past.of(chain(**OLD)), chain(**NEW))
     steps = plan_steps(begun)
     nodes = {name for name, step in steps.items() if getattr(step, "chart", "") == "besu-node"}
-    assert nodes <= set(steps["west/buyer-bes/confirm-rules"].needs)
+    (change,) = begun.ledger.changes
+    confirmations = [step for step in steps.values() if step.kind == "secret" and step.name == change.secret]
+    assert [step.too_late_at for step in confirmations] == [change.confirm_by] * 2
+    assert nodes <= set(confirmations[0].needs) and confirmations[0].needs == confirmations[1].needs
+    assert {step.id for step in confirmations} <= set(steps["west/buyer-bes/confirm-rules"].needs)
     done = begun.settle({}, "complete")
     steps = plan_steps(done.after(chain((3, 2), **NEW)))
     needed = [steps[name] for name in steps["west/buyer-bes/validator-buyer-2"].needs]
@@ -175,7 +185,22 @@ def test_an_interrupted_change_counts_if_the_chain_may_follow_it(validators, con
 def test_a_stopped_validator_cannot_be_voted_out():
     running, smaller = Past.of(chain((2, 0))), chain((1, 0))
     assert judge(observe(running, smaller), smaller) == [("validator-2", "risk")]
-    assert judge(observe(running, smaller, read=lambda cluster, ref: {}), smaller) == []
+    assert judge(observe(running, smaller, read=lambda cluster, ref: READY), smaller) == []
+
+
+@pytest.mark.parametrize(("validators", "expected"), [((1, 1), [("validator-buyer-1", "found")]), ((3, 1), [])])
+def test_a_vote_needs_a_chain_that_makes_blocks(validators, expected):
+    running, smaller = Past.of(chain(validators)), chain((validators[0], 0))
+    failed = {**READY, "status": {}}
+    assert judge(observe(running, smaller, read=lambda cluster, ref: failed), smaller) == expected
+
+
+@pytest.mark.parametrize("edit", [NEW, {"gas_limit": 10**8}])
+def test_earlier_versions_cannot_read_a_record_with_changed_rules(edit):
+    changed = complete(Past.of(chain(**OLD)), chain(**edit))
+    assert of_data(to_data(changed)).ledger == changed.ledger
+    assert not to_data(changed)["validators"].isdigit()  # they read it with int()
+    assert to_data(Past.of(chain(**OLD)))["validators"] == "3"
 
 
 def test_a_bundle_cannot_put_text_into_the_start_script():

@@ -2,12 +2,20 @@
 
 from __future__ import annotations
 
+import time
+
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.records.events import Notice
 from bevel_tui.records.labels import is_ours, network_labels
+from bevel_tui.records.objects import get_metadata, parse_time
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ObjectRef, SecretStep
+
+_TOO_LATE = Problem(
+    "The nodes have restarted too late for this change of the rules.", "Deploy again, which allows twice the time."
+)
 
 
 async def perform(ctx: RunContext, step: SecretStep) -> Result:
@@ -27,6 +35,10 @@ async def perform(ctx: RunContext, step: SecretStep) -> Result:
             "type": step.secret_type,
             "data": data,
         }
+        if step.too_late_at:  # the pods go by the cluster's clock, which a dry run tells
+            server_time = parse_time(get_metadata(await client.try_create(new_secret)).get("creationTimestamp"))
+            if max(time.time(), server_time or 0) >= step.too_late_at:
+                return Result("failed", problem=_TOO_LATE)
         if not await create_missing(client, new_secret):
             return await perform(ctx, step)
         return Result("ok")

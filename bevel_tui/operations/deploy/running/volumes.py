@@ -13,7 +13,8 @@ from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.running import volume_marks
 from bevel_tui.plan.running.node_volumes import NodeVolume, list_pod_images, list_volumes, plan_images, presume_mark
 from bevel_tui.plan.running.volume_marks import VolumeMark
-from bevel_tui.records.objects import get_annotations
+from bevel_tui.records.labels import RESTORED
+from bevel_tui.records.objects import get_annotations, has_ready_condition
 from bevel_tui.records.steps import Step
 
 
@@ -41,12 +42,14 @@ async def mark_after_changes(run: Run, steps: Iterable[Step], *, is_stopping: bo
 
 
 async def _store_mark(run: Run, volume: NodeVolume, mark: VolumeMark) -> None:
-    text = volume_marks.format_mark(mark)
-    if get_annotations(volume.claim).get(volume_marks.ANNOTATION) == text:
+    wanted: dict[str, str | None] = {volume_marks.ANNOTATION: volume_marks.format_mark(mark)}
+    if has_ready_condition(volume.pod or {}):  # the volume no longer has the content of a backup
+        wanted[RESTORED] = None
+    if all(get_annotations(volume.claim).get(name) == text for name, text in wanted.items()):
         return
     # without the permission or the claim, the next run treats the volume as unknown
     with contextlib.suppress(ApiError):
-        patch = {"metadata": {"annotations": {volume_marks.ANNOTATION: text}}}
+        patch = {"metadata": {"annotations": wanted}}
         await run.clusters[volume.step.cluster].client.patch(ref_of(volume.claim), patch)
 
 

@@ -18,6 +18,7 @@ from bevel_tui.plan.decide.steps.step_actions import add_decisions
 from bevel_tui.plan.decide.steps.step_effects import judge_step_effects
 from bevel_tui.plan.decide.steps.terminating_namespaces import list_terminating
 from bevel_tui.plan.running.running import NotObserved
+from bevel_tui.records.events import Notice
 from bevel_tui.records.kubernetes.permit import Permit
 
 Rule = Callable[[Proposal], Proposal]
@@ -30,7 +31,7 @@ def decide_steps(proposal: Proposal) -> Proposal:
         return proposal
     if command.scope == "execution" and not command.has_waited and (terminating := list_terminating(proposal)):
         return replace(proposal, terminating=tuple(terminating))
-    rules: list[Rule] = [add_decisions]
+    rules: list[Rule] = [add_decisions, _warn_of_skipped]
     if not any(refusal.is_about_state for refusal in proposal.refusals):
         rules += [plan_returns, judge_replacements]
         if command.plan is None:  # a plan of the caller has no past to compare with
@@ -57,6 +58,14 @@ def _has_ended(proposal: Proposal) -> bool:
 
 def _unless_ended(rule: Rule) -> Rule:
     return lambda proposal: proposal if _has_ended(proposal) else rule(proposal)
+
+
+def _warn_of_skipped(proposal: Proposal) -> Proposal:
+    names = dict.fromkeys(str(step.organization) for step in proposal.plan.steps if step.id in proposal.skipped)
+    if not names:
+        return proposal
+    text = f"This run leaves {', '.join(names)} alone, although a deployment without --as would change something there."
+    return replace(proposal, notices=(*proposal.notices, Notice(level="warning", text=text, code="others-differ")))
 
 
 def _add_repairs(proposal: Proposal) -> Proposal:

@@ -75,7 +75,9 @@ def add_decisions(proposal: Proposal, only: str | None = None) -> Proposal:
             elif decision is not None:
                 decisions[step.id] = decision
     left_alone = [step for step in steps if step.organization in proposal.command.left_alone and step.kind != "handoff"]
-    return replace(proposal, decisions=decisions | {step.id: NOTHING for step in left_alone if step.id in decisions})
+    ignored = {step.id: NOTHING for step in left_alone if step.id in decisions}
+    skipped = proposal.skipped | {name for name in ignored if decisions[name].changes}
+    return replace(proposal, decisions=decisions | ignored, skipped=skipped)
 
 
 def _decide_release(

@@ -1,0 +1,42 @@
+"""A yes is for what was shown. Between the question and the run, a colleague may have changed the network.
+
+The effects tell what the ledger notices. The stored preset is compared too, because a run would silently undo a colleague's
+change that restarts the same nodes.
+"""
+
+from __future__ import annotations
+
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.running import stored_records
+from bevel_tui.records.effects import ShownEffects
+from bevel_tui.records.errors import BevelError, Code
+
+
+def read_stored_preset(proposal: Proposal) -> str:
+    """Return the text of the preset that the clusters store. Empty for a new network."""
+    return stored_records.select_inventory(proposal.running.records.values()).get(stored_records.NETWORK_KEY, "")
+
+
+def describe_shown(proposal: Proposal) -> ShownEffects:
+    """Return what a user confirms who has seen this proposal."""
+    return ShownEffects(frozenset(proposal.effects), read_stored_preset(proposal), frozenset(proposal.command.allowed))
+
+
+def require_consent(proposal: Proposal) -> None:
+    """Check that the proposal does no more than the user has confirmed. Raises BevelError(CONFIRMATION)."""
+    shown = proposal.command.shown
+    if shown is None:
+        return
+    news = []
+    if shown.stored_preset not in (None, read_stored_preset(proposal)):
+        news.append("another run has stored another preset")
+    # a consent that the user has typed since changes the effects, for example into those of a new ledger
+    if shown.allowed == frozenset(proposal.command.allowed):
+        news += [str(effect) for effect in proposal.effects if effect not in shown.effects]
+    if news:
+        raise BevelError(
+            Code.CONFIRMATION,
+            f"Network {proposal.network.name} has changed since you saw the effects, so this run has stopped.",
+            details=tuple(news),
+            remedy="Start it again, and confirm what it would do now.",
+        )

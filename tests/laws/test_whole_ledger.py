@@ -1,0 +1,366 @@
+"""Every way to a state gets the same answer: lost records, `--as`, a purge, a rollback, and a yes that has aged."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+
+import pytest
+
+from bevel_tui.network.ownership import seen_by
+from bevel_tui.network.services import list_ledger_nodes, list_services
+from bevel_tui.network.stop_rule import find_objection_to_removal
+from bevel_tui.operations.deploy.confirm import merge_decisions
+from bevel_tui.operations.deploy.run.network_records import find_outdated_records
+from bevel_tui.operations.deploy.running.founding_record import begin_record
+from bevel_tui.operations.watch.decide_repair import RevisionObjects, decide_repair
+from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.decide.consent import describe_shown, require_consent
+from bevel_tui.plan.running import stored_records
+from bevel_tui.plan.running.cluster_identities import SYSTEM
+from bevel_tui.plan.running.running import (
+    Forbidden,
+    NoAnswer,
+    ObjectList,
+    ObservedCluster,
+    OneObject,
+    Releases,
+    Running,
+)
+from bevel_tui.platforms.besu.genesis import build_additions
+from bevel_tui.records.actions import Action
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.labels import HOME, RESTORED
+from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, ref_of
+from bevel_tui.records.problem import ProblemError
+from bevel_tui.records.release_revision import Record
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from tests.laws import test_decisions
+from tests.laws.world import World
+from tests.platforms.networks import besu
+
+LONDON = {"evm_version": "london", "block_period": 6}
+NAMES = ("mint", "buyer", "seller", "carrier")
+
+
+def chain(validators=(1, 1), rpc="public", **settings):
+    organizations = [
+        {"name": name, "cluster": "west" if index else "east", "besu": {"validators": count, "members": 1 - count}}
+        for index, (name, count) in enumerate(zip(NAMES, validators, strict=False))
+    ]
+    return besu(platform=settings, organizations=organizations, exposure={"rpc": rpc})
+
+
+class Chain(World):
+    """A world whose nodes have their start scripts, and whose genesis has its rules."""
+
+    def __init__(self, *networks):
+        super().__init__()
+        self.height = 700
+        for network in networks:
+            self.deploy(network).enforce()
+
+    def evaluate(self, rule, network, clusters=None):
+        return super().evaluate(lambda running: rule(replace(running, time=1_800_000_000)), network, clusters)
+
+    def _install(self, proposal, step):
+        super()._install(proposal, step)
+        if not isinstance(step, ReleaseStep) or step.chart != "besu-node":
+            return
+        objects = self.reach(proposal.running.clusters[step.cluster].context)
+        status = {"observedGeneration": 1, "replicas": 1, "readyReplicas": 1, "updatedReplicas": 1}
+        for obj in manifests(step):
+            if obj["kind"] == "StatefulSet":
+                objects[ObjectRef("apps/v1", "StatefulSet", obj["metadata"]["name"], step.namespace)] = obj | {
+                    "status": status
+                }
+        founded = proposal.new_record.founding.platform
+        config = build_additions(founded).get("config", {})
+        config |= {
+            "chainId": founded.chain_id,
+            "qbft": {**config.get("qbft", {}), "blockperiodseconds": founded.block_period},
+        }
+        genesis = {"config": config, "gasLimit": hex(founded.gas_limit or 0x1FFFFFFFFFFFFF)}
+        ref = ObjectRef("v1", "ConfigMap", "besu-genesis", step.namespace)
+        objects[ref] = {
+            "apiVersion": "v1",
+            "kind": "ConfigMap",
+            "metadata": {"name": ref.name, "namespace": ref.namespace},
+            "data": {"genesis.json": json.dumps(genesis)},
+        }
+
+    def forget_everywhere(self, is_lost):
+        for context in list(self.objects):
+            self.forget(context, is_lost)
+
+    def begin(self, network):
+        """Store what a run stores before its first step, and return its proposal."""
+        proposal = self.propose(network)
+        record = self.evaluate(lambda running: begin_record(proposal, running, is_changing=True), network)
+        for name, documents in find_outdated_records(proposal, record, None).items():
+            self.reach(network.cluster(name).context).update({ref_of(each): each for each in documents})
+        return proposal
+
+
+def list_node_values(proposal):
+    return {step.id: step.values for step in proposal.plan.steps if getattr(step, "chart", "") == "besu-node"}
+
+
+def list_refused(proposal):
+    return [each.effect.code or each.effect.action for each in proposal.refusals if each.row.outcome == "refuse"]
+
+
+# ---------------------------------------------------------------- what runs outweighs the record
+
+HISTORIES = {
+    "fork": [{"evm_version": "prague"}],
+    "blocks, then times": [
+        {"block_period": 3},
+        {"block_period": 4},
+        {"evm_version": "osaka", "empty_block_period": 20},
+    ],
+    "gas": [{"gas_limit": 50_000_000}],
+}
+
+
+@pytest.mark.parametrize("lost", ["all", "founding", "later"])
+@pytest.mark.parametrize("edits", HISTORIES.values(), ids=HISTORIES)
+def test_nodes_keep_their_rules_without_the_record(edits, lost):
+    world = Chain(chain(**LONDON))
+    first_records = {uid: {r: o for r, o in each.items() if r.namespace == HOME} for uid, each in world.objects.items()}
+    for edit in edits:
+        last = world.deploy(chain(**edit))
+    if lost == "later":
+        for uid, records in first_records.items():
+            world.objects[uid] |= records
+    else:
+        world.forget_everywhere(lambda ref: ref.namespace == HOME and (lost == "all" or "founding" in ref.name))
+    recovered = world.deploy(chain())
+    assert recovered.error is None and list_node_values(recovered) == list_node_values(last)
+    assert recovered.network.platform.model_dump() == last.network.platform.model_dump()
+    assert list_node_values(world.propose(chain())) == list_node_values(last)
+
+
+def test_lost_records_allow_no_other_genesis():
+    world = Chain(chain(**LONDON), chain(evm_version="cancun"))
+    world.forget_everywhere(lambda ref: ref.namespace == HOME)
+    assert list_refused(world.propose(chain(**LONDON))) == ["rule-is-fixed"]
+    assert list_refused(world.propose(chain(chain_id=99))) == ["set-field"]
+
+
+def test_a_stopped_chain_does_not_start_without_its_rules():
+    world = Chain(chain(**LONDON), chain(evm_version="cancun"))
+    stop = world.propose(chain(), "destroy")
+    assert not [step for step in stop.removed if step.kind == "secret" and "rules" in step.name]
+    world.stop(chain())
+    assert world.propose(chain()).error is None
+    world.forget_everywhere(lambda ref: ref.namespace == HOME)
+    assert list_refused(world.propose(chain(evm_version="cancun"))) == ["rules-are-lost"]
+    assert world.propose(chain(), "destroy", purge=True).error is None
+
+
+def test_a_genesis_binds_keys_before_the_records_do():
+    world = Chain()
+    for step in world.begin(chain()).plan.steps:
+        if step.kind != "release" or step.id == "east/mint-bes/genesis":
+            world._install(world.propose(chain()), step)
+    assert world.propose(chain()).error is None
+    world.forget_everywhere(lambda ref: "buyer-bes" in (ref.namespace, ref.name))
+    assert list_refused(world.propose(chain())) == ["create-keys"]
+
+
+def test_a_sole_validator_with_a_restored_volume_needs_consent():
+    world = Chain(chain((1, 0)))
+    world.forget_everywhere(lambda ref: "v1.validator" in ref.name)
+    assert world.propose(chain((1, 0))).error is None
+    for objects in world.objects.values():
+        for ref in objects:
+            if ref.kind == "PersistentVolumeClaim" and "validator" in ref.name:
+                objects[ref]["metadata"]["annotations"] = {RESTORED: "2026-03-01T00:00:00Z"}
+    assert [each.effect.name for each in world.propose(chain((1, 0))).refusals] == ["older-volume"]
+    assert world.propose(chain((1, 0)), allowed=("older-volume",)).error is None
+
+
+def test_an_omitted_setting_that_stays_is_named():
+    world = Chain(chain())
+    assert not world.propose(chain()).notices
+    world.deploy(chain(gas_limit=7_000_000))
+    assert [(each.code, "7000000" in each.text) for each in world.propose(chain()).notices] == [("setting-kept", True)]
+    assert not world.propose(chain(gas_limit=7_000_000)).notices
+
+
+# ---------------------------------------------------------------- a part of the network
+
+
+@pytest.mark.parametrize("edit", [chain(evm_version="cancun"), chain((1, 0))], ids=["rules", "removal"])
+def test_one_organization_cannot_finish_a_joint_change(edit):
+    world, allowed = Chain(chain(**LONDON)), ("validator-buyer-1",)
+    assert list_refused(world.propose(edit, allowed=allowed, left_alone=("buyer",))) == ["change-part"]
+    assert world.propose(edit, allowed=allowed).error is None
+
+
+def purge(world, network, name, **options):
+    return world.propose(seen_by(network, [name]), "destroy", purge=True, **options)
+
+
+def test_a_purge_needs_consent_only_for_the_others_quorum():
+    network = chain((1, 1, 1, 1))
+    world = Chain(network)
+    assert world.propose(network, "destroy", purge=True).error is None
+    for name, expected in (("carrier", []), ("seller", ["quorum-lost"]), ("buyer", []), ("mint", [])):
+        assert list_refused(purge(world, network, name)) == expected
+        assert purge(world, network, name, allowed=("quorum",)).error is None
+        world.forget_everywhere(lambda ref, name=name: f"{name}-bes" in (ref.namespace, ref.name))
+
+
+@pytest.mark.parametrize(
+    ("ledger", "needed", "spare"),
+    [("fabric", "beta", "gamma"), ("quorum", "alpha", "beta"), ("indy", "beta", "gamma"), ("corda", "alpha", "beta")],
+)
+def test_every_ledger_keeps_its_quorum_in_a_purge(ledger, needed, spare):
+    world, network = test_decisions.deploy_in_turn((ledger,)), test_decisions.make_network(ledger)
+    assert list_refused(purge(world, network, needed)) == ["quorum-lost"]
+    assert purge(world, network, spare).error is None
+
+
+@pytest.mark.parametrize(("validators", "expected"), [((1, 1), ["ledger-stops"]), ((1, 0), [])])
+def test_a_stop_that_halts_the_others_is_announced(validators, expected):
+    proposal = Chain(chain(validators)).propose(seen_by(chain(validators), ["buyer"]), "destroy")
+    assert proposal.error is None and [effect.code for effect in proposal.effects] == expected
+
+
+def test_a_node_of_unknown_state_does_not_permit_a_removal():
+    leaving = list_ledger_nodes(chain((1, 1, 1)))[-1]
+    services = list_services(chain((1, 1)))
+    first, second = list_ledger_nodes(chain((1, 1)))
+    assert find_objection_to_removal(services, leaving, {first: "working", second: "working"}) is None
+    for states in ({first: "working", second: "unknown"}, {first: "working"}):
+        assert find_objection_to_removal(services, leaving, states).missing == {second: "unknown"}
+
+
+# ---------------------------------------------------------------- the right clusters
+
+
+@pytest.mark.parametrize("is_purge", [False, True])
+def test_a_file_of_another_ledger_removes_nothing(is_purge):
+    world = Chain(chain(chain_id=5))
+    proposal = world.propose(chain(chain_id=6), "destroy", purge=is_purge)
+    assert list_refused(proposal) == ["use-ledger"] and not proposal.permit.grants
+    edited = world.propose(chain((1, 0), chain_id=5, block_period=3), "destroy", purge=is_purge)
+    assert edited.error is None
+
+
+class WithoutIdentity(dict):
+    def __init__(self, answers, failure):
+        self.answers, self.failure = answers, failure
+
+    def __contains__(self, question):
+        return question in self.answers
+
+    def __missing__(self, question):
+        return self.failure if getattr(question, "ref", None) == SYSTEM else self.answers[question]
+
+
+def propose_without_identity(world, failure, name):
+    evaluate = type(world).evaluate
+    world.evaluate = lambda rule, network: evaluate(
+        world, lambda running: rule(replace(running, answers=WithoutIdentity(running.answers, failure))), network
+    )
+    return world.propose(chain(), name, purge=name == "destroy")
+
+
+def test_a_guard_without_an_answer_deletes_nothing():
+    with pytest.raises(NoAnswer):
+        propose_without_identity(Chain(chain()), NoAnswer(Code.CLUSTER_UNREACHABLE, "500"), "destroy")
+
+
+def test_few_rights_allow_a_backup_but_no_swapped_contexts():
+    world, forbidden = Chain(chain()), Forbidden(Code.ACCESS_DENIED, "403")
+    assert propose_without_identity(world, forbidden, "operate").error is None
+    east, west = (cluster.context for cluster in chain().clusters)
+    world.ways = {east: west, west: east}
+    assert set(list_refused(propose_without_identity(world, forbidden, "destroy"))) == {"use-cluster"}
+
+
+# ---------------------------------------------------------------- a yes
+
+
+@pytest.mark.parametrize("colleague", [chain(rpc="token"), chain(node_allowlist=True), chain((1, 1, 0))])
+def test_a_yes_holds_only_while_nothing_is_new(colleague):
+    world, mine = Chain(chain()), chain((1, 1, 0, 0))
+    shown = describe_shown(world.propose(mine))
+    require_consent(world.propose(mine, shown=shown))
+    world.deploy(colleague).enforce()
+    with pytest.raises(BevelError) as raised:
+        require_consent(world.propose(mine, shown=shown))
+    assert raised.value.code is Code.CONFIRMATION
+
+
+def test_an_effect_that_was_not_shown_needs_a_new_yes():
+    world = Chain(chain(rpc="token"))
+    shown = replace(describe_shown(world.propose(chain())), effects=frozenset())
+    with pytest.raises(BevelError, match="has changed"):
+        require_consent(world.propose(chain(), shown=shown))
+
+
+def test_a_refusal_under_the_lease_stops_the_run():
+    world = Chain(chain())
+    first = world.propose(chain())
+    assert merge_decisions(first, world.propose(chain()), ["east", "west"]).permit.grants
+    world.forget_everywhere(lambda ref: "buyer-bes" in (ref.namespace, ref.name))
+    with pytest.raises(BevelError) as raised:
+        merge_decisions(first, world.propose(chain()), ["east", "west"])
+    assert raised.value.code is Code.DESTRUCTIVE
+
+
+def test_another_stored_preset_under_the_lease_stops_the_run():
+    world = Chain(chain())
+    first, ref = world.propose(chain()), stored_records.inventory_ref(chain().name)
+    objects = world.reach(chain().cluster("east").context)
+    objects[ref] = {
+        **objects[ref],
+        "data": {**objects[ref]["data"], "network.yaml": objects[ref]["data"]["network.yaml"] + "\n"},
+    }
+    with pytest.raises(BevelError) as raised:
+        merge_decisions(first, world.propose(chain()), ["east"])
+    assert raised.value.code is Code.LEASE_HELD
+
+
+# ---------------------------------------------------------------- a rollback
+
+
+def roll_back(edit, status, *, is_confirmed):
+    """Decide the rollback of a validator from the revision with `edit`, which has this status, to the one before."""
+    world, name = Chain(), "east/mint-bes/validator-1"
+    steps = [world.deploy(network).plan.step(name) for network in (chain(**LONDON), chain(**edit))]
+    records = (Record(1, "superseded" if status == "deployed" else "deployed", "v1"), Record(2, status, "v2"))
+    secret = steps[1].values.get("chainRules", {}).get("secret")
+    secrets = ({"kind": "Secret", "metadata": {"name": secret}},) if is_confirmed else ()
+    answers = {
+        Releases("east", "mint-bes"): {"validator-1": records},
+        OneObject("east", ObjectRef("v1", "Secret", "v2", "mint-bes")): {},
+        ObjectList("east", "v1", "Secret", "mint-bes", fields=WITHOUT_HELM_RECORDS): secrets,
+        **{RevisionObjects("east", "mint-bes", f"v{i}"): manifests(step) for i, step in enumerate(steps, 1)},
+    }
+    place = {"cluster": "east", "context": "east", "namespace": "mint-bes", "name": "validator-1"}
+    action = Action(kind="rollback", title="", effect="", command="", revision=1, **place)
+    return decide_repair(action, Running("net", {"east": ObservedCluster("east")}, answers))
+
+
+@pytest.mark.parametrize(
+    ("edit", "status", "is_confirmed"),
+    [
+        ({"evm_version": "cancun"}, "deployed", False),
+        ({"evm_version": "cancun"}, "failed", True),
+        ({"gas_limit": 9_000_000}, "deployed", False),
+        ({"rpc": "token"}, "deployed", False),
+        ({"node_allowlist": True}, "deployed", False),
+    ],
+)
+def test_a_rollback_undoes_no_rule_and_opens_nothing(edit, status, is_confirmed):
+    with pytest.raises(ProblemError):
+        roll_back(edit, status, is_confirmed=is_confirmed)
+
+
+def test_a_failed_change_can_be_rolled_back_before_its_confirmation():
+    assert roll_back({"evm_version": "cancun"}, "failed", is_confirmed=False).permit.allows("create", "validator-1")
