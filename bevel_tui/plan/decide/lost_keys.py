@@ -11,7 +11,6 @@ from typing import NamedTuple
 
 from bevel_tui.network import membership
 from bevel_tui.network.change_rules import is_in_genesis
-from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.permanent_facts import predict_facts
 from bevel_tui.plan.decide.proposal import Proposal
@@ -84,7 +83,7 @@ def find_losses(proposal: Proposal, past: PermanentFacts, steps: Iterable[Step])
     return tuple(loss.with_facts({Fact.PRESUMED: is_presumed}) for loss in losses)
 
 
-def find_bound_by_genesis(proposal: Proposal, past: Past) -> frozenset[str]:
+def find_bound_by_genesis(proposal: Proposal, past: PermanentFacts) -> frozenset[str]:
     """Return the organizations whose keys are in the genesis of a first deployment that has not completed.
 
     A run names the organizations with keys only at its end, so a killed one has bound keys that no record knows.
@@ -96,7 +95,9 @@ def find_bound_by_genesis(proposal: Proposal, past: Past) -> frozenset[str]:
     namespace = namespace_of(founding, first)
     needed = {release_id(first.cluster, namespace, r.name) for r in releases(founding, first) if r.role == "genesis"}
     sources = set()
-    for step in reversed(proposal.command.planner(founding, Past.of(founding)).steps):
+    for step in reversed(
+        proposal.command.planner(founding, predict_facts(PermanentFacts(founding, founding), founding)).steps
+    ):
         if step.id in needed:  # needs precede the steps that have them
             needed.update(step.needs)
             sources.add(step.organization)

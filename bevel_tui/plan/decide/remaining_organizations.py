@@ -10,7 +10,6 @@ from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
-from bevel_tui.network.history import Past
 from bevel_tui.network.membership import list_memberships, needs_ledger_lists
 from bevel_tui.network.model import Organization
 from bevel_tui.network.services import list_ledger_nodes, list_services
@@ -24,6 +23,7 @@ from bevel_tui.plan.running.questions import OtherCluster
 from bevel_tui.plan.running.running import NoAnswer, Running, apply_to_each
 from bevel_tui.platforms.common.membership import QUORUM
 from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ReleaseStep, Step
@@ -52,7 +52,7 @@ def list_partial_changes(proposal: Proposal, removed: Iterable[Step]) -> list[Ef
 
 def list_departure_effects(proposal: Proposal) -> list[Effect]:
     """Return what the organizations that remain lose when this operator's stop, or are purged."""
-    past = proposal.former_record or Past.of(proposal.network)
+    past = proposal.former_state or PermanentFacts(proposal.network, proposal.network)
     leaving = {
         s.organization for s in proposal.all_steps if isinstance(s, ReleaseStep) and s.managed and s.organization
     }
@@ -77,7 +77,7 @@ def list_departure_effects(proposal: Proposal) -> list[Effect]:
     return [make_effect("ledger-stops", own, sentence, "warning")]
 
 
-def _find_presence(proposal: Proposal, past: Past, organization: Organization) -> Presence:
+def _find_presence(proposal: Proposal, past: PermanentFacts, organization: Organization) -> Presence:
     name = namespace_of(past.applied, organization)
     try:
         running = _observe_cluster(proposal, past, organization.cluster)
@@ -90,7 +90,7 @@ def _find_presence(proposal: Proposal, past: Past, organization: Organization) -
     return Presence(has_keys=True, releases=None)
 
 
-def _observe_cluster(proposal: Proposal, past: Past, cluster: str) -> Running | None:
+def _observe_cluster(proposal: Proposal, past: PermanentFacts, cluster: str) -> Running | None:
     """Return the answers of a cluster. One that the run does not change counts only with its recorded identity."""
     running = proposal.running
     if cluster in running.clusters:
@@ -104,7 +104,7 @@ def _observe_cluster(proposal: Proposal, past: Past, cluster: str) -> Running | 
     return other if other.identity(cluster) == uid else None
 
 
-def _list_stopping_services(past: Past, presence: dict[str, Presence], leaving: Collection[str]) -> list[str]:
+def _list_stopping_services(past: PermanentFacts, presence: dict[str, Presence], leaving: Collection[str]) -> list[str]:
     """Return the names of the shared services that have their quorum now, and would not have it."""
     before = set()
     for node in list_ledger_nodes(past.applied):
@@ -117,7 +117,9 @@ def _list_stopping_services(past: Past, presence: dict[str, Presence], leaving: 
     return list(dict.fromkeys(names))
 
 
-def _list_lost_quorums(proposal: Proposal, past: Past, gone: Collection[str], purged: set[str]) -> Iterator[Effect]:
+def _list_lost_quorums(
+    proposal: Proposal, past: PermanentFacts, gone: Collection[str], purged: set[str]
+) -> Iterator[Effect]:
     """Yield the lists of the ledger that have enough keys now, and would not. A purge takes nobody out of a list."""
     if proposal.former_steps and needs_ledger_lists(past, past.applied, purged):
         try:
