@@ -35,6 +35,8 @@ class Facts:
     is_guess: bool = False
     #: a workload runs another image than its release says
     is_image_changed: bool = False
+    #: the manual change that the finding is about, as a clause with the values, who and when
+    change: str = ""
     #: the class of an Ingress, if the problem is that of all Ingresses of this class
     ingress_class: str = ""
     #: the Secret with a route's certificate, if the problem is that of all routes that use it

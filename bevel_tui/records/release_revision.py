@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from bevel_tui.records.labels import (
     CHART,
@@ -45,6 +45,9 @@ class Record:
     env_stamp: str | None = None
     #: of its patches and corrections, by their names
     revisions: Mapping[str, int] = field(default_factory=dict, hash=False)
+    release: str = field(default="", compare=False)
+    #: the Secret of the newest revision, so that nobody reads it again. It may contain passwords
+    stored: Object | None = field(default=None, compare=False, repr=False)
 
 
 def group_revisions(secrets: Iterable[Object]) -> dict[str, tuple[Record, ...]]:
@@ -71,6 +74,12 @@ def group_revisions(secrets: Iterable[Object]) -> dict[str, tuple[Record, ...]]:
                 patched_digest=labels.get(PATCHED),
                 env_stamp=labels.get(ENV_STAMP),
                 revisions=read_stored_revisions(labels),
+                release=labels["name"],
+                stored=secret,
             )
         )
-    return {name: tuple(sorted(records, key=lambda r: r.revision)) for name, records in records_by_release.items()}
+    revisions = {}
+    for name, records in records_by_release.items():
+        *earlier, newest = sorted(records, key=lambda record: record.revision)
+        revisions[name] = (*(replace(record, stored=None) for record in earlier), newest)
+    return revisions

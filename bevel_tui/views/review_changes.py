@@ -69,13 +69,18 @@ def draw_comparison(comparison: PresetComparison, canvas: Canvas, *, brief: bool
         [] if brief or comparison.deployed is None else list_preset_changes(comparison.deployed, comparison.network)
     )
     cluster_rows = list_cluster_changes(comparison)
+    staying = [
+        line for sentence in comparison.preview.manual_changes for line in wrap(canvas, ("• ", "dim"), sentence, hang=2)
+    ]
     if not preset_rows and not comparison.preview.changes:
-        return wrap(
-            canvas, ("✓ ", "green"), f"Network {comparison.network.name} is running as described. Nothing would change."
+        state = "was changed manually" if staying else "is running as described"
+        return (
+            wrap(canvas, ("✓ ", "green"), f"Network {comparison.network.name} {state}. Nothing would change.") + staying
         )
     lines: list[Line] = [] if brief else [(("Effects", "bold"),)]
     for sign, sentence in list_signed_effects(comparison.preview):
         lines += wrap(canvas, (f"{sign} ", _STYLES[sign]), sentence, hang=2)
+    lines += staying
     if brief:
         cluster_rows = [row for row in cluster_rows if row.sign in "-✗"]
     width = min(canvas.width // 3, max((len(row.subject) for row in (*preset_rows, *cluster_rows)), default=0))

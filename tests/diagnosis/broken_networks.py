@@ -172,14 +172,14 @@ BROKEN: tuple[Broken, ...] = (
     Broken(
         "route-of-another-class",
         _PATCH.format("ingress peer0", "/spec/ingressClassName", '"nginx"'),
-        r"class.*(?:nginx|changed)|changed.*[cC]lass",
+        r"class.*nginx",
         "ingress/peer0",
     ),
     Broken("route-deleted", "k delete ingress orderer2", r"Ingress orderer2 is missing", "ingress/orderer2"),
     Broken(
         "service-of-other-pods",
         _PATCH.format("service orderer1", "/spec/selector", '{"app":"orderer"}'),
-        r"orderer1.*(?:selects? no|does not select any) pod|changed.*selector",
+        r"orderer1.*(?:selects? no|does not select any) pod|selector.app: orderer1 -> orderer",
         "service/orderer1",
     ),
     Broken(

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
@@ -16,7 +15,6 @@ from bevel_tui.diagnosis.relations.awaited_controllers import ACTOR
 from bevel_tui.diagnosis.rules.all_rules import apply_rules
 from bevel_tui.diagnosis.rules.not_yet_created import is_gone
 from bevel_tui.diagnosis.short_findings import list_new_evidence
-from bevel_tui.operations.watch.changed_objects import compare_objects
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.masking.redaction import MASK, mask_text
 from bevel_tui.records.snapshot import (
@@ -129,26 +127,6 @@ def test_text_shows_each_quotation_once() -> None:
     (finding,) = diagnose(crash("Error: the moon is full")).findings
     assert "the moon is full" in finding.cause and "the moon is full" in finding.evidence[0]
     assert not [line for line in list_new_evidence(finding) if "moon" in line]
-
-
-def test_a_change_has_both_values_unless_they_are_secret() -> None:
-    def build(image: str, password: str) -> dict[str, Any]:
-        container = {
-            "name": "db",
-            "image": image,
-            "args": ["--password", password],
-            "env": [{"name": "DB_PW", "value": password}],
-        }
-        return {"spec": {"template": {"spec": {"containers": [container]}}}}
-
-    values = compare_objects("StatefulSet", build("db:1", "first-one"), build("db:2", "other-one"))
-    assert values["template.spec.containers[0].image"] == ("db:1", "db:2")
-    assert len(values) == 3 and "-one" not in json.dumps(values)
-    files = compare_objects("ConfigMap", {"data": {"a.toml": "x=1\nport=1\n"}}, {"data": {"a.toml": "x=1\nport=2\n"}})
-    assert files == {"data.a.toml": ("port=1", "port=2")}
-    change = ChangedObject("StatefulSet", "org", "db", "db", 1, tuple(values), values=values)
-    (finding,) = diagnose(Snapshot(NOW, (replace(build_cluster(), changed=(change,)),))).findings
-    assert any("db:1" in line and "db:2" in line for line in finding.evidence)
 
 
 def build_ingress(name: str, class_name: str = "haproxy") -> dict[str, Any]:

@@ -32,16 +32,19 @@ def to_json(network: str, preview: Preview) -> str:
     ]
     rows = [dataclasses.asdict(change) for change in preview.changes]
     corrections = [dataclasses.asdict(correction) for correction in preview.corrections]
-    return json.dumps({"network": network, "effects": effects, "changes": rows, "corrections": corrections}, indent=2)
+    document = {"network": network, "effects": effects, "changes": rows, "corrections": corrections}
+    return json.dumps({**document, "manual_changes": preview.manual_changes}, indent=2)
 
 
 def text(network: str, preview: Preview) -> str:
     """The effects, then the changes in groups: a line for each step, with the values that differ below."""
-    lines = [f"Network {network} matches its preset. Nothing would change."]
+    state = "was changed manually" if preview.manual_changes else "matches its preset"
+    lines = [f"Network {network} {state}. Nothing would change."]
     if preview.changes:
         lines = ["Effects:", *(f"  {line}" for line in list_effect_lines(preview)), *_change_lines(preview.changes)]
     else:
         lines += [f"Warning: {effect}" for effect in preview.effects]
+    lines += preview.manual_changes
     if preview.corrections:
         lines.append("Available corrections (add --corrections to apply them; nodes restart one at a time):")
     for each in preview.corrections:

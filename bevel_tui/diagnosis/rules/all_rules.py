@@ -112,6 +112,7 @@ ACROSS: tuple[WideRule, ...] = (
     certificate_rules.report_ending_certificates,
     certificate_rules.report_wrong_names,
     services_and_gateways.report_shared_owners,
+    load_balancers.report_other_service_types,
     outages.report_health,
     reachability.report_failed_checks,
     reachability.report_ledger_problems,

@@ -26,6 +26,7 @@ from bevel_tui.diagnosis.relations.awaited_controllers import (
 from bevel_tui.diagnosis.relations.secret_operators import SECRET_DEFINITIONS, find_store, identify_secret
 from bevel_tui.diagnosis.rules.controller_failures import find_failed_helpers
 from bevel_tui.diagnosis.rules.flux import find_target_namespace, identify_helm_release
+from bevel_tui.diagnosis.rules.manual_changes import list_read_objects
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.gateways.external_dns_annotations import announced, has_common_domain
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
@@ -327,7 +328,7 @@ class DependencyGraph:
     ) -> Iterator[DependencyNode]:
         """The pod's workload and mounted objects, if they differ from their release."""
         if self._changed:
-            read = {*list_mounted_objects(pod), workload_of(cluster, pod, "Pod")}
+            read = {*list_read_objects(pod), workload_of(cluster, pod, "Pod")}
             for subject, _ in self._changed:
                 if (subject.cluster, subject.namespace) == (here.cluster, here.namespace) and (
                     subject.kind,

@@ -11,7 +11,7 @@ from bevel_tui.diagnosis.object_fields import age, events_about, has_address, ha
 from bevel_tui.diagnosis.relations.awaited_controllers import find_program
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Object, find_condition, get_labels, get_name, get_namespace, get_spec, get_status
-from bevel_tui.records.snapshot import ClusterSnapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
 #: seconds for which a load balancer may have no address: without events, and with errors, which are retried
 _BALANCER, _REFUSED = 120.0, 10.0
@@ -83,6 +83,27 @@ def report_pending_balancers(snapshot: ClusterSnapshot, pending: Pending) -> Ite
             explanation.remedy,
             command=explanation.command,
             evidence=error_messages[-3:],
+        )
+
+
+def report_other_service_types(snapshot: Snapshot) -> Iterator[Finding]:
+    """Report SVC-LBPEND for a gateway that lacks an address because its Service asks for no load balancer."""
+    for check in snapshot.checks:
+        cluster = snapshot.cluster(check.cluster)
+        if check.code != "lb-no-address" or cluster is None:
+            continue
+        namespace, _, name = check.target.partition("/")
+        service = cluster.find("Service", namespace, name)
+        if service is None or (service_type := get_spec(service).get("type")) == "LoadBalancer":
+            continue
+        yield make_finding(
+            "SVC-LBPEND",
+            cluster,
+            "Service",
+            service,
+            f"The gateway's Service {name} has the type {service_type} instead of LoadBalancer, so it gets no address.",
+            "Set the type to LoadBalancer. If the gateway then gets another address, deploy again.",
+            command=kubectl(namespace, f"""patch service {name} -p '{{"spec":{{"type":"LoadBalancer"}}}}'"""),
         )
 
 

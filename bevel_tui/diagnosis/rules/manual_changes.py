@@ -1,57 +1,227 @@
-"""Rule CHANGED: objects that differ from their release. `link_causes` only reports them as the cause of another
-problem."""
+"""Rule CHANGED: objects that differ from their release, and policies that somebody added.
+
+A change is no problem by itself. While the ledger works, it is one line of information. It is only reported as a finding if it
+explains another one, and on a broken link it is the first suspect.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import Literal
 
 from bevel_tui.diagnosis.finding import Pending, advise_rollback, kubectl, make_finding
-from bevel_tui.diagnosis.object_fields import age, has_ended, list_mounted_objects
+from bevel_tui.diagnosis.object_fields import has_ended, list_mounted_objects, workload_of
 from bevel_tui.records.findings import Facts, Finding
-from bevel_tui.records.objects import get_name, get_namespace, get_spec, has_ready_condition
-from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot
+from bevel_tui.records.gateways.facts import ROUTE_KINDS
+from bevel_tui.records.kubernetes.changed_objects import (
+    ADDED,
+    CREATED,
+    DELETED,
+    WORKLOADS,
+    describe_field,
+    describe_fields,
+    name_object,
+)
+from bevel_tui.records.objects import (
+    Object,
+    get_labels,
+    get_name,
+    get_namespace,
+    get_spec,
+    has_ready_condition,
+    matches_selector,
+    parse_time,
+)
+from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot, NetworkFacts, Snapshot, object_key
+from bevel_tui.records.text.shell import quoted
 
 #: units for times, by their length in seconds
 _UNITS = ((86400, "days"), (3600, "hours"), (60, "minutes"))
+#: the kinds between a gateway and a node. Their annotations are settings
+_WAY_KINDS = frozenset({*ROUTE_KINDS, "Host", "TLSContext", "Listener", "Service", "IngressClass"})
+#: the kinds whose changes can stop a running program
+_PROGRAM_KINDS = frozenset({*WORKLOADS, "ConfigMap", "Secret", "Service"})
+#: what a gateway needs in order to read its routes
+_ACCESS_KINDS = frozenset({"ServiceAccount", "Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding"})
 
 
 def report_changed_objects(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report each changed object, with the command that restores it."""
     for change in snapshot.changed:
-        obj = snapshot.find(change.kind, change.namespace, change.name) or {}
-        if change.fields == ("replicas",) and get_spec(obj).get("replicas") == 0:
-            continue  # WL-ZERO reports it
-        remedy, command = advise_rollback(change.release, change.namespace, change.revision)
-        readers = _find_mounting_pods(snapshot, change.namespace, change.name) if change.kind == "ConfigMap" else []
-        pods = readers or _find_stuck_pods(snapshot, change)
-        if pods:
-            remedy += " Then restart the pods that read it." if readers else " Then delete its pods that are not ready."
-            command = f"({command}) && " + kubectl(change.namespace, f"delete pod {' '.join(pods)}")
-        by = f" with {change.by}" if change.by else ""
-        yield make_finding(
-            "CHANGED",
-            snapshot,
-            change.kind,
-            change.name,
-            f"{change.kind} {change.namespace}/{change.name} differs from release {change.release}: someone changed "
-            f"{_list_fields(change.fields)}{by}{_describe_age(snapshot, change.when)}.",
-            remedy,
-            where=change.namespace,
-            command=command,
-            facts=Facts(is_image_changed=any(".image" in path for path in change.fields)),
-            evidence=(
-                *(_describe_change(change, path) for path in change.fields[:8]),
-                f"{change.by or 'somebody'} {change.when}".strip(),
-            ),
-        )
+        if not _has_own_rule(snapshot, change):
+            yield _report_change(snapshot, change)
 
 
-def _describe_change(change: ChangedObject, path: str) -> str:
-    """A field with its old and new value. Snapshots of earlier versions only have the field."""
-    if path not in change.values:
-        return f"changed: {path}"
-    old, new = change.values[path]
-    return f"changed: {path} from {old or '(nothing)'} to {new or '(nothing)'}"
+def _has_own_rule(snapshot: ClusterSnapshot, change: ChangedObject) -> bool:
+    """Whether WL-ZERO or HELM-GONE reports the change."""
+    if change.fields == (DELETED,):
+        return snapshot.knows(change.kind)
+    obj = snapshot.find(change.kind, change.namespace, change.name) or {}
+    return change.fields == ("replicas",) and get_spec(obj).get("replicas") == 0
+
+
+def _report_change(snapshot: ClusterSnapshot, change: ChangedObject) -> Finding:
+    clause = describe_change(change, snapshot.now)
+    if change.fields == (CREATED,):
+        cause = f"{name_object(change)} belongs to no release: it was {clause}."
+        remedy = "Ask the policy's owner to allow the ledger's connections in it, or to delete it."
+    else:
+        cause = f"{name_object(change)} differs from release {change.release} ({clause})."
+        remedy = f"Undo the manual changes of release {change.release}" if _needs_helm(change) else "Undo the change"
+        remedy += ", and restart the pods that read it." if _find_readers(snapshot, change) else "."
+    return make_finding(
+        "CHANGED",
+        snapshot,
+        change.kind,
+        change.name,
+        cause,
+        remedy,
+        where=change.namespace or None,
+        command=build_repair_command(snapshot, change),
+        facts=Facts(is_image_changed=any(path.endswith(".image") for path in change.fields), change=clause),
+        evidence=(
+            *(f"changed: {describe_field(change, path)}" for path in change.fields[:8]),
+            f"{change.by or 'somebody'} {change.when}".strip(),
+        ),
+    )
+
+
+def build_repair_command(snapshot: ClusterSnapshot, change: ChangedObject) -> str:
+    """Return one shell line that undoes a change, with the placeholder CONTEXT. Another owner's policy is only shown."""
+    if not change.release:
+        return kubectl(change.namespace, f"describe {change.kind.lower()} {change.name}")
+    patched, rollback = [change], []
+    if _needs_helm(change):
+        namespace = _find_release_namespace(snapshot, change)
+        rollback = [advise_rollback(change.release, namespace, change.revision)[1]]
+        # Helm applies the whole release, and fails at any object with a changed port
+        siblings = (one for one in snapshot.changed if (one.namespace, one.release) == (namespace, change.release))
+        patched += [one for one in siblings if one is not change and _needs_helm(one)]
+    commands = [*(_build_patch_command(one) for one in patched if one.undo), *rollback]
+    if pods := _find_readers(snapshot, change) or _find_stuck_pods(snapshot, change):
+        commands.append(kubectl(change.namespace, f"delete pod {' '.join(pods)}"))
+    return " && ".join(f"({each})" if " || " in each and len(commands) > 1 else each for each in commands)
+
+
+def _needs_helm(change: ChangedObject) -> bool:
+    return not change.undo or not all(field.endswith(ADDED) for field in change.fields)
+
+
+def _build_patch_command(change: ChangedObject) -> str:
+    return kubectl(change.namespace, f"patch {change.kind.lower()} {change.name} --type=json -p {quoted(change.undo)}")
+
+
+def describe_change(change: ChangedObject, now: float) -> str:
+    """``type: LoadBalancer -> ClusterIP, with kubectl-patch, 5 minutes ago``."""
+    parts = (describe_fields(change), f"with {change.by}" if change.by else "", _describe_age(now, change.when))
+    return ", ".join(filter(None, parts))
+
+
+def summarize_changes(snapshot: Snapshot, network: NetworkFacts | None = None) -> str:
+    """Return the line of information about the changes of a network, or of all. It names the newest. Empty if there are none."""
+    changes = [
+        (cluster, change)
+        for cluster in snapshot.clusters
+        for change in cluster.changed
+        if network is None or _find_release_namespace(cluster, change) in network.namespaces.get(cluster.cluster, ())
+    ]
+    if not changes:
+        return ""
+    cluster, newest = max(changes, key=lambda pair: pair[1].when)
+    others = len(changes) - 1
+    more = f", and {others} more object{'s' if others > 1 else ''}" if others else ""
+    return f"{name_object(newest)} in {cluster.cluster} ({describe_change(newest, cluster.now)}){more}"
+
+
+def list_suspects(
+    snapshot: Snapshot, cluster: str, namespace: str, release: str, part: Literal["way", "node"]
+) -> list[str]:
+    """Return the ids of the findings about changes that can break a link, the newest change first.
+
+    ``node`` is the program of a release with its settings. ``way`` leads from the gateway to it.
+    """
+    observed = snapshot.cluster(cluster)
+    if observed is None or not observed.changed:
+        return []
+    pods = _list_release_pods(snapshot, observed, namespace, release)
+    changes = [change for change in observed.changed if _selects_any(observed, change, pods)]
+    if part == "node":
+        changes += _list_program_changes(observed, namespace, release, pods)
+    else:
+        changes += _list_way_changes(snapshot, observed, namespace, release)
+    suspects = [change for change in changes if _is_significant(change) and not _has_own_rule(observed, change)]
+    suspects.sort(key=lambda change: change.when, reverse=True)
+    return list(dict.fromkeys(_report_change(observed, change).id for change in suspects))
+
+
+def _list_program_changes(
+    cluster: ClusterSnapshot, namespace: str, release: str, pods: list[Object]
+) -> Iterator[ChangedObject]:
+    mounted = {pair for pod in pods for pair in list_read_objects(pod)}
+    for change in cluster.changed:
+        is_read = change.release == release or (change.kind, change.name) in mounted
+        if change.namespace == namespace and change.kind in _PROGRAM_KINDS and is_read:
+            yield change
+
+
+def _list_way_changes(
+    snapshot: Snapshot, cluster: ClusterSnapshot, namespace: str, release: str
+) -> Iterator[ChangedObject]:
+    """The changes of a node's routes, which may have a release of their own that is named after it, and of its gateway."""
+    gateways = {
+        endpoint.gateway.partition("/")[0]
+        for network in snapshot.networks
+        for endpoint in network.endpoints
+        if (endpoint.cluster, endpoint.service_namespace) == (cluster.cluster, namespace) and endpoint.gateway
+    }
+    gateway_pods = [pod for pod in cluster.of("Pod") if get_namespace(pod) in gateways]
+    for change in cluster.changed:
+        if _find_release_namespace(cluster, change) in gateways:
+            if change.kind in _WAY_KINDS | _PROGRAM_KINDS | _ACCESS_KINDS or _selects_any(
+                cluster, change, gateway_pods
+            ):
+                yield change
+        elif change.namespace == namespace and change.kind in _WAY_KINDS:
+            is_route_of_node = change.kind != "Service" and change.release.rpartition("-")[0] == release
+            if change.release == release or is_route_of_node:
+                yield change
+
+
+def _is_significant(change: ChangedObject) -> bool:
+    """Whether more has changed than the labels and notes of an object."""
+    harmless = ("labels.",) if change.kind in _WAY_KINDS else ("labels.", "annotations.")
+    return not all(field.startswith(harmless) for field in change.fields)
+
+
+def _selects_any(cluster: ClusterSnapshot, change: ChangedObject, pods: list[Object]) -> bool:
+    """Whether the change is one of a network policy for any of these pods."""
+    policy = cluster.find(change.kind, change.namespace, change.name) if change.kind == "NetworkPolicy" else None
+    if policy is None:
+        return False
+    selector = get_spec(policy).get("podSelector") or {}
+    return any(get_namespace(pod) == change.namespace and matches_selector(selector, get_labels(pod)) for pod in pods)
+
+
+def _list_release_pods(snapshot: Snapshot, cluster: ClusterSnapshot, namespace: str, release: str) -> list[Object]:
+    rendered = {
+        key
+        for network in snapshot.networks
+        for step in network.steps
+        if (step.cluster, step.namespace, step.release) == (cluster.cluster, namespace, release)
+        for key in step.renders
+    }
+    pods = []
+    for pod in cluster.of("Pod"):
+        if get_namespace(pod) == namespace:
+            kind, name = workload_of(cluster, pod, "Pod")
+            if kind != "Job" and object_key(kind, namespace, name) in rendered:
+                pods.append(pod)
+    return pods
+
+
+def _find_release_namespace(snapshot: ClusterSnapshot, change: ChangedObject) -> str:
+    """An object of the whole cluster has no namespace, but its release has."""
+    return change.namespace or next((one.namespace for one in snapshot.releases if one.name == change.release), "")
 
 
 def _find_stuck_pods(snapshot: ClusterSnapshot, change: ChangedObject) -> list[str]:
@@ -66,25 +236,32 @@ def _find_stuck_pods(snapshot: ClusterSnapshot, change: ChangedObject) -> list[s
     ]
 
 
-def _find_mounting_pods(snapshot: ClusterSnapshot, map_namespace: str, map_name: str) -> list[str]:
-    """The pods that mount a ConfigMap. They need a restart, because most programs read it only when they start."""
+def _find_readers(snapshot: ClusterSnapshot, change: ChangedObject) -> list[str]:
+    """The pods that read a ConfigMap or a Secret. They need a restart, because most programs read it only when they start."""
     return [
         get_name(pod)
         for pod in snapshot.of("Pod")
-        if get_namespace(pod) == map_namespace
+        if get_namespace(pod) == change.namespace
         and not has_ended(pod)
-        and ("ConfigMap", map_name) in list_mounted_objects(pod)
+        and (change.kind, change.name) in list_read_objects(pod)
     ]
 
 
-def _list_fields(fields: tuple[str, ...]) -> str:
-    field_names = [field.removeprefix("data.") for field in fields]
-    return ", ".join(field_names[:3]) + (" and more" if len(field_names) > 3 else "")
+def list_read_objects(pod: Object) -> Iterator[tuple[str, str]]:
+    """Yield (kind, name) of what a pod mounts, or takes all variables from."""
+    yield from list_mounted_objects(pod)
+    for container in get_spec(pod).get("containers") or ():
+        for source in container.get("envFrom") or ():
+            for field, kind in (("configMapRef", "ConfigMap"), ("secretRef", "Secret")):
+                if field in source:
+                    yield kind, str(source[field].get("name"))
 
 
-def _describe_age(snapshot: ClusterSnapshot, when: str) -> str:
-    old = age(snapshot, when)
+def _describe_age(now: float, when: str) -> str:
+    then = parse_time(when)
+    if then is None:
+        return ""
     for size, unit in _UNITS:
-        if old >= 2 * size:
-            return f" {old / size:.0f} {unit} ago"
-    return " a moment ago" if when else ""
+        if now - then >= 2 * size:
+            return f"{(now - then) / size:.0f} {unit} ago"
+    return "a moment ago"

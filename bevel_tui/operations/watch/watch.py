@@ -10,11 +10,12 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import time
-from collections.abc import AsyncGenerator, Callable, Mapping
+from collections.abc import AsyncGenerator, Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from itertools import chain
 from typing import Any
 
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.guarded_client import GuardedClient
 from bevel_tui.clusters.local_networks import find_by_context
@@ -28,6 +29,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import organizations_in, seen_by
 from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.network.save import dump
+from bevel_tui.operations.watch.changed_objects import ClusterComparison
 from bevel_tui.operations.watch.check_answers import CheckAnswers
 from bevel_tui.operations.watch.cluster_matching import ContextChoice, match_clusters, snapshot_names
 from bevel_tui.operations.watch.last_run import read_last_failure
@@ -48,6 +50,8 @@ TICK = 1.0
 AGED = 3.0
 #: seconds after which the first snapshot is taken without slow clusters
 PATIENCE = 4.0
+#: seconds for a comparison of all clusters with their releases
+_COMPARISON = 30.0
 
 
 async def connect(context: str, kubeconfig: str | None) -> KubeClient:
@@ -102,6 +106,7 @@ class Watching:
         self._founding: dict[str, dict[str, str]] = {}
         self._tasks: dict[ContextChoice, asyncio.Task[None]] = {}
         self._changed = asyncio.Event()
+        self._comparisons: dict[ContextChoice, ClusterComparison] = {}
         self._probers: list[asyncio.Task[None]] = []
 
     async def __aenter__(self) -> Watching:
@@ -119,6 +124,8 @@ class Watching:
         if not self._named:
             for hidden in merged.hidden:  # another file of $KUBECONFIG has the same names, as those of k3s do
                 self._add_feed(hidden.name, str(hidden.file))
+        if not self._is_single:
+            self._probers.append(asyncio.create_task(self._compare_for_ever()))
         if self.wanted.probe is not None:
             from bevel_tui.operations.watch.checks import ask_nodes_for_ever, probe_for_ever
 
@@ -237,25 +244,38 @@ class Watching:
 
     async def investigate(self, within: float) -> None:
         """Read more about the problems of the clusters, for at most `within` seconds: the programs that should have acted, the
-        logs of components that do not answer, and manual changes of releases."""
+        logs of components that do not answer, and manual changes, also outside the namespaces of networks."""
         from bevel_tui.diagnosis.suspects import Suspects, find_suspects
 
-        snapshot = self.now()
-        suspects = find_suspects(snapshot)
-        # during a deployment, changes may come from it
-        is_comparable = not any(at_work(snapshot, network.name) for network in snapshot.networks)
-        has_changes = any(feed.changes or feed.manual_images for feed in self.feeds.values())
+        suspects = find_suspects(self.now())
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(within), asyncio.TaskGroup() as group:
                 for feed in self._list_shown_feeds():
                     feed_suspects = suspects.get(feed.name, Suspects())
                     group.create_task(feed.investigate(feed_suspects))
-                    if is_comparable and (suspects or has_changes):
-                        group.create_task(feed.compare(feed_suspects.namespaces))
+                    group.create_task(self._compare_cluster(feed, feed_suspects.namespaces))
 
     async def compare(self, within: float) -> None:
-        """Search for manual changes in releases with problems, for at most `within` seconds. `investigate` reads more."""
-        await self.investigate(within)
+        """Search for manual changes in the namespaces of the networks, for at most `within` seconds."""
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(within):
+                await asyncio.gather(*map(self._compare_cluster, self._list_shown_feeds()))
+
+    async def _compare_for_ever(self) -> None:
+        while True:
+            await self.settled(PATIENCE)
+            await asyncio.sleep(TICK)  # the first frame comes first
+            await self.compare(_COMPARISON)
+
+    async def _compare_cluster(self, feed: ClusterFeed, further_namespaces: Iterable[str] = ()) -> None:
+        snapshot = self.now()
+        cluster = snapshot.cluster(feed.name)
+        # during a run, changes may come from it
+        if feed.client is None or cluster is None or any(at_work(snapshot, each.name) for each in snapshot.networks):
+            return
+        access = ConnectedCluster(feed.name, feed.context, None, feed.client)
+        comparison = self._comparisons.setdefault(feed.way, ClusterComparison())
+        feed.show_changes(await comparison.update(access, cluster, {*cluster.namespaces, *further_namespaces}))
 
     async def object(self, cluster: str, kind: str, namespace: str | None, name: str) -> dict[str, Any] | None:
         """Return the complete current object, without the values of a Secret; None if it does not exist.
@@ -538,9 +558,10 @@ async def take_snapshot(
         running = watching.running_networks()
         # a stopped network whose data is gone only matters to somebody who names it
         judged = watching.networks() if wanted.networks else running
-        verdicts, are_well = await asyncio.gather(
+        verdicts, are_well, _ = await asyncio.gather(
             asyncio.gather(*(read_verdict(watching, network, within) for network in judged)),
             asyncio.gather(*(examine_once(watching, network) for network in running if probe)),
+            watching.compare(within),
         )
         if not all(are_well):  # the cause may be a change since the objects were listed
             await watching.read_again(5.0)

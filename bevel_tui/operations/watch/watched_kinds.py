@@ -213,7 +213,7 @@ def _reduce_pod(obj: MutableObject, _: Mapping[str, str]) -> None:
                 environment += [e for e in container.get("env") or () if "secretKeyRef" in (e.get("valueFrom") or {})]
             # only a container with a problem needs its mounts, which tell who provides a missing file
             mounts = container.get("volumeMounts") if container.get("name") in unready_containers else None
-            _keep_fields(container, ("name", "image", "resources", "ports"))
+            _keep_fields(container, ("name", "image", "resources", "ports", "envFrom"))
             if environment:
                 container["env"] = environment
             if mounts:

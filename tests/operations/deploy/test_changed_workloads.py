@@ -1,4 +1,4 @@
-"""Which manual changes of a release's workloads count."""
+"""Which images are newer, and which missing objects damage a release."""
 
 from __future__ import annotations
 
@@ -10,45 +10,10 @@ from typing import Any
 import pytest
 
 from bevel_tui.operations.deploy.install.changed_workloads import is_newer
-from bevel_tui.plan.decide.steps.manual_changes import foreign_managers, other_programs
 from bevel_tui.plan.decide.steps.step_actions import inspect_objects
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
 from tests.operations.deploy.views import apply_rule
-
-REPLICAS = {"f:spec": {"f:replicas": {}}}
-TEMPLATE = {"f:spec": {"f:template": {"f:spec": {"f:containers": {}}}}}
-HELM = {
-    "manager": "helm",
-    "fieldsV1": {"f:metadata": {"f:annotations": {"f:meta.helm.sh/release-name": {}}}, **TEMPLATE},
-}
-
-
-def workload(image: str, *managers: dict[str, Any]) -> dict[str, Any]:
-    spec = {"template": {"spec": {"containers": [{"name": "besu", "image": image, "env": []}]}}}
-    return {"metadata": {"name": "node", "managedFields": [HELM, *managers]}, "spec": spec}
-
-
-@pytest.mark.parametrize(
-    ("entry", "counts"),
-    [
-        ({"manager": "kubectl", "subresource": "scale", "fieldsV1": REPLICAS}, True),
-        ({"manager": "kubectl-set", "fieldsV1": TEMPLATE}, True),
-        ({"manager": "kube-controller-manager", "subresource": "scale", "fieldsV1": REPLICAS}, False),
-        ({"manager": "kubectl", "fieldsV1": {"f:metadata": {"f:labels": {}}}}, False),
-        ({"manager": "helm", "operation": "Update", "fieldsV1": TEMPLATE}, False),
-    ],
-)
-def test_only_people_who_set_pods_are_foreign_managers(entry: dict[str, Any], counts: bool) -> None:
-    assert bool(foreign_managers(workload("besu:1", entry))) == counts
-
-
-def test_image_of_a_webhook_is_no_manual_change() -> None:
-    wanted, by_hand = workload("besu:1.0"), {"manager": "kubectl-set", "fieldsV1": TEMPLATE}
-    assert list(other_programs(wanted, workload("mirror/besu:1.0"))) == []
-    assert list(other_programs(wanted, workload("besu:1.0", by_hand))) == []
-    (change,) = other_programs(wanted, workload("besu:9.9", by_hand))
-    assert change == "has a different image in container besu: besu:9.9 instead of besu:1.0"
 
 
 @pytest.mark.parametrize(

@@ -1,36 +1,218 @@
-"""Which changes of an installed object count."""
+"""Which changes of a deployed object count, how they are shown, and how they are undone. An API server keeps the managers."""
 
-from __future__ import annotations
+import base64
+import gzip
+import json
+from copy import deepcopy
 
-from typing import Any
+import pytest
+import yaml
 
-from bevel_tui.operations.watch.changed_objects import compare_objects, find_additions, has_manual_image
+from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.operations.deploy.install.changed_workloads import take_back, take_back_revision
+from bevel_tui.plan.decide.steps.manual_changes import list_namespace_changes
+from bevel_tui.records.masking.redaction import MASK
+from bevel_tui.records.objects import ref_of
+from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal
+from tests.operations.deploy.views import apply_rule
+
+MANIFEST = """
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: node}
+spec:
+  replicas: 1
+  serviceName: node
+  selector: {matchLabels: {app: node}}
+  template:
+    metadata: {labels: {app: node}}
+    spec:
+      hostNetwork: false
+      containers:
+        - name: node
+          image: node:1
+          args: [--password, first-one]
+          env: [{name: ID, value: "assets:1"}, {name: DB_PW, value: first-one}, {name: EMPTY, value: ""}]
+          resources: {limits: {cpu: 1000m, memory: 1Gi}}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: node}
+spec: {type: LoadBalancer, selector: {app: node}, ports: [{name: grpc, port: 7051}]}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: node}
+data: {node.toml: "size=1\\nport=1\\n"}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: besu-peers}
+data: {static-nodes.json: "[]"}
+---
+apiVersion: v1
+kind: Secret
+metadata: {name: node}
+stringData: {word: first-one}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: node}
+spec: {podSelector: {}, ingress: [{ports: [{port: 7051}]}]}
+"""
+OBJECTS = list(yaml.safe_load_all(MANIFEST))
+CONTAINER = "/spec/template/spec/containers/0"
+IN_NODE = "template.spec.containers[node]"
 
 
-def _edited(fields: dict[str, Any], manager: str = "kubectl-edit") -> dict[str, Any]:
-    return {"managedFields": [{"manager": manager, "fieldsV1": fields}]}
+class Release:
+    """A release in namespace `default`. Helm 4 applies its objects, and Helm 3 creates them."""
+
+    def __init__(self, client, server=None):
+        self.client, self.server = client, server
+
+    @staticmethod
+    def mark(obj):
+        metadata = {**obj["metadata"], "namespace": "default", "annotations": {"meta.helm.sh/release-name": "node"}}
+        return {**deepcopy(obj), "metadata": metadata}
+
+    async def install(self, helm):
+        self.client.manager = "helm"
+        for obj in map(self.mark, OBJECTS):
+            await (self.client.apply(obj) if helm == 4 else self.client.create(obj))
+        record = json.dumps({"name": "node", "version": 1, "manifest": MANIFEST}).encode()
+        labels = {"owner": "helm", "name": "node", "status": "deployed", "version": "1", "modifiedAt": "1000"}
+        metadata = {"name": "sh.helm.release.v1.node.v1", "namespace": "default"}
+        await self.client.create(
+            {
+                "apiVersion": "v1",
+                "kind": "Secret",
+                "metadata": {**metadata, "labels": {**labels, "bevel-tui.dev/digest": "1"}},
+                "data": {"release": base64.b64encode(base64.b64encode(gzip.compress(record))).decode()},
+            }
+        )
+        self.client.manager = "bevel-tui"
+
+    async def apply_again(self):
+        for obj in map(self.mark, OBJECTS):
+            await self.client.apply(obj, manager="helm")
+
+    def find(self, kind, name="node"):
+        return ref_of(self.mark(next(obj for obj in OBJECTS if (obj["kind"], obj["metadata"]["name"]) == (kind, name))))
+
+    async def edit(self, kind, operation, path, value=None, *, by="kubectl-edit", name="node"):
+        self.client.manager = by
+        await self.client.patch(self.find(kind, name), [{"op": operation, "path": path, "value": value}], kind="json")
+        self.client.manager = "bevel-tui"
+
+    async def compare(self):
+        return await apply_rule(self.client, lambda cluster: list_namespace_changes(cluster, "default"))
 
 
-def test_data_that_people_added_counts() -> None:
-    wanted = {"data": {"a": "1"}}
-    fields = {"f:data": {"f:a": {}, "f:b": {}}}
-    live = {"data": {"a": "1", "b": "2"}, "metadata": _edited(fields)}
-    assert list(compare_objects("ConfigMap", wanted, live)) == []
-    assert list(find_additions("ConfigMap", wanted, live)) == ["b (added)"]
-    assert list(find_additions("ConfigMap", wanted, {**live, "metadata": _edited(fields, "kubectl-create")})) == []
+@pytest.fixture
+async def release(tmp_path):
+    async with SimulatedCluster("east") as server:
+        kubeconfig = str(write_kubeconfig([server], tmp_path / "kubeconfig"))
+        async with await KubeClient.connect("east", kubeconfig) as client:
+            yield Release(client, server)
 
 
-def test_an_added_environment_variable_counts() -> None:
-    container = {"name": "peer", "env": [{"name": "A", "value": "1"}]}
-    wanted = {"spec": {"template": {"spec": {"containers": [container]}}}}
-    variables = {'k:{"name":"A"}': {".": {}, "f:value": {}}, 'k:{"name":"B"}': {".": {}, "f:name": {}, "f:value": {}}}
-    fields = {"f:spec": {"f:template": {"f:spec": {"f:containers": {'k:{"name":"peer"}': {"f:env": variables}}}}}}
-    assert list(find_additions("StatefulSet", wanted, {"metadata": _edited(fields, "kubectl-set")})) == [
-        "template.spec.containers.peer.env.B (added)"
-    ]
+EDITS = [
+    (("StatefulSet", "replace", f"{CONTAINER}/env/0/value", "assets:2"), f"{IN_NODE}.env[ID].value", "assets:1", "assets:2"),
+    (("StatefulSet", "add", f"{CONTAINER}/env/0", {"name": "NEW", "value": "1"}), f"{IN_NODE}.env[NEW] (added)", "", "1"),
+    (("StatefulSet", "remove", f"{CONTAINER}/env/0"), f"{IN_NODE}.env[ID] (removed)", "assets:1", ""),
+    (("StatefulSet", "replace", f"{CONTAINER}/resources/limits/memory", "1Mi"), f"{IN_NODE}.resources.limits.memory", "1Gi", "1Mi"),
+    (("StatefulSet", "replace", f"{CONTAINER}/env/1/value", "other-one"), f"{IN_NODE}.env[DB_PW].value", MASK, MASK),
+    (("StatefulSet", "replace", f"{CONTAINER}/args/1", "other-one"), f"{IN_NODE}.args", MASK, MASK),
+    (("StatefulSet", "replace", "/spec/replicas", 2), "replicas", "1", "2"),
+    (("Service", "replace", "/spec/type", "ClusterIP"), "type", "LoadBalancer", "ClusterIP"),
+    (("Service", "replace", "/spec/ports/0/port", 7052), "ports", "7051", "7052"),
+    (("Service", "add", "/spec/selector/track", "new"), "selector.track (added)", "", "new"),
+    (("ConfigMap", "replace", "/data/node.toml", "size=1\nport=2\n"), "data.node.toml", "port=1", "port=2"),
+    (("ConfigMap", "add", "/data/TIMEOUT", "60"), "data.TIMEOUT (added)", "", "60"),
+    (("Secret", "replace", "/data/word", "b3RoZXItb25l"), "data.word", MASK, MASK),
+    (("NetworkPolicy", "replace", "/spec/ingress/0/ports/0/port", 80), "ingress[0].ports", "7051", "80"),
+]  # fmt: skip
 
 
-def test_an_image_set_by_hand_is_known_from_the_watch() -> None:
-    fields = {"f:spec": {"f:template": {"f:spec": {"f:containers": {'k:{"name":"node"}': {"f:image": {}}}}}}}
-    managers = {"kubectl-set": True, "helm": False, "kubectl-rollout": False}
-    assert {manager: has_manual_image({"metadata": _edited(fields, manager)}) for manager in managers} == managers
+@pytest.mark.parametrize("helm", [3, 4])
+@pytest.mark.parametrize(("edit", "field", "old", "new"), EDITS, ids=[each[1] for each in EDITS])
+async def test_a_change_has_both_values_unless_they_are_secret(release, helm, edit, field, old, new):
+    await release.install(helm)
+    await release.edit(*edit)
+    (change,) = await release.compare()
+    assert (change.kind, change.release, dict(change.values)) == (edit[0], "node", {field: (old, new)})
+    assert (change.by, bool(change.when)) == (("", False) if edit[1] == "remove" else ("kubectl-edit", True))
+    assert "-one" not in repr(change)
+
+
+@pytest.mark.parametrize("helm", [3, 4])
+async def test_defaults_controllers_and_scripts_are_no_changes(release, helm):
+    await release.install(helm)
+    await release.edit("StatefulSet", "replace", "/spec/replicas", 3, by="k3s")
+    restart = {"kubectl.kubernetes.io/restartedAt": "now"}
+    await release.edit("StatefulSet", "add", "/spec/template/metadata/annotations", restart, by="kubectl-rollout")
+    await release.edit("Service", "add", "/metadata/annotations/pool", "first", by="metallb")
+    await release.edit("ConfigMap", "replace", "/data/node.toml", "renewed", by="bevel-tui")
+    await release.edit(
+        "ConfigMap", "replace", "/data/static-nodes.json", "[1]", by="kubectl-replace", name="besu-peers"
+    )
+    for port in (80, 7051):
+        await release.edit("NetworkPolicy", "replace", "/spec/ingress/0/ports/0/port", port)
+    assert await release.compare() == ()
+
+
+@pytest.mark.parametrize("helm", [3, 4])
+async def test_what_a_webhook_rewrites_is_no_change(release, helm):
+    def use_mirror(kind, obj):
+        if kind.kind == "StatefulSet":
+            obj["spec"]["template"]["spec"]["containers"][0]["image"] = "mirror/node:1"
+
+    release.server.api.plugins.append(use_mirror)
+    await release.install(helm)
+    await release.edit("StatefulSet", "replace", "/spec/replicas", 0)
+    assert [change.fields for change in await release.compare()] == [("replicas",)]
+
+
+async def test_a_forbidden_kind_is_not_compared(release):
+    def forbid_config_maps(request):
+        if request.path.endswith("/configmaps"):
+            raise ApiRefusal(403, "forbidden", reason="Forbidden")
+
+    await release.install(4)
+    await release.edit("ConfigMap", "add", "/data/TIMEOUT", "60")
+    await release.client.delete(release.find("Service"))
+    release.server.faults.append(forbid_config_maps)
+    assert [(change.kind, change.fields) for change in await release.compare()] == [("Service", ("(deleted)",))]
+
+
+async def test_a_later_policy_of_somebody_else_is_a_change(release):
+    await release.install(4)
+    metadata = {"name": "deny", "namespace": "default"}
+    policy = {**OBJECTS[-1], "metadata": metadata, "spec": {"podSelector": {}}}
+    await release.client.apply(policy, manager="kubectl")
+    (change,) = await release.compare()
+    assert (change.name, change.release, change.by) == ("deny", "", "kubectl")
+
+
+async def test_a_put_back_undoes_every_change(release):
+    await release.install(4)
+    for edit, *_ in reversed(EDITS):
+        await release.edit(*edit)
+    await take_back_revision(release.client, "default", OBJECTS, is_put_back=True)
+    await release.apply_again()
+    assert await release.compare() == ()
+
+
+async def test_an_upgrade_overwrites_deployed_fields_and_keeps_additions(release):
+    async def render():
+        return OBJECTS
+
+    await release.install(4)
+    await release.edit("Service", "replace", "/spec/ports/0/port", 7052)
+    await release.edit("ConfigMap", "replace", "/data/node.toml", "other")
+    await release.edit("ConfigMap", "add", "/data/TIMEOUT", "60")
+    await take_back(release.client, "default", OBJECTS, render)
+    await release.apply_again()
+    assert [change.fields for change in await release.compare()] == [("data.TIMEOUT (added)",)]

@@ -1,25 +1,29 @@
-"""Take manually changed workloads back, so that Helm can apply their release again."""
+"""Take manually changed objects back, so that Helm can apply their release again."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Sequence
+from typing import NamedTuple
 
+from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.kube.transport import FIELD_MANAGER
 from bevel_tui.diagnosis.object_fields import containers, selects
-from bevel_tui.plan.decide.steps.manual_changes import (
-    KINDS,
-    find_object,
-    foreign_managers,
-    pair_containers,
-    workloads_of,
-)
+from bevel_tui.plan.decide.steps.manual_changes import KINDS, find_object, locate_object
 from bevel_tui.platforms.common.pod_policy import qualify_image
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.objects import Object, get_labels, get_spec
-from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.records.kubernetes.changed_objects import list_undo_operations
+from bevel_tui.records.kubernetes.comparison import (
+    RENEWED_KINDS,
+    compare_object,
+    is_compared,
+    list_editors,
+    omit_deployed_fields,
+)
+from bevel_tui.records.objects import MutableObject, Object, get_labels, get_match_labels, get_pod_spec
+from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.text.shell import kubectl
 
 #: attempts to replace an object that others change at the same time
@@ -27,73 +31,106 @@ _ATTEMPTS = 10
 _VERSION = re.compile(r"^(?P<repository>.+):v?(?P<version>\d+(?:\.\d+)+)[^/]*$")
 
 
-async def take_back(client: ClusterClient, step: ReleaseStep, wanted: Iterable[Object]) -> tuple[str, ...]:
-    """Prepare manually changed workloads for Helm's next apply, which would have a conflict with their other managers.
+class _Pair(NamedTuple):
+    ref: ObjectRef
+    deployed: Object
+    live: Object
 
-    `wanted` are the objects that Helm will apply. Returns a sentence for each changed workload. Raises
+
+async def take_back(
+    client: ClusterClient,
+    namespace: str,
+    installed: Iterable[Object],
+    render: Callable[[], Awaitable[Sequence[Object]]],
+) -> list[str]:
+    """Prepare manually changed objects for an upgrade, which would have a conflict with their other managers.
+
+    `render` returns the objects that Helm will apply. Returns a sentence for each changed object. Raises
     BevelError(STEP_FAILED) if an older version would replace a newer one, which may have converted the node's data, and
     ApiError.
     """
-    return await _take_back(client, workloads_of(step), tuple(wanted), by_hand=True)
-
-
-async def take_back_revision(client: ClusterClient, namespace: str, wanted: Iterable[Object]) -> None:
-    """Do the same before Helm applies the objects of an earlier revision. Its versions may all be older."""
-    objects = tuple(wanted)
-    refs = tuple(
-        ObjectRef(str(obj["apiVersion"]), str(obj["kind"]), str(obj["metadata"]["name"]), namespace)
-        for obj in objects
-        if obj.get("kind") in KINDS and obj["metadata"].get("namespace") in (None, namespace)
-    )
-    await _take_back(client, refs, objects, by_hand=False)
-
-
-async def _take_back(
-    client: ClusterClient, refs: Iterable[ObjectRef], objects: Sequence[Object], *, by_hand: bool
-) -> tuple[str, ...]:
-    """`by_hand`: only versions that somebody set by hand are compared with the planned ones."""
-    notices, prepared = [], []
-    for ref in refs:
-        live, planned = await client.get(ref), find_object(ref, objects)
-        entries = foreign_managers(live) if live is not None else ()
-        if live is not None and planned is not None and (entries or not by_hand):
-            await _refuse_older(client, ref, planned, live, by_hand=by_hand)
-        if not entries:
-            continue
-        prepared.append(ref)
-        other_managers = sorted({str(entry.get("manager")) for entry in entries} - {FIELD_MANAGER})
-        if other_managers:
+    edited = [each for each in await _read_live_objects(client, namespace, installed) if _list_rivals(each.live)]
+    manifest = await render() if edited else ()
+    planned = [each._replace(deployed=obj) for each in edited if (obj := find_object(each.ref, manifest)) is not None]
+    for each in planned:
+        await _refuse_older(client, *each, by_hand=True)
+    notices = []
+    for ref, deployed, _ in planned:
+        if managers := await _release_fields(client, ref, deployed, with_additions=False):
             notices.append(
-                f"{ref.kind} {ref.name} was changed with {', '.join(other_managers)}. bevel-tui is reapplying its release."
+                f"{ref.kind} {ref.name} was changed with {', '.join(managers)}. bevel-tui is reapplying its release."
             )
-    for ref in prepared:
-        await _remove_foreign_managers(client, ref)
-    return tuple(notices)
+    return notices
 
 
-async def _remove_foreign_managers(client: ClusterClient, ref: ObjectRef) -> None:
-    """Remove the foreign managers of a workload. Its controller may change it at the same time."""
-    for attempt in range(_ATTEMPTS):
+async def take_back_revision(
+    client: ClusterClient, namespace: str, wanted: Iterable[Object], *, is_put_back: bool = False
+) -> None:
+    """Do the same before Helm applies a stored revision, whose versions may all be older.
+
+    A put-back also removes the fields that people added.
+    """
+    pairs = await _read_live_objects(client, namespace, wanted)
+    for each in pairs:
+        await _refuse_older(client, *each, by_hand=False)
+    for ref, deployed, _ in pairs:
+        await _release_fields(client, ref, deployed, with_additions=is_put_back)
+
+
+async def _read_live_objects(client: ClusterClient, namespace: str, manifest: Iterable[Object]) -> list[_Pair]:
+    compared = [(locate_object(obj, namespace), obj) for obj in manifest if is_compared(obj)]
+    live_objects = await gather_all(client.get(ref) for ref, _ in compared)
+    return [_Pair(ref, obj, live) for (ref, obj), live in zip(compared, live_objects, strict=True) if live is not None]
+
+
+def _list_rivals(live: Object) -> list[Object]:
+    """The managers whose fields Helm may overwrite. What bevel-tui has renewed or expanded must stay."""
+    is_own_kept = live["kind"] in RENEWED_KINDS
+    return [entry for entry in list_editors(live) if not (is_own_kept and entry["manager"] == FIELD_MANAGER)]
+
+
+async def _release_fields(
+    client: ClusterClient, ref: ObjectRef, deployed: Object, *, with_additions: bool
+) -> list[str]:
+    """Take the fields of a manifest from their other managers, and return these. A controller may write at the same time."""
+    for attempts_left in reversed(range(_ATTEMPTS)):
         live = await client.get(ref)
-        entries = foreign_managers(live) if live is not None else ()
-        if live is None or not entries:
-            return
-        live["metadata"]["managedFields"] = [
-            entry for entry in live["metadata"]["managedFields"] if entry not in entries
-        ]
+        if live is None:
+            break
         try:
-            await client.replace(live)
-            return
+            changes = [change for change in compare_object(deployed, live) if with_additions or change.old is not None]
+            if undo := list_undo_operations(changes):
+                live = await client.patch(ref, undo, kind="json")
+            return await _drop_claims(client, live, deployed)
         except ApiError as error:
-            if error.status != 409 or attempt == _ATTEMPTS - 1:
+            if error.status != 409 or not attempts_left:
                 raise
+    return []
+
+
+async def _drop_claims(client: ClusterClient, live: MutableObject, deployed: Object) -> list[str]:
+    """Added fields keep their manager, so that later comparisons still find them."""
+    managers = set()
+    entries = live["metadata"].get("managedFields") or []
+    rivals = _list_rivals(live)
+    for entry in (entry for entry in entries if entry in rivals):
+        fields = omit_deployed_fields(entry.get("fieldsV1") or {}, deployed)
+        if fields != entry.get("fieldsV1"):
+            entry["fieldsV1"] = fields
+            managers.add(entry["manager"])
+    if managers:
+        # an empty list would leave the managers as they are
+        live["metadata"]["managedFields"] = [entry for entry in entries if entry.get("fieldsV1")] or [{}]
+        await client.replace(live)
+    return sorted(managers - {FIELD_MANAGER})
 
 
 async def _refuse_older(
     client: ClusterClient, ref: ObjectRef, planned_workload: Object, live: Object, *, by_hand: bool
 ) -> None:
-    for planned, current in pair_containers(planned_workload, live):
-        live_image, planned_image = str((current or {}).get("image")), str(planned.get("image"))
+    live_images = {container.get("name"): container.get("image") for container in _list_containers(live)}
+    for planned in _list_containers(planned_workload):
+        live_image, planned_image = str(live_images.get(planned.get("name"))), str(planned.get("image"))
         if not is_newer(live_image, planned_image) or not await _has_run(client, ref, live, live_image):
             continue
         reason = "The newer version may have converted the node's data to a format that the older version cannot read."
@@ -114,9 +151,14 @@ async def _refuse_older(
         )
 
 
+def _list_containers(obj: Object) -> list[Object]:
+    pod = get_pod_spec(obj) if obj["kind"] in KINDS else {}
+    return [*(pod.get("initContainers") or ()), *(pod.get("containers") or ())]
+
+
 async def _has_run(client: ClusterClient, ref: ObjectRef, live: Object, image: str) -> bool:
     """Whether a pod of the workload has started a container with this image. The kubelet reports imageID only then."""
-    selector_labels = (get_spec(live).get("selector") or {}).get("matchLabels") or {}
+    selector_labels = get_match_labels(live)
     return any(
         entry.get("imageID") and str(entry.get("image")).endswith(image)
         for pod in await client.list("v1", "Pod", ref.namespace)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -16,7 +16,7 @@ from bevel_tui.plan.decide.repair_table import Repair, to_forget
 from bevel_tui.plan.running.release_records import objects
 from bevel_tui.plan.running.running import apply_to_each
 from bevel_tui.records.events import Notice
-from bevel_tui.records.objects import get_status
+from bevel_tui.records.objects import Object, get_status
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
@@ -37,11 +37,16 @@ async def remove_obstacles(
     existing = await ctx.evaluate(lambda now: apply_to_each(partial(now.running.get, step.cluster), refs))
     jobs = [obj for ref, obj in zip(refs, existing, strict=True) if obj is not None and ref.kind == "Job"]
     stateful_sets = [ref.name for ref, obj in zip(refs, existing, strict=True) if obj is not None and ref.kind != "Job"]
-    old_objects: Iterable[Mapping[str, Any]] = ()
-    new_objects: Iterable[Mapping[str, Any]] = ()
-    if records and (stateful_sets or not all(_has_failed(job) for job in jobs)):
+    old_objects: Sequence[Object] = ()
+    new_objects: Sequence[Object] = ()
+
+    async def render() -> Sequence[Object]:
+        return new_objects or objects(await ctx.tools.driver.render(operation))
+
+    if records:
         old_objects = await installed_objects(client, str(step.namespace), _running_revision(records).secret)
-        new_objects = objects(await ctx.tools.driver.render(operation))
+    if records and (stateful_sets or not all(_has_failed(job) for job in jobs)):
+        new_objects = await render()
     if repair.verb == "upgrade":
         immutable_fields.refuse_immutable_changes(step, operation.context, stateful_sets, old_objects, new_objects)
     obsolete_jobs = immutable_fields.jobs_to_delete(
@@ -53,7 +58,7 @@ async def remove_obstacles(
         await client.delete(ObjectRef("batch/v1", "Job", name, step.namespace))
     await aggregated_roles.release_rules(client, step)
     if repair.verb == "upgrade":
-        for text in await changed_workloads.take_back(client, step, new_objects):
+        for text in await changed_workloads.take_back(client, str(step.namespace), old_objects, render):
             ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
     for record in to_forget(records, repair.forget):
         await client.delete(ObjectRef("v1", "Secret", record.secret, step.namespace))

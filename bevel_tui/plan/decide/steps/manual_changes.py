@@ -1,146 +1,198 @@
-"""Workloads of a release that somebody changed in the cluster: scaled to 0, or with other images or commands.
+"""The objects of a release that somebody changed in the cluster. Helm and the digest of a release do not show that.
 
-Helm and the digest of a release do not show such changes. Other changes are left alone: more or fewer pods, resources,
-and everything that admission webhooks add.
+`plan --diff`, `deploy`, `status`, `diagnose` and the dashboard all use `list_changes`. A deployment only repairs a workload
+that is scaled to 0 or runs another program. It names the other changes, and overwrites them when their release changes.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Any
+import contextlib
+import math
+import re
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from functools import partial
+from itertools import chain
+from operator import call
 
-from bevel_tui.plan.running.release_records import decode
+from bevel_tui.plan.decide.steps.adopted_release_values import KEPT
+from bevel_tui.plan.running.release_records import decode, objects, unpacked
+from bevel_tui.plan.running.running import Forbidden, apply_to_each
 from bevel_tui.plan.running.running_cluster import RunningCluster
-from bevel_tui.records.objects import Object, get_metadata, get_pod_spec, get_spec
-from bevel_tui.records.release_revision import Record
+from bevel_tui.records.effects import Effect, make_effect
+from bevel_tui.records.kubernetes.changed_objects import (
+    ADDED,
+    CREATED,
+    DELETED,
+    describe_field,
+    is_in_pod_template,
+    name_object,
+    record_changes,
+)
+from bevel_tui.records.kubernetes.comparison import UNCOMPARED_KINDS, compare_object, is_compared, list_editors
+from bevel_tui.records.kubernetes.kinds import known_resource
+from bevel_tui.records.objects import (
+    Object,
+    get_annotations,
+    get_metadata,
+    get_name,
+    get_namespace,
+    get_spec,
+    parse_time,
+)
+from bevel_tui.records.release_revision import HELM_RECORDS, Record, group_revisions
+from bevel_tui.records.snapshot import ChangedObject
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
+#: the workloads that a deployment repairs
 KINDS = ("StatefulSet", "Deployment")
+#: the fields that decide which program runs: a container, or its image, command or arguments
+_PROGRAM = re.compile(r"template\.spec\.(initContainers|containers)\[[^]]+\](\.image|\.command|\.args)?( \(removed\))?")
+_UNCOMPARED_DOCUMENT = re.compile(rf"^kind: ({'|'.join(UNCOMPARED_KINDS)})$", re.MULTILINE)
 
 
-#: fields of a container that decide which program runs
-_PROGRAM = ("image", "command", "args")
+def list_changes(observed: RunningCluster, namespace: str, record: Record) -> tuple[ChangedObject, ...]:
+    """Return the objects that differ from a revision of their release.
+
+    What the user may not read is not compared. Raises NoAnswer.
+    """
+    try:
+        manifest = observed.unpack_object(record.stored, _read_compared_objects) if record.stored else ()
+    except ValueError:
+        return ()
+    changes = apply_to_each(partial(_compare_with_live, observed, namespace, record), manifest)
+    return tuple(change for change in changes if change is not None)
 
 
-#: the annotation with which Helm marks its objects; its field manager also applied the other fields
-_HELM_MARK = "f:meta.helm.sh/release-name"
+def list_namespace_changes(observed: RunningCluster, namespace: str) -> tuple[ChangedObject, ...]:
+    """Return the changes of all deployed releases of a namespace, and the policies that somebody added later. Raises NoAnswer."""
+    try:
+        releases = observed.running.namespace(observed.name, namespace).releases
+        if not releases:  # HELM_DRIVER=configmap
+            releases = group_revisions(
+                observed.running.list(observed.name, "v1", "ConfigMap", namespace, labels=HELM_RECORDS)
+            )
+    except Forbidden:
+        return ()
+    deployed = [records[-1] for records in releases.values() if records[-1].status == "deployed"]
+    comparisons = [partial(list_changes, observed, namespace, record) for record in deployed]
+    comparisons.append(partial(_list_added_policies, observed, namespace, deployed))
+    return tuple(chain.from_iterable(apply_to_each(call, comparisons)))
 
 
-#: controllers of Kubernetes, such as the HorizontalPodAutoscaler, whose changes are no manual changes
-_CONTROLLERS = "kube-"
+def _list_added_policies(
+    observed: RunningCluster, namespace: str, records: Sequence[Record]
+) -> tuple[ChangedObject, ...]:
+    """Policies that are older than the releases belong to the namespace: the network has worked with them."""
+    installed = min((record.modified for record in records if record.modified), default=math.inf)
+    added = []
+    for policy in observed.running.list_if_allowed(observed.name, "networking.k8s.io/v1", "NetworkPolicy", namespace):
+        created = str(get_metadata(policy).get("creationTimestamp"))
+        editors = [entry["manager"] for entry in list_editors(policy) if entry["manager"] != "bevel-tui"]
+        if (
+            editors
+            and "meta.helm.sh/release-name" not in get_annotations(policy)
+            and (parse_time(created) or 0.0) > installed
+        ):
+            added.append(
+                ChangedObject("NetworkPolicy", namespace, get_name(policy), "", 0, (CREATED,), editors[0], created)
+            )
+    return tuple(added)
+
+
+def _read_compared_objects(stored: Object) -> tuple[Object, ...]:
+    """Parsing takes most of the comparison's time, so hooks and other kinds are left out before it."""
+    documents = str(unpacked(stored).get("manifest") or "").split("\n---\n")
+    compared = "\n---\n".join(text for text in documents if not _UNCOMPARED_DOCUMENT.search(text))
+    return tuple(obj for obj in objects(compared) if is_compared(obj) and get_name(obj))
+
+
+def _compare_with_live(
+    observed: RunningCluster, namespace: str, record: Record, deployed: Object
+) -> ChangedObject | None:
+    ref = locate_object(deployed, namespace)
+    try:
+        live = observed.find(ref)
+    except Forbidden:
+        return None
+    blank = ChangedObject(ref.kind, ref.namespace or "", ref.name, record.release, record.revision, ())
+    if live is None:
+        return replace(blank, fields=(DELETED,))
+    # the API server drops fields that it does not know, and charts that we have not patched contain some
+    is_patched = record.digest not in (None, KEPT)
+    changes = [change for change in compare_object(deployed, live) if change.manager or is_patched]
+    return record_changes(blank, changes) if changes else None
+
+
+def locate_object(deployed: Object, namespace: str) -> ObjectRef:
+    """Return the place of an object in the manifest of a release in `namespace`."""
+    api_version, kind = str(deployed.get("apiVersion")), str(deployed["kind"])
+    resource = known_resource(api_version, kind)
+    is_namespaced = resource is None or resource.namespaced
+    return ObjectRef(
+        api_version, kind, get_name(deployed), (get_namespace(deployed) or namespace) if is_namespaced else None
+    )
 
 
 def changed_workload(
     observed: RunningCluster, step: ReleaseStep, records: Sequence[Record], *, adopted: bool = False
 ) -> str:
-    """Describe the first workload of an installed release that somebody changed. Empty if there is none.
+    """Describe the first manual change that a deployment repairs. Empty if there is none.
 
     The programs of an `adopted` release belong to whoever installed it, so only a stop counts there. Raises BevelError
     if the cluster cannot be used.
     """
-    suspects = []
-    for ref in workloads_of(step):
-        live = observed.find(ref)
-        if live is not None and (_is_stopped(live) or (foreign_managers(live) and not adopted)):
-            suspects.append((ref, live))
-    if not suspects or not records:
+    refs = [item.ref for item in step.expects if item.ref.kind in KINDS and not item.hook]
+    workloads = filter(None, observed.find_all(refs).values())
+    if not records or not any(list_editors(live) or get_spec(live).get("replicas") == 0 for live in workloads):
         return ""
-    installed = _read_manifest(observed, step, records)
-    for ref, live in suspects:
-        installed_workload = find_object(ref, installed)
-        if installed_workload is not None and _is_stopped(live) and not _is_stopped(installed_workload):
-            return f"{ref.kind} {ref.name} is scaled to 0"
-        for change in (
-            other_programs(installed_workload, live) if installed_workload is not None and not adopted else ()
-        ):
-            return f"{ref.kind} {ref.name} {change}"
+    for change in list_changes(observed, str(step.namespace), records[-1]):
+        if is_stopped(change):
+            return f"{change.kind} {change.name} is scaled to 0"
+        programs = list(filter(_PROGRAM.fullmatch, change.fields))
+        if programs and change.kind in KINDS and not adopted:
+            return f"{change.kind} {change.name} was changed ({describe_field(change, programs[0])})"
     return ""
+
+
+def is_stopped(change: ChangedObject) -> bool:
+    """Whether somebody scaled a workload to 0."""
+    return change.kind in KINDS and change.values.get("replicas", ("", ""))[1] == "0"
+
+
+def list_overwritten_fields(change: ChangedObject, *, with_additions: bool = False) -> list[str]:
+    """Return the fields that Helm sets again. Only a `put-back` also removes what people added."""
+    return [field for field in change.fields if field != DELETED and (with_additions or not field.endswith(ADDED))]
+
+
+def restarts_pods(change: ChangedObject, *, with_additions: bool = False) -> bool:
+    """Whether overwriting the change replaces running pods."""
+    fields = list_overwritten_fields(change, with_additions=with_additions)
+    return not is_stopped(change) and any(is_in_pod_template(change, field) for field in fields)
+
+
+def describe_overwritten(cluster: str, change: ChangedObject, *, with_additions: bool = False) -> list[Effect]:
+    """Return an effect for each manual value that is lost when Helm applies the release."""
+    subject = "/".join((cluster, change.namespace, change.kind, change.name))
+    return [
+        make_effect(
+            "value-overwritten",
+            subject,
+            f"a manual change of {name_object(change)} in {cluster} is overwritten ({describe_field(change, field)})",
+            "warning",
+        )
+        for field in list_overwritten_fields(change, with_additions=with_additions)
+    ]
 
 
 def is_in_manifest(observed: RunningCluster, step: ReleaseStep, records: Sequence[Record], ref: ObjectRef) -> bool:
     """Whether the installed revision contains an object. True if its manifest cannot be read."""
-    installed = _read_manifest(observed, step, records)
+    installed: Sequence[Object] = ()
+    with contextlib.suppress(ValueError):
+        installed = observed.unpack(step, records[-1], decode).objects if records else ()
     return not installed or find_object(ref, installed) is not None
 
 
-def _read_manifest(observed: RunningCluster, step: ReleaseStep, records: Sequence[Record]) -> Sequence[Object]:
-    """The objects of the newest revision. Empty if Helm's record cannot be read."""
-    if not records:
-        return ()
-    try:
-        return observed.unpack(step, records[-1], decode).objects
-    except ValueError:
-        return ()
-
-
-def other_programs(wanted: Object, live: Object) -> Iterator[str]:
-    """Yield the manual changes of a workload's containers, as the end of a sentence. `wanted` is from the release.
-
-    Without another field manager there are none: an admission webhook changed what Helm applied, and would do so again.
-    """
-    if not foreign_managers(live):
-        return
-    for wanted_container, live_container in pair_containers(wanted, live):
-        name = wanted_container.get("name")
-        if live_container is None:
-            yield f"is missing its container {name}"
-            continue
-        for key in _PROGRAM:
-            live_value, planned_value = live_container.get(key), wanted_container.get(key)
-            if planned_value and live_value != planned_value:
-                yield f"has a different {key} in container {name}" + (
-                    f": {live_value} instead of {planned_value}" if key == "image" else ""
-                )
-
-
-def foreign_managers(live: Object) -> tuple[Mapping[str, Any], ...]:
-    """The entries in managedFields of people and programs that set the number or the spec of a workload's pods.
-
-    Helm itself and controllers of Kubernetes are left out.
-    """
-    entries = get_metadata(live).get("managedFields") or ()
-    helm = {entry.get("manager") for entry in entries if _marks_release(entry)}
-    return tuple(
-        entry
-        for entry in entries
-        if _sets_pods(entry)
-        and entry.get("manager") not in helm
-        and not str(entry.get("manager")).startswith(_CONTROLLERS)
-    )
-
-
-def pair_containers(
-    planned_workload: Object, live: Object
-) -> Iterator[tuple[Mapping[str, Any], Mapping[str, Any] | None]]:
-    """Each container of a release's workload with the live one of the same name."""
-    for field in ("initContainers", "containers"):
-        current = {container.get("name"): container for container in get_pod_spec(live).get(field) or ()}
-        for container in get_pod_spec(planned_workload).get(field) or ():
-            yield container, current.get(container.get("name"))
-
-
-def workloads_of(step: ReleaseStep) -> tuple[ObjectRef, ...]:
-    """The StatefulSets and Deployments of a release."""
-    return tuple(item.ref for item in step.expects if item.ref.kind in KINDS and not item.hook)
-
-
-def find_object(ref: ObjectRef, objects: Iterable[Object]) -> Object | None:
+def find_object(ref: ObjectRef, manifest: Iterable[Object]) -> Object | None:
     """The object with this kind and name."""
-    return next(
-        (obj for obj in objects if (obj.get("kind"), get_metadata(obj).get("name")) == (ref.kind, ref.name)),
-        None,
-    )
-
-
-def _sets_pods(entry: Mapping[str, Any]) -> bool:
-    spec = (entry.get("fieldsV1") or {}).get("f:spec") or {}
-    return "f:replicas" in spec or "f:spec" in (spec.get("f:template") or {})
-
-
-def _marks_release(entry: Mapping[str, Any]) -> bool:
-    metadata = (entry.get("fieldsV1") or {}).get("f:metadata") or {}
-    return _HELM_MARK in (metadata.get("f:annotations") or {})
-
-
-def _is_stopped(workload: Object) -> bool:
-    return get_spec(workload).get("replicas") == 0
+    return next((obj for obj in manifest if (obj.get("kind"), get_name(obj)) == (ref.kind, ref.name)), None)

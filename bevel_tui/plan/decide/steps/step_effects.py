@@ -1,35 +1,115 @@
-"""The effects of a deployment on single nodes, from the decision for each step and from the nodes' volumes."""
+"""The effects of a deployment on single nodes and on manual changes, from the decision for each step and the volumes."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Container, Iterable, Mapping, Sequence
+from collections.abc import Collection, Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
 from bevel_tui.network.node_effects import NodeAction, NodeChange, list_node_effects
 from bevel_tui.network.services import list_services
 from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes
-from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.plan.decide.decision import Decision, may_change
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.steps.manual_changes import describe_overwritten, is_stopped, list_changes, restarts_pods
 from bevel_tui.plan.running.node_roles import plan_stop_lanes
 from bevel_tui.plan.running.node_volumes import NodeVolume, list_volumes, plan_images, presume_mark
+from bevel_tui.plan.running.running import apply_to_each
+from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.plan.running.volume_marks import Images
 from bevel_tui.platforms.common.patches.routes import NO_CHART_ROUTES
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, make_effect
+from bevel_tui.records.events import Notice
+from bevel_tui.records.kubernetes.changed_objects import ADDED, describe_fields, name_object
+from bevel_tui.records.snapshot import ChangedObject
 from bevel_tui.records.steps import AddressStep, ReleaseStep, Step
+
+#: by the id of a release's step
+ManualChanges = Mapping[str, Sequence[ChangedObject]]
 
 
 def judge_step_effects(proposal: Proposal) -> Proposal:
-    """Add the effects of the decided steps, and their refusals."""
-    effects = list_step_effects(proposal, proposal.decisions)
-    return replace(proposal, effects=(*proposal.effects, *effects)).judge(effects)
+    """Add the effects of the decided steps, their refusals, and a notice for each manual change that stays."""
+    manual_changes = _find_manual_changes(proposal)
+    effects = list_step_effects(proposal, proposal.decisions, manual_changes)
+    notices = _describe_staying_changes(proposal, manual_changes)
+    completed = replace(proposal, effects=(*proposal.effects, *effects), notices=(*proposal.notices, *notices))
+    return completed.judge(effects)
 
 
-def list_step_effects(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[Effect]:
-    """Return what happens to nodes and gateways."""
+def _find_manual_changes(proposal: Proposal) -> ManualChanges:
+    """Compare each release with its newest revision. A failed one may lack fields and objects that nobody has removed."""
+
+    def compare(step: ReleaseStep) -> list[ChangedObject]:
+        observed, newest = RunningCluster(proposal.running, step.cluster), proposal.decisions[step.id].records[-1]
+        changes = list_changes(observed, str(step.namespace), newest)
+        return [change for change in changes if newest.status == "deployed" or change.by]
+
+    decided = [step for step in _select_releases(proposal.plan.steps) if step.id in proposal.decisions]
+    steps = [step for step in decided if proposal.decisions[step.id].records]
+    return dict(zip((step.id for step in steps), apply_to_each(compare, steps), strict=True))
+
+
+def _describe_staying_changes(proposal: Proposal, manual_changes: ManualChanges) -> Iterator[Notice]:
+    for step in _select_releases(proposal.plan.steps):
+        for change in manual_changes.get(step.id, ()):
+            is_applied = may_change(proposal.decisions[step.id])
+            fields = tuple(field for field in change.fields if not is_applied or field.endswith(ADDED))
+            if fields:
+                described = describe_fields(replace(change, fields=fields))
+                text = f"A manual change of {name_object(change)} in {step.cluster} stays ({described})."
+                yield Notice(level="warning", cluster=step.cluster, text=text, code="manual-change-stays")
+
+
+def list_step_effects(
+    proposal: Proposal, decisions: Mapping[str, Decision], manual_changes: ManualChanges | None = None
+) -> list[Effect]:
+    """Return what happens to nodes, to gateways and to manual changes."""
+    applied = [step for step in _select_releases(proposal.plan.steps) if step.id in decisions]
+    applied = [step for step in applied if may_change(decisions[step.id])]
+    overwritten = {step.id: (manual_changes or {}).get(step.id, ()) for step in applied}
+    nodes = _list_changed_nodes(proposal, decisions)
+    nodes += _list_repaired_nodes(proposal, applied, overwritten, {node.step for node in nodes})
+    restarting = {node.step for node in nodes if node.action == "restart"}
+    past = proposal.former_state
+    updated = [step for step in list_changed_releases(proposal, decisions) if decisions[step.id].records]
+    updated += [step for step in applied if any(map(restarts_pods, overwritten[step.id]))]
+    return [
+        *list_node_effects(nodes, _list_lanes(proposal, decisions) if restarting else ()),
+        *list_pauses(past.deployed if past else proposal.network, restarting),
+        *_list_gateway_restarts(proposal, updated),
+        *(
+            effect
+            for step in applied
+            for one in overwritten[step.id]
+            for effect in describe_overwritten(step.cluster, one)
+        ),
+        *_list_corrections(proposal, decisions),
+    ]
+
+
+def _list_repaired_nodes(
+    proposal: Proposal, steps: Iterable[ReleaseStep], overwritten: ManualChanges, known: Container[str]
+) -> list[NodeChange]:
+    """Return the nodes whose pods start or restart only because a manual change is overwritten."""
+    roles, nodes = find_roles(proposal.network), []
+    for step in steps:
+        is_resumed = any(map(is_stopped, overwritten[step.id]))
+        if (
+            step.id not in known
+            and _is_node(step, roles)
+            and (is_resumed or any(map(restarts_pods, overwritten[step.id])))
+        ):
+            action: NodeAction = "resume" if is_resumed else "restart"
+            nodes.append(NodeChange(step.id, str(step.organization), step.release, roles[step.id], action))
+    return nodes
+
+
+def _list_changed_nodes(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[NodeChange]:
+    """Return the nodes that are added or removed, or that get another chart or other values."""
     past = proposal.former_state
     roles = {**(find_roles(past.applied) if past else {}), **find_roles(proposal.network)}
     rebuilt_ids = {step.id.removeprefix(PREFIX) for step in proposal.removals.early}
@@ -46,14 +126,7 @@ def list_step_effects(proposal: Proposal, decisions: Mapping[str, Decision]) -> 
         action = _name_action(decision, is_rebuilt=step_id in rebuilt_ids, has_volumes=bool(own_volumes))
         images = _collect_images(step, own_volumes, former_steps.get(step_id), decision)
         nodes.append(NodeChange(step_id, str(step.organization), step.release, roles[step_id], action, *images))
-    restarting = {node.step for node in nodes if node.action == "restart"}
-    pauses = list_pauses(past.deployed if past else proposal.network, restarting)
-    return [
-        *list_node_effects(nodes, _list_lanes(proposal, decisions) if restarting else ()),
-        *pauses,
-        *_list_gateway_restarts(proposal, decisions),
-        *_list_corrections(proposal, decisions),
-    ]
+    return nodes
 
 
 def _list_lanes(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[set[str]]:
@@ -133,12 +206,8 @@ def _collect_images(
     return planned, opened, frozenset(pair for mark in marks for pair in mark.possible) - opened
 
 
-def _list_gateway_restarts(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[Effect]:
-    clusters = {
-        step.cluster: None
-        for step in list_changed_releases(proposal, decisions)
-        if step.origin == "gateways" and decisions[step.id].records and _is_gateway(proposal, step)
-    }
+def _list_gateway_restarts(proposal: Proposal, updated: Iterable[ReleaseStep]) -> list[Effect]:
+    clusters = {step.cluster: None for step in updated if step.origin == "gateways" and _is_gateway(proposal, step)}
     return [
         make_effect("gateway-changes", name, f"the gateway of cluster {name} is updated; open connections may close")
         for name in clusters

@@ -198,6 +198,8 @@ def _fill_service(obj: MutableObject) -> None:
         set_missing(spec, allocateLoadBalancerNodePorts=True)
     else:
         spec.pop("allocateLoadBalancerNodePorts", None)
+        if "status" in obj:  # a Service of another type loses its address
+            obj["status"] = {**obj["status"], "loadBalancer": {}}
 
 
 def _fill_secret(obj: MutableObject) -> None:
