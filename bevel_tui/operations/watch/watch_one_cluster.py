@@ -25,7 +25,6 @@ from bevel_tui.operations.watch.api_access import (
     measure_access,
     wait_until_woken,
 )
-from bevel_tui.operations.watch.changed_objects import find_changed_objects, has_manual_image
 from bevel_tui.operations.watch.cluster_matching import ContextChoice
 from bevel_tui.operations.watch.investigation import Evidence, investigate
 from bevel_tui.operations.watch.watched_kinds import KINDS, WatchedKind, reduce_object, reduce_to_identity
@@ -76,8 +75,6 @@ class ClusterFeed:
         #: number of kinds that could not be read when all were requested
         self.limits = 0
         self.namespaces: frozenset[str] | None = None
-        #: workloads (kind, namespace, name) whose image somebody has set by hand
-        self.manual_images: set[tuple[str, str, str]] = set()
         self.client: KubeClient | None = None
         self.access = Access("connecting", "not connected yet")
         self.simulated = False
@@ -100,8 +97,7 @@ class ClusterFeed:
         self._words: dict[str, str] = {}
         self._certificates: dict[str, tuple[CertificateFacts, ...]] = {}
         self._vaults: dict[str, VaultHealth] = {}
-        #: changed objects by release and revision
-        self.changes: dict[tuple[str, str, int], tuple[ChangedObject, ...]] = {}
+        self._changes: tuple[ChangedObject, ...] = ()
         self._evidence = Evidence()
         self._snapshot: ClusterSnapshot | None = None
         self._broken = asyncio.Event()
@@ -143,7 +139,7 @@ class ClusterFeed:
             self.simulated,
             self.external_dns,
             tuple(sorted(self.namespaces or ())),
-            tuple(changed_object for objects in self.changes.values() for changed_object in objects),
+            self._changes,
             self.own_kubeconfig,
         )
         return self._snapshot
@@ -189,22 +185,10 @@ class ClusterFeed:
         if self.client is not None:
             await wait_until_woken(within, self._details_done)
 
-    async def compare(self, places: frozenset[str]) -> None:
-        """Compare the objects in these namespaces, and in those of workloads with a manual image, with the manifests of their releases.
-        Raises no errors."""
-        client = self.client
-        places |= {place for _, place, _ in self.manual_images}
-        if client is None:
-            return
-        releases = [r for r in self.snapshot(aged=60.0).releases if r.namespace in places and r.status == "deployed"]
-        changes_by_release = await asyncio.gather(*(find_changed_objects(client, release) for release in releases))
-        fresh = {
-            (r.namespace, r.name, r.revision): changed_objects
-            for r, changed_objects in zip(releases, changes_by_release, strict=True)
-            if changed_objects
-        }
-        if fresh != self.changes:
-            self.changes = fresh
+    def show_changes(self, changes: tuple[ChangedObject, ...]) -> None:
+        """Put the objects that differ from their releases into the snapshot."""
+        if changes != self._changes:
+            self._changes = changes
             self._report_change()
 
     async def investigate(self, suspects: Suspects) -> None:
@@ -396,9 +380,6 @@ class ClusterFeed:
             fresh.add(key)
             if watched.kind == "ConfigMap" and key[0] == HOME and synced.is_set():
                 await self._inventories(client)
-            if watched.kind in {"Deployment", "StatefulSet"}:
-                is_changed = change != "DELETED" and has_manual_image(obj)
-                (self.manual_images.add if is_changed else self.manual_images.discard)((watched.kind, *key))
             if change == "DELETED":
                 objects.pop(key, None)
             elif self._is_relevant(watched.kind, key[0], obj):
