@@ -5,6 +5,8 @@ These files are not needed to continue with a network, because its state is stor
 
 from __future__ import annotations
 
+import atexit
+import os
 import re
 from contextlib import suppress
 from pathlib import Path
@@ -17,10 +19,23 @@ LOCAL_KUBECONFIG = "kubeconfig"
 _LOCAL_CONTEXT = re.compile(r"local\.([a-z0-9][-a-z0-9]*)\.[-a-z0-9]+")
 
 
+def ensure_home() -> None:
+    """Give a user without a home folder a temporary one. Jobs often run under an ID that the system does not know."""
+    try:
+        Path.home()
+    except RuntimeError:
+        import tempfile
+
+        folder = tempfile.TemporaryDirectory(prefix="bevel-tui-home-")
+        atexit.register(folder.cleanup)
+        os.environ["HOME"] = folder.name
+
+
 def settings_file() -> Path:
     """The user's settings: ``$XDG_CONFIG_HOME/bevel-tui/config.yaml``."""
     from platformdirs import user_config_path  # 15 ms
 
+    ensure_home()
     return user_config_path(_APP) / "config.yaml"
 
 
@@ -28,6 +43,7 @@ def state() -> Path:
     """Files of runs and sandboxes: ``$XDG_STATE_HOME/bevel-tui``."""
     from platformdirs import user_state_path
 
+    ensure_home()
     return user_state_path(_APP)
 
 
@@ -66,6 +82,7 @@ def cache() -> Path:
     """Downloaded files: ``$XDG_CACHE_HOME/bevel-tui``."""
     from platformdirs import user_cache_path
 
+    ensure_home()
     return user_cache_path(_APP)
 
 

@@ -76,8 +76,14 @@ async def log_in(context: str, kubeconfig: str | None = None) -> None:
 
 
 def terminal_taken() -> AbstractContextManager[None]:
-    """Keep credential plugins away from the terminal while a full-screen program uses it. Only `log_in` may start
-    one."""
-    from bevel_tui.clusters.kube.exec_plugins import terminal_taken as taken
+    """Keep credential plugins away from the terminal while a full-screen program uses it. `log_in` still gets it."""
+    from bevel_tui.clusters.terminal import TerminalUser, use_terminal
 
-    return taken()
+    return use_terminal(TerminalUser(make_room=None))
+
+
+async def repeat_unfinished_logins() -> int:
+    """Begin again each login that has failed or still waits, and return their number. Raises BevelError(access-denied)."""
+    from bevel_tui.clusters.kube import logins
+
+    return await logins.repeat_unfinished_logins()

@@ -162,6 +162,8 @@ LOG_IN_AGAIN = "Log in again, then run the same command again."
 def cluster_error(client: ClusterClient | None, error: ApiError) -> BevelError:
     """Return the error to show when a request outside any step fails. `client` is None if the error names the cluster."""
     cluster_name = "a cluster" if client is None else f"the cluster in context {client.context!r}"
+    if error.login is not None:
+        return error.login
     if error.status in {401, 403}:
         remedy = LOG_IN_AGAIN if error.status == 401 else None
         return BevelError(Code.ACCESS_DENIED, f"Access to {cluster_name} was denied: {error.message}", remedy=remedy)

@@ -25,14 +25,17 @@ def open_preview() -> Iterator[Callable[[Snapshot], None] | None]:
         yield None
         return
     from rich.console import Console
-    from rich.live import Live
     from rich.text import Text
 
-    console = Console(stderr=True)
-    first = Text("Reading the clusters ...")
-    with Live(first, console=console, transient=True, auto_refresh=False, redirect_stdout=False) as live:
-        live.refresh()
-        yield lambda snapshot: live.update(Text("\n".join(map(clean, describe_progress(snapshot)))), refresh=True)
+    from bevel_tui.cli.output.transient_lines import TransientLines
+
+    lines = TransientLines(Console(stderr=True), keeps_stdout=True)
+    lines.start()
+    try:
+        lines.show(Text("Reading the clusters ..."))
+        yield lambda snapshot: lines.show(Text("\n".join(map(clean, describe_progress(snapshot)))))
+    finally:
+        lines.stop()
 
 
 def describe_progress(snapshot: Snapshot) -> Iterator[str]:

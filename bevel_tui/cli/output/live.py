@@ -10,10 +10,10 @@ import contextlib
 from collections.abc import Sequence
 
 from rich.console import Console
-from rich.live import Live
 from rich.text import Text
 
 from bevel_tui.cli.output.renderer import Renderer
+from bevel_tui.cli.output.transient_lines import TransientLines
 from bevel_tui.records.events import AnyEvent, RunFinished
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_outline import list_activity
@@ -66,7 +66,7 @@ class LiveView(Renderer):
         self.view = RunView()
         self._console = console
         self._unicode = unicode
-        self._live = Live(console=console, auto_refresh=False, transient=True, vertical_overflow="crop")
+        self._live = TransientLines(console)
         self._drawn = (-1, float("-inf"))
 
     def __enter__(self) -> LiveView:
@@ -96,7 +96,7 @@ class LiveView(Renderer):
         # writing to the last line or column makes some terminals scroll or wrap
         canvas = Canvas(max(1, size.width - 1), max(1, size.height - 1), self._unicode)
         with contextlib.suppress(OSError):  # a deployment continues after its terminal was closed
-            self._live.update(text(frame(self.view, now, canvas)), refresh=True)
+            self._live.show(text(frame(self.view, now, canvas)))
 
 
 def text(lines: Sequence[Line]) -> Text:

@@ -12,6 +12,7 @@ import yaml
 from bevel_tui.clusters.helm.download import Cache, FetchError, get, hide_credentials, sha256
 from bevel_tui.clusters.helm.subcharts import Dependency, gather
 from bevel_tui.records.chart_files import Tree, read_archive
+from bevel_tui.records.text.bounded_parsers import load_yaml
 
 _HEX = re.compile(r"^(?:sha256:)?([0-9a-f]{64})$")
 
@@ -79,10 +80,10 @@ class RepositorySource:
             return self._entries
 
     def _download_index(self) -> dict[str, Any]:
-        loader = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
+        text = get(self.url + "index.yaml")
         try:
-            document = yaml.load(get(self.url + "index.yaml"), loader)  # noqa: S506 - a safe loader
-        except yaml.YAMLError as error:
+            document = load_yaml(text, max_values=2_000_000)
+        except (yaml.YAMLError, ValueError) as error:
             raise FetchError(f"{hide_credentials(self.url)}index.yaml is not valid YAML: {error}") from None
         entries = document.get("entries") if isinstance(document, dict) else None
         if not isinstance(entries, dict):

@@ -59,7 +59,7 @@ def scratch_prefix() -> str:
 def child_environment(environ: Mapping[str, str], folder: Path) -> dict[str, str]:
     """Return the environment for Helm: that of the caller without Helm's own settings.
 
-    Proxies, PATH, HOME and the cloud variables for exec plugins of the kubeconfig are kept. Helm's folders become
+    Proxies, PATH and HOME are kept. Helm's folders become
     private ones below `folder`. `environ` must not hold variables that presets refer to as secrets; the caller removes
     them.
     """

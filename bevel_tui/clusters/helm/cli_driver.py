@@ -56,7 +56,7 @@ class HelmCli:
             return HelmOutcome(ok=False, error="cancelled before it started", reason="cancelled")
         with tempfile.TemporaryDirectory(prefix=scratch_prefix()) as name:
             folder = Path(name)
-            with private_kubeconfig(operation, folder) as kubeconfig:
+            async with private_kubeconfig(operation, folder) as kubeconfig:
                 outcome = await self._carry_out(operation, folder, kubeconfig, cancel)
                 revision = outcome.revision
                 if outcome.ok and operation.verb == "rollback":

@@ -8,13 +8,7 @@ from __future__ import annotations
 import re
 
 from bevel_tui.clusters.helm.driver import Reason
-
-#: errors of a connection whose API server stops responding [go: net, net/http; client-go]
-_LOST = (
-    r"connection (?:refused|reset)|connection lost|broken pipe|no route to host|network is unreachable|i/o timeout|"
-    r"\beof\b|tls handshake timeout|client\.timeout exceeded|sent goaway|use of closed|server misbehaving|"
-    r"temporary failure in name resolution"
-)
+from bevel_tui.clusters.kube.api_errors import LOST_CONNECTION, PASSING_TEXT
 
 #: the first match is used; the order matters because some messages quote others
 _TEXTS: tuple[tuple[Reason, str], ...] = (
@@ -28,17 +22,17 @@ _TEXTS: tuple[tuple[Reason, str], ...] = (
     ("render", r"chart\.yaml file is missing|validation: chart\.|in charts/ directory|missing dependenc"),
     ("render", r"chart requires kubeversion"),
     ("render", r"cannot load values|failed to parse .*values"),
-    # The API server did not respond. A message from the API server that a webhook does not respond is not in this
-    # class. If a lost connection prevents a hook from starting or being watched, the hook has not failed.
+    ("api", r"denied the request"),
+    # The API server or a part behind it did not respond. If that keeps a hook from starting or being watched, the hook
+    # has not failed.
+    ("silent", PASSING_TEXT),
     (
         "silent",
-        rf"^(?!.*(?:webhook|internal error)).*\b(?:get|put|post|patch|delete|head) \"?https?://\S+: .*(?:{_LOST})",
+        rf"^(?!.*(?:webhook|internal error)).*\b(?:get|put|post|patch|delete|head) \"?https?://\S+: .*(?:{LOST_CONNECTION})",
     ),
     ("silent", r"decode an event from the watch stream|http2: client connection lost|watch closed before"),
     # Helm 4 lost the connection that watched a hook
     ("silent", r"not ready\. status: unknown"),
-    ("silent", r"the server is currently unable to handle|not yet ready to handle request|apiserver is shutting down"),
-    ("silent", r"etcdserver: (?:request timed out|leader changed|no leader)"),
     # Another program (kubectl, a cloud provider's tool) is writing the kubeconfig, or has removed it.
     ("silent", r"error loading config file|(?:unreachable|get waiter|release manifest): stat \S+: no such file"),
     # another operation holds the release

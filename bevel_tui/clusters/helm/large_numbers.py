@@ -10,6 +10,7 @@ import yaml
 
 from bevel_tui.platforms.common.numbers import KUBERNETES_FIELDS, as_digits
 from bevel_tui.records.chart_files import Tree
+from bevel_tui.records.text.bounded_parsers import check_yaml
 
 #: a number that may be printed with an exponent; a file without a match need not be parsed
 _LARGE = re.compile(rb"\d{7}|\d[eE][+-]?\d|0\.0000")
@@ -30,8 +31,9 @@ def default_digits(tree: Tree) -> Tree:
 
 def _quote_numbers(path: str, text: str) -> str:
     try:
+        check_yaml(text)
         root = yaml.compose(text, yaml.SafeLoader)
-    except yaml.YAMLError as error:
+    except (yaml.YAMLError, ValueError) as error:
         raise ValueError(f"{path} is not valid YAML: {error}") from None
     places = [] if root is None else sorted(_find_large_numbers(root), reverse=True)
     for start, end, digits in places:

@@ -67,13 +67,10 @@ class HelmWorker:
             "keep_hooks": operation.keep_hooks,
             "revision": operation.revision,
         }
-        async with self._processes.use() as process:
-            with private_kubeconfig(operation, process.folder) as kubeconfig:
-                reply, warnings, killed = await self._ask_process(
-                    process, {**request, "kubeconfig": str(kubeconfig)}, cancel
-                )
-                # client-go keeps the credentials of plugins as long as the process, even if they have expired
-                process.is_reusable = process.is_reusable and not _has_login_plugin(kubeconfig)
+        async with self._processes.use() as process, private_kubeconfig(operation, process.folder) as kubeconfig:
+            reply, warnings, killed = await self._ask_process(
+                process, {**request, "kubeconfig": str(kubeconfig)}, cancel
+            )
         seconds = time.monotonic() - began
         if reply is None:
             is_cancelled = cancel is not None and cancel.is_set()
@@ -131,15 +128,6 @@ class HelmWorker:
                 )
             return reply, warnings, killed
         return None, (*warnings, *([error] if error else [])), killed
-
-
-def _has_login_plugin(kubeconfig: Path) -> bool:
-    """Whether a user in a private kubeconfig logs in with a plugin. True if the file is not a private one."""
-    try:
-        users = json.loads(kubeconfig.read_text(encoding="utf-8")).get("users") or ()
-        return any((entry.get("user") or {}).keys() & {"exec", "auth-provider"} for entry in users)
-    except (OSError, ValueError, AttributeError):
-        return True
 
 
 def _reason_of(reply: Mapping[str, Any], error: str) -> Reason:

@@ -1,82 +1,101 @@
 """Private kubeconfig with one context for a Helm operation, so that Helm uses the same connection as bevel-tui.
 
-The file is removed when the operation ends.
+Helm never runs the user's credential plugin: it has no terminal, and each process would begin a login of its own. A
+fixed token could expire while Helm waits for a hook. So Helm gets a plugin of ours, which asks this process through two
+named pipes. The credential thus reaches no file. The kubeconfig is removed when the operation ends.
 """
 
 from __future__ import annotations
 
-import base64
+import asyncio
 import contextlib
 import json
-from collections.abc import Iterator
+import os
+import secrets
+import sys
+import time
+from collections.abc import AsyncIterator
 from pathlib import Path
-from typing import Any
+from typing import BinaryIO
 
 from bevel_tui.clusters.helm.child_process import write_private
 from bevel_tui.clusters.helm.driver import HelmOperation
-from bevel_tui.clusters.kube import exec_plugins, oidc, validate_context
-from bevel_tui.clusters.kube.contexts import Kubeconfig, kubeconfig_paths, read
+from bevel_tui.clusters.kube.contexts import kubeconfig_paths
+from bevel_tui.clusters.kube.credentials import Credentials, find_credentials
 from bevel_tui.records.errors import BevelError
 
+_VERSION = "client.authentication.k8s.io/v1"
+_IMPERSONATION = ("as", "as-uid", "as-groups", "as-user-extra")
+#: Helm's plugin. An empty line means that the login has failed.
+_ASK = "import sys; print(file=open(sys.argv[1], 'w'), flush=True); a = open(sys.argv[2]).readline(); print(a); sys.exit(len(a) < 2)"
 
-@contextlib.contextmanager
-def private_kubeconfig(operation: HelmOperation, folder: Path) -> Iterator[Path]:
+
+@contextlib.asynccontextmanager
+async def private_kubeconfig(operation: HelmOperation, folder: Path) -> AsyncIterator[Path]:
     """Write the kubeconfig for one operation into a private `folder` and yield its path.
 
-    The content comes from the user's current files. If they cannot be read, for example while another program writes
-    them, Helm gets the user's file itself and reports the error.
+    If the context cannot be used, Helm gets the user's file itself and reports the error.
     """
     explicit = None if operation.kubeconfig is None else str(operation.kubeconfig)
     try:
-        merged = read(explicit).only(operation.context)
-        text = render_kubeconfig(merged, operation.context)
+        credentials = find_credentials(explicit, operation.context)
     except BevelError:
         yield kubeconfig_paths(explicit)[0]
         return
-    path = write_private(folder / "cluster.json", text.encode())
-    try:
-        yield path
-    finally:
-        with contextlib.suppress(BevelError):
-            _keep_renewed_tokens(merged, operation.context, str(path))
-        path.unlink(missing_ok=True)
-
-
-def render_kubeconfig(kubeconfig: Kubeconfig, context: str) -> str:
-    """Return a kubeconfig (JSON, which is valid YAML) with one context, absolute paths and the logins of this process.
-
-    The document holds secrets. Raises BevelError(CONTEXT_UNKNOWN), BevelError(KUBECONFIG).
-    """
-    entry = validate_context.find_usable_entry(kubeconfig, context)
-    user = dict(entry.user)
-    if user.get("exec") and (status := exec_plugins.remembered_credential(user["exec"])) is not None:
-        # the other program has no terminal, so it gets the credential of the interactive login
-        del user["exec"]
-        if status.get("token"):
-            user["token"] = status["token"]
-        for key, name in (("clientCertificateData", "client-certificate-data"), ("clientKeyData", "client-key-data")):
-            if status.get(key):
-                user[name] = base64.b64encode(str(status[key]).encode()).decode()
-    if user.get("auth-provider"):
-        user["auth-provider"] = {
-            **user["auth-provider"],
-            "config": oidc.current_settings(user["auth-provider"]["config"]),
+    async with contextlib.AsyncExitStack() as stack:
+        user = dict(credentials.entry.user)
+        if credentials.is_renewable:
+            user = {key: value for key, value in user.items() if key in _IMPERSONATION}
+            user["exec"] = await stack.enter_async_context(_serve_credentials(credentials, folder))
+        document = {
+            "apiVersion": "v1",
+            "kind": "Config",
+            "clusters": [{"name": "cluster", "cluster": credentials.entry.cluster}],
+            "users": [{"name": "user", "user": user}],
+            "contexts": [{"name": operation.context, "context": {"cluster": "cluster", "user": "user"}}],
+            "current-context": operation.context,
         }
-    tree: dict[str, Any] = {
-        "apiVersion": "v1",
-        "kind": "Config",
-        "clusters": [{"name": "cluster", "cluster": entry.cluster}],
-        "users": [{"name": "user", "user": user}],
-        "contexts": [{"name": context, "context": {"cluster": "cluster", "user": "user"}}],
-        "current-context": context,
-    }
-    return json.dumps(tree, default=str)
+        path = write_private(folder / "cluster.json", json.dumps(document, default=str).encode())
+        stack.callback(path.unlink, missing_ok=True)
+        yield path
 
 
-def _keep_renewed_tokens(kubeconfig: Kubeconfig, context: str, path: str) -> None:
-    """Keep the OpenID tokens that another program renewed in its kubeconfig at `path`. Raises BevelError."""
-    user = validate_context.find_usable_entry(kubeconfig, context).user
-    provider = user.get("auth-provider")
-    if provider:
-        newer = validate_context.find_usable_entry(read(path), context).user["auth-provider"]["config"]
-        oidc.remember_tokens(provider["config"], newer)
+@contextlib.asynccontextmanager
+async def _serve_credentials(credentials: Credentials, folder: Path) -> AsyncIterator[dict[str, object]]:
+    """Yield the `exec` section of a plugin that gets its answers from here."""
+    # client-go keeps a plugin's answer by its arguments, and a process of the SDK serves several contexts
+    paths = [folder / f"{name}-{secrets.token_hex(4)}" for name in ("questions", "answers")]
+    loop, questions = asyncio.get_running_loop(), asyncio.StreamReader()
+    with contextlib.ExitStack() as stack:
+        for path in paths:
+            os.mkfifo(path, 0o600)
+            stack.callback(path.unlink, missing_ok=True)
+        # a pipe that is open in both directions opens at once, and outlives each run of the plugin
+        asked, answered = (stack.enter_context(path.open("r+b", buffering=0)) for path in paths)
+        reading, _ = await loop.connect_read_pipe(lambda: asyncio.StreamReaderProtocol(questions), asked)
+        stack.callback(reading.close)
+        stack.callback(
+            asyncio.create_task(_answer(questions, answered, credentials), name="credentials for Helm").cancel
+        )
+        arguments = ["-I", "-S", "-c", _ASK, *map(str, paths)]
+        yield {"apiVersion": _VERSION, "command": sys.executable, "args": arguments, "interactiveMode": "Never"}
+
+
+async def _answer(questions: asyncio.StreamReader, answers: BinaryIO, credentials: Credentials) -> None:
+    while await questions.readline():
+        line = await _render_credential(credentials)
+        answers.write(f"{line}\n".encode())  # the plugin is reading, so this does not wait
+
+
+async def _render_credential(credentials: Credentials) -> str:
+    """Return the current credential as an ExecCredential that expires when ours is renewed. Empty if the login fails."""
+    try:
+        credential = await credentials.get()
+    except BevelError:
+        return ""
+    status = {"token": credential.token}
+    if credential.pair is not None:
+        status["clientCertificateData"], status["clientKeyData"] = (part.decode() for part in credential.pair)
+    ends = min(credential.expires if credentials.login is None else credentials.login.due, time.time() + 3600)
+    status["expirationTimestamp"] = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(ends))
+    return json.dumps({"apiVersion": _VERSION, "kind": "ExecCredential", "status": status})

@@ -11,13 +11,15 @@ import json
 import random
 from collections.abc import AsyncIterator, Sequence
 from contextlib import AbstractAsyncContextManager
+from functools import partial
 from typing import Any, Literal
 
 from bevel_tui.clusters.kube import exec_streams, transport
-from bevel_tui.clusters.kube.contexts import Kubeconfig, read
+from bevel_tui.clusters.kube.api_errors import AccessError, ApiError
+from bevel_tui.clusters.kube.contexts import read
 from bevel_tui.clusters.kube.credentials import Credentials, load_credentials
 from bevel_tui.clusters.kube.exec_streams import ExecStream
-from bevel_tui.clusters.kube.transport import ApiError, Transport, read_refusal
+from bevel_tui.clusters.kube.transport import Transport, read_refusal
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_API_VERSIONS
 from bevel_tui.records.kubernetes.kinds import Resource, known_resource, url_prefix
@@ -52,8 +54,8 @@ class KubeClient(Transport):
     Create it with `connect` and close it with `close`, or use it as an async context manager.
     """
 
-    def __init__(self, context: str, kubeconfig: Kubeconfig, credentials: Credentials) -> None:
-        super().__init__(context, kubeconfig, credentials)
+    def __init__(self, credentials: Credentials) -> None:
+        super().__init__(credentials)
         self._discovered: dict[tuple[str, str], Resource] = {}
 
     @classmethod
@@ -62,8 +64,7 @@ class KubeClient(Transport):
 
         Raises BevelError: CONTEXT_UNKNOWN, KUBECONFIG, CLUSTER_UNREACHABLE or ACCESS_DENIED.
         """
-        merged = read(kubeconfig)
-        client = cls(context, merged, await load_credentials(merged, context))
+        client = cls(await load_credentials(read(kubeconfig), context))
         if verify:
             try:
                 await client.version()
@@ -77,15 +78,19 @@ class KubeClient(Transport):
 
     def unusable(self, error: ApiError) -> BevelError:
         """Return the error to show to the user when `error` makes this cluster unusable."""
+        if error.login is not None:
+            return error.login
         if error.status in {401, 403}:
-            return BevelError(
+            return AccessError(
                 Code.ACCESS_DENIED,
+                error.state,
                 f"Access to the cluster in context {self.context!r} was denied: {error.message}",
                 remedy="Log in again, or use a context whose user has the required permissions.",
                 details=(f"HTTP {error.status}",),
             )
-        return BevelError(
+        return AccessError(
             Code.CLUSTER_UNREACHABLE,
+            error.state,
             f"The cluster in context {self.context!r} ({self.server}) cannot be reached: {error.message}",
         )
 
@@ -128,7 +133,11 @@ class KubeClient(Transport):
     async def create(self, obj: Object) -> dict[str, Any]:
         """Create an object. Raises ApiError 409 with reason AlreadyExists if it exists."""
         answer: dict[str, Any] = await self.request(
-            "POST", await self.path(ref_of(obj), named=False), body=obj, query={"fieldManager": self.manager}
+            "POST",
+            await self.path(ref_of(obj), named=False),
+            body=obj,
+            query={"fieldManager": self.manager},
+            look=None if "generateName" in get_metadata(obj) else partial(self._find_written, obj),
         )
         return answer
 
@@ -136,7 +145,7 @@ class KubeClient(Transport):
         """Like `create`, as a dry run: the server admits and completes the object, but stores nothing."""
         query = {"fieldManager": self.manager, "dryRun": "All"}
         answer: dict[str, Any] = await self.request(
-            "POST", await self.path(ref_of(obj), named=False), body=obj, query=query
+            "POST", await self.path(ref_of(obj), named=False), body=obj, query=query, look=_find_nothing
         )
         return answer
 
@@ -156,7 +165,8 @@ class KubeClient(Transport):
     async def replace(self, obj: Object, *, subresource: str | None = None) -> dict[str, Any]:
         """Replace an object. If metadata.resourceVersion is set and the object has changed since, raises ApiError 409."""
         path = await self.path(ref_of(obj))
-        answer: dict[str, Any] = await self.request("PUT", _add_subresource(path, subresource), body=obj)
+        look = None if subresource else partial(self._find_written, obj, is_whole=True)
+        answer: dict[str, Any] = await self.request("PUT", _add_subresource(path, subresource), body=obj, look=look)
         return answer
 
     async def patch(
@@ -179,18 +189,34 @@ class KubeClient(Transport):
         *,
         propagation: Literal["Background", "Foreground", "Orphan"] = "Background",
         uid: str | None = None,
+        version: str | None = None,
     ) -> bool:
-        """Delete an object; with `uid`, only the object that has it. Return False if the object did not exist."""
+        """Delete an object; with `uid` or a resource `version`, only the object that has it. Return False if it did not exist."""
         body: dict[str, Any] = {"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": propagation}
-        if uid:
-            body["preconditions"] = {"uid": uid}
+        if uid or version:
+            body["preconditions"] = {key: value for key, value in (("uid", uid), ("resourceVersion", version)) if value}
         try:
-            await self.request("DELETE", await self.path(ref), body=body)
+            await self.request("DELETE", await self.path(ref), body=body, look=partial(self._find_deleted, ref, uid))
         except ApiError as error:
             if error.status == 404:
                 return False
             raise
         return True
+
+    async def _find_written(self, obj: Object, *, is_whole: bool = False) -> dict[str, Any] | None:
+        """Return the stored object if it has all that `obj` has; with `is_whole`, also nothing else."""
+        ref = ref_of(obj)
+        stored = await self.get(ref) if ref.name else None  # a review has no name, and is not stored
+        if stored is None:
+            return None
+        ours, theirs = _select_content(obj), _select_content(stored)
+        return stored if _is_part_of(ours, theirs) and (not is_whole or _is_part_of(theirs, ours)) else None
+
+    async def _find_deleted(self, ref: ObjectRef, uid: str | None) -> dict[str, Any] | None:
+        """Return the server's answer to a deletion if the object is gone or going."""
+        metadata = get_metadata(await self.get(ref) or {})
+        is_deleted = not metadata or "deletionTimestamp" in metadata or uid not in {None, metadata.get("uid")}
+        return {"status": "Success"} if is_deleted else None
 
     async def logs(
         self,
@@ -324,13 +350,10 @@ class KubeClient(Transport):
             try:
                 # After 330 s without data the connection is dead: the server should have ended the watch.
                 timeout = aiohttp.ClientTimeout(total=None, sock_connect=10, sock_read=330)
-                sent = self.renewals
                 accept = _METADATA if metadata_only else None
                 async with await self.open("GET", path, query=query, timeout=timeout, accept=accept) as response:
                     if response.status == 410:
                         return
-                    if response.status == 401 and await self.renew(sent):
-                        continue
                     if response.status in {429, 503}:
                         await asyncio.sleep(transport.retry_after(response.headers.get("Retry-After"), silent))
                     if response.status >= 400:
@@ -349,7 +372,7 @@ class KubeClient(Transport):
             except (aiohttp.ClientError, OSError, TimeoutError, ValueError):
                 pass
             except ApiError as error:
-                if error.status not in {429, 500, 502, 503, 504}:
+                if not error.is_passing and error.status != 500:
                     raise
             silent += 1
             if silent > 1:
@@ -388,6 +411,8 @@ class KubeClient(Transport):
                 del query["continue"], query["limit"]
                 items = []
                 continue
+            if "metadata" not in answer:
+                raise ApiError(0, "NotKubernetes", f"the answer of {self.server} is not a list of Kubernetes objects")
             for item in answer.get("items") or ():
                 if metadata_only:
                     item.update(apiVersion=api_version, kind=kind)
@@ -396,7 +421,7 @@ class KubeClient(Transport):
                 items.append(item)
             more = get_metadata(answer).get("continue")
             if not more:
-                return items, answer["metadata"]["resourceVersion"]
+                return items, str(get_metadata(answer).get("resourceVersion", ""))
             query["continue"] = more
 
     async def _find_served_version(self, kind: str) -> str:
@@ -422,6 +447,25 @@ class KubeClient(Transport):
             if key not in self._discovered:
                 raise ApiError(404, "NotFound", f"the server does not support the kind {kind} in {api_version}")
         return self._discovered[key]
+
+
+async def _find_nothing() -> None:
+    """A dry run stores nothing."""
+
+
+def _select_content(obj: Object) -> dict[str, object]:
+    """Return the parts of an object that its author decides."""
+    metadata = {key: get_metadata(obj).get(key) for key in ("labels", "annotations", "finalizers", "ownerReferences")}
+    return {**obj, "metadata": metadata, "apiVersion": None, "status": None}
+
+
+def _is_part_of(written: object, stored: object) -> bool:
+    """Whether a stored value is the written one, with the server's defaults added and empty values left out."""
+    if isinstance(written, dict) and isinstance(stored, dict):
+        return all(_is_part_of(value, stored.get(key)) for key, value in written.items())
+    if isinstance(written, list) and isinstance(stored, list):
+        return len(written) == len(stored) and all(map(_is_part_of, written, stored))
+    return written is None or written == stored or (not written and stored is None)
 
 
 def _add_subresource(path: str, subresource: str | None) -> str:

@@ -2,23 +2,25 @@
 
 Merging follows kubectl. $KUBECONFIG is a list of files, and missing ones are skipped. The first file that defines a
 name wins. Relative paths are relative to the file that contains them. --kubeconfig selects one file without merging.
+
+A pipe is read once. A file is parsed again if it has changed, because other programs renew the tokens in it.
 """
 
 from __future__ import annotations
 
-import copy
 import difflib
 import functools
 import os
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
 from bevel_tui import locations
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import printable
+from bevel_tui.records.text.bounded_parsers import TooComplexError, check_yaml
 from bevel_tui.records.text.text_files import NotTextError, read_text
 
 #: keys whose values are paths relative to the kubeconfig that holds them
@@ -26,8 +28,8 @@ _CLUSTER_PATHS = ("certificate-authority",)
 _USER_PATHS = ("client-certificate", "client-key", "tokenFile")
 
 
-#: bytes; a file of 5,000 contexts with their certificates has about 20 MB
-MAX_SIZE = 64 << 20
+#: a file of 5,000 contexts with their certificates has about 20 MB, and with plugins 300,000 values
+MAX_SIZE, _MAX_VALUES = 64 << 20, 500_000
 
 #: types of the values in a kubeconfig (client-go, tools/clientcmd/api/v1/types.go). A list with one member means a list
 #: of that type; a mapping with the key "*" accepts any key. Keys that are missing here are ignored, as in kubectl.
@@ -118,6 +120,8 @@ class Kubeconfig:
     entries: Mapping[tuple[str, str], dict[str, Any]] = field(default_factory=dict, repr=False)
     #: contexts that merging changes
     hidden: tuple[ShadowedContext, ...] = ()
+    #: the argument of `read`
+    explicit: str | None = None
 
     def context(self, name: str) -> Context:
         """Return the context of that name. Raises BevelError(CONTEXT_UNKNOWN) that lists the known contexts."""
@@ -160,17 +164,22 @@ class Kubeconfig:
             **self.document,
             **{key[0]: [self.entries[key]] if key in self.entries else [] for key in entry_names.items()},
         }
-        return Kubeconfig(self.files, name, (context,), document, self.sources, self.entries)
+        return replace(self, current=name, contexts=(context,), document=document, hidden=())
 
 
 def kubeconfig_paths(explicit: str | None = None) -> tuple[Path, ...]:
     """Return the files to read, in order: the explicit one, else those of $KUBECONFIG or ~/.kube/config, and of local clusters."""
+    locations.ensure_home()
     if explicit:
-        return (Path(explicit).expanduser(),)
+        return (_expand_home(explicit),)
     path_list = os.environ.get("KUBECONFIG", "")
-    paths = tuple(Path(p).expanduser() for p in path_list.split(os.pathsep) if p)
+    paths = tuple(_expand_home(p) for p in path_list.split(os.pathsep) if p)
     local_paths = sorted(locations.local_networks().glob(f"*/{locations.LOCAL_KUBECONFIG}"))
     return tuple(dict.fromkeys((*(paths or (Path.home() / ".kube" / "config",)), *local_paths)))
+
+
+def _expand_home(text: str) -> Path:
+    return Path(os.path.expanduser(text))  # noqa: PTH111 - pathlib raises an error for an unknown user
 
 
 def read(explicit: str | None = None) -> Kubeconfig:
@@ -204,7 +213,7 @@ def read(explicit: str | None = None) -> Kubeconfig:
     if current:
         merged["current-context"] = current
     return Kubeconfig(
-        tuple(files), current, _build_contexts(merged, sources), merged, sources, first_entries, tuple(hidden)
+        tuple(files), current, _build_contexts(merged, sources), merged, sources, first_entries, tuple(hidden), explicit
     )
 
 
@@ -235,7 +244,7 @@ def _find_hidden_contexts(
 
 def _read_one(path: Path, *, required: bool) -> dict[str, Any] | None:
     try:
-        text = read_text(path, MAX_SIZE)
+        document = _parse_yaml(_read_source(path), path)
     except FileNotFoundError:
         if required:
             raise BevelError(Code.KUBECONFIG, f"The kubeconfig {path} does not exist.", remedy=_NAMED_IN) from None
@@ -249,7 +258,6 @@ def _read_one(path: Path, *, required: bool) -> dict[str, Any] | None:
         ) from None
     except ValueError as error:
         raise BevelError(Code.KUBECONFIG, f"The kubeconfig {path} is {error}, which is the limit.") from None
-    document = copy.deepcopy(_parse_yaml(text, path))
     if document is None:
         return {}
     if not isinstance(document, dict):
@@ -263,17 +271,29 @@ def _read_one(path: Path, *, required: bool) -> dict[str, Any] | None:
     return document
 
 
-@functools.lru_cache(maxsize=16)  # a command reads the files again for each connection and each Helm process
+def _read_source(path: Path) -> str:
+    return read_text(path, MAX_SIZE) if path.is_file() else _read_pipe(path, path.stat().st_ino)
+
+
+@functools.cache
+def _read_pipe(path: Path, _inode: int) -> str:
+    return read_text(path, MAX_SIZE)
+
+
+@functools.lru_cache(maxsize=64)  # callers share the result, and must not change it
 def _parse_yaml(text: str, path: Path) -> Any:
     """Return the first document of a YAML text, as kubectl does. Raises BevelError(KUBECONFIG)."""
     import yaml  # 17 ms
 
     try:
+        check_yaml(text, _MAX_VALUES)
         loader = yaml_loader()(text)
         try:
             return loader.get_data()
         finally:
             loader.dispose()
+    except TooComplexError as error:
+        raise BevelError(Code.KUBECONFIG, f"The kubeconfig {path} cannot be used: it {error}.") from None
     except (yaml.YAMLError, ValueError, TypeError, RecursionError) as error:
         mark = getattr(error, "problem_mark", None)
         from bevel_tui.records.text import strict_yaml_parser

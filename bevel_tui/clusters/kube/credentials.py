@@ -1,4 +1,4 @@
-"""HTTP client and headers for a kubeconfig context, built by the rules of client-go.
+"""How the user of a kubeconfig context proves who they are, by the rules of client-go.
 
 The official client creates the TLS context and needs certificates as files. These exist in a private directory only
 while it reads them, and are removed before the first request.
@@ -9,74 +9,152 @@ from __future__ import annotations
 import asyncio
 import base64
 import binascii
+import contextlib
 import re
 import tempfile
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 from urllib.parse import quote, urlsplit, urlunsplit
 
-from bevel_tui.clusters.kube import exec_plugins, oidc, proxies, tls, validate_context
-from bevel_tui.clusters.kube.contexts import Kubeconfig
+from bevel_tui.clusters.kube import logins, oidc, proxies, tls, validate_context
+from bevel_tui.clusters.kube.contexts import Kubeconfig, kubeconfig_paths, read
+from bevel_tui.clusters.kube.exec_plugins import Credential, Plugin
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import printable
-from bevel_tui.records.text.text_files import read_text
+from bevel_tui.records.text.text_files import MIB, read_bytes, read_text
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.kube.official_client import HttpClient
 
-#: bytes; tokens have a few kB
-_MAX_TOKEN = 1 << 20
+Pair = tuple[bytes, bytes]
+
+#: the entries in use, by files and context, so that Helm reaches the same cluster even if the files change
+_connected_entries: dict[tuple[tuple[Path, ...], str], validate_context.ContextEntry] = {}
 
 
-@dataclass(frozen=True, slots=True)
 class Credentials:
-    """Settings of a connection. `authorization` is the value of the header or None."""
+    """The current credential of a context, and the HTTP client that belongs to it. Create it with `load_credentials`."""
 
-    server: str
-    #: has the TLS settings and the proxy of the context
-    http_client: HttpClient
-    authorization: str | None
-    #: whether a client certificate is part of `http_client`
-    certificate: bool
-    #: headers for impersonation, as kubectl sends them
-    acting: tuple[tuple[str, str], ...] = ()
+    def __init__(self, entry: validate_context.ContextEntry, explicit: str | None, *, is_chosen: bool = True) -> None:
+        self.context = entry.context
+        self.server = _server_url(entry)
+        self._explicit = explicit
+        self._is_chosen = is_chosen
+        # Go sends no credentials over plain HTTP. On loopback they are safe.
+        self._is_safe = self.server.startswith("https://") or proxies.is_loopback(self.server)
+        self._use_entry(entry)
+        #: by client certificate, the newest last. Requests that run on a former one continue.
+        self._http_clients: dict[Pair | None, HttpClient] = {}
+
+    def _use_entry(self, entry: validate_context.ContextEntry) -> None:
+        try:
+            pair = _read_client_certificate(entry.user)
+        except (OSError, ValueError) as error:
+            raise _unusable_entry_error(entry.context, error) from None
+        self._stored = Credential(_read_token(entry.user, entry.context), pair)
+        self.entry = entry
+        self.login = logins.find_login(_describe_plugin(entry)) if uses_plugin(entry.user) else None
+
+    @property
+    def is_renewable(self) -> bool:
+        """Whether the credential comes from a plugin or an identity provider, and not from the entry."""
+        has_provider = bool(self.entry.user.get("auth-provider")) and not self._stored.token
+        return self._is_safe and (self.login is not None or has_provider)
+
+    @property
+    def http_client(self) -> HttpClient:
+        """The client with the TLS settings and the proxy of the context, after `prepare`."""
+        return next(reversed(self._http_clients.values()))
+
+    async def get(self, refused: Credential | None = None) -> Credential:
+        """Return a valid credential. After a server has `refused` one, return the same object if there is no other.
+
+        Raises BevelError(ACCESS_DENIED) if the login fails, or BevelError(KUBECONFIG).
+        """
+        if refused is not None:
+            self._read_user_again()
+        if not self.is_renewable:
+            return self._stored
+        if self.login is None:
+            credential = await oidc.get_credential(self.entry.user["auth-provider"]["config"], refused)
+            credential.pair = self._stored.pair
+            return credential
+        if refused is not None:
+            self.login.refuse(refused)
+        return await self.login.get(is_chosen=self._is_chosen)
+
+    async def prepare(self, refused: Credential | None = None) -> Credential:
+        """Like `get`. `http_client` then has the credential's certificate."""
+        credential = await self.get(refused)
+        if credential.token and not (credential.token.isascii() and credential.token.isprintable()):
+            raise _unusable_entry_error(self.context, "its token contains an invalid character")
+        http_client = self._http_clients.get(credential.pair) or await self._open_http_client(credential.pair)
+        self._http_clients[credential.pair] = self._http_clients.pop(credential.pair, http_client)
+        return credential
+
+    def list_headers(self, credential: Credential) -> Iterator[tuple[str, str]]:
+        """Yield the headers that identify the user."""
+        user = self.entry.user
+        yield from _impersonation_headers(user)
+        if self._is_safe and credential.token:
+            yield "Authorization", f"Bearer {credential.token}"
+        elif self._is_safe and (user.get("username") or user.get("password")):
+            pair = f"{user.get('username') or ''}:{user.get('password') or ''}"
+            yield "Authorization", f"Basic {base64.b64encode(pair.encode()).decode()}"
+
+    async def close(self) -> None:
+        """Close all connections."""
+        for http_client in tuple(self._http_clients.values()):
+            await http_client.close()
+
+    def _read_user_again(self) -> None:
+        """Take over the user's entry and files, which another program may have renewed. The cluster stays the same."""
+        entry, former = self.entry, self._stored
+        with contextlib.suppress(BevelError):
+            newer = validate_context.find_usable_entry(read(self._explicit), self.context)
+            if newer.cluster["server"] == entry.cluster["server"]:
+                entry = replace(entry, user=newer.user)
+        self._use_entry(entry)
+        _connected_entries[kubeconfig_paths(self._explicit), self.context] = entry
+        if (self._stored.token, self._stored.pair) == (former.token, former.pair):
+            self._stored = former
+
+    async def _open_http_client(self, pair: Pair | None) -> HttpClient:
+        proxy = self.entry.cluster.get("proxy-url") or proxies.of_environment(self.server)
+        try:
+            if self.server.startswith("https://"):
+                return await asyncio.to_thread(_build_http_client, self.entry.cluster, pair, proxy)
+            return await asyncio.to_thread(_build_http_client, {}, None, proxy)
+        except (OSError, ValueError) as error:  # ssl.SSLError is an OSError
+            reason = getattr(error, "reason", None) or error
+            if reason == "KEY_VALUES_MISMATCH":
+                reason = "its client certificate does not match its key"
+            raise _unusable_entry_error(self.context, reason) from None
 
 
-async def load_credentials(kubeconfig: Kubeconfig, context: str, *, renew: bool = False) -> Credentials:
-    """Return the credentials of a context. Runs its exec plugin if it has one.
+async def load_credentials(kubeconfig: Kubeconfig, context: str) -> Credentials:
+    """Return the credentials of a context, after its login.
 
-    `renew` requests new credentials, because the server refused the previous ones. Raises BevelError(CONTEXT_UNKNOWN),
-    BevelError(KUBECONFIG) if kubectl would refuse the entry, or BevelError(ACCESS_DENIED) if the login fails.
+    Raises BevelError(CONTEXT_UNKNOWN), BevelError(KUBECONFIG) if kubectl would refuse the entry, or
+    BevelError(ACCESS_DENIED) if the login fails.
     """
     entry = validate_context.find_usable_entry(kubeconfig, context)
-    server = _server_url(entry)
-    acting = tuple(_impersonation_headers(entry.user))
-    # Go sends no credentials over plain HTTP. On loopback they are safe.
-    trusted = server.startswith("https://") or proxies.is_loopback(server)
-    authorization, pair = await _read_login(entry, renew=renew) if trusted else (None, None)
-    if authorization is not None and not (authorization.isascii() and authorization.isprintable()):
-        raise _unusable_entry_error(context, "its token contains an invalid character")
-    proxy = entry.cluster.get("proxy-url") or proxies.of_environment(server)
-    try:
-        pair = _read_client_certificate(entry.user) or pair
-        if server.startswith("https://"):
-            http_client = await asyncio.to_thread(_build_http_client, entry.cluster, pair, proxy)
-        else:
-            http_client = await asyncio.to_thread(_build_http_client, {}, None, proxy)
-    except (OSError, ValueError) as error:  # ssl.SSLError is an OSError
-        reason = getattr(error, "reason", None) or error
-        if reason == "KEY_VALUES_MISMATCH":
-            reason = "its client certificate does not match its key"
-        raise _unusable_entry_error(context, reason) from None
-    return Credentials(
-        server=server,
-        http_client=http_client,
-        authorization=authorization,
-        certificate=pair is not None,
-        acting=acting,
-    )
+    is_chosen = not logins.is_listing.get() or context == kubeconfig.current or len(kubeconfig.contexts) == 1
+    credentials = Credentials(entry, kubeconfig.explicit, is_chosen=is_chosen)
+    await credentials.prepare()
+    _connected_entries[kubeconfig_paths(kubeconfig.explicit), context] = entry
+    return credentials
+
+
+def find_credentials(kubeconfig: str | None, context: str) -> Credentials:
+    """Return the credentials that the last connection to a context uses, or else those in the files. No login begins.
+
+    Raises BevelError(CONTEXT_UNKNOWN), BevelError(KUBECONFIG).
+    """
+    entry = _connected_entries.get((kubeconfig_paths(kubeconfig), context))
+    return Credentials(entry or validate_context.find_usable_entry(read(kubeconfig), context), kubeconfig)
 
 
 def _unusable_entry_error(context: str, reason: object) -> BevelError:
@@ -104,35 +182,12 @@ def _server_url(entry: validate_context.ContextEntry) -> str:
     return urlunsplit((parts.scheme, parts.netloc, parts.path.rstrip("/"), "", ""))
 
 
-Pair = tuple[bytes, bytes]
-
-
-async def _read_login(entry: validate_context.ContextEntry, *, renew: bool) -> tuple[str | None, Pair | None]:
-    """Return the Authorization header and a plugin's client certificate. Credentials in the entry take precedence."""
-    user = entry.user
-    if token := _read_token(user, entry.context):
-        return f"Bearer {token}", None
-    if user.get("username") or user.get("password"):
-        pair = f"{user.get('username') or ''}:{user.get('password') or ''}"
-        return f"Basic {base64.b64encode(pair.encode()).decode()}", None
-    if user.get("auth-provider"):
-        return f"Bearer {await oidc.get_id_token(user['auth-provider']['config'], renew=renew)}", None
-    if uses_plugin(user):
-        status = await exec_plugins.get_credential(user["exec"], cluster_for_plugins(entry))
-        certificate, key = status.get("clientCertificateData"), status.get("clientKeyData")
-        return (
-            f"Bearer {status['token']}" if status.get("token") else None,
-            (str(certificate).encode(), str(key).encode()) if certificate else None,
-        )
-    return None, None
-
-
 def _read_token(user: dict[str, Any], context: str) -> str | None:
     """Return the current token. `tokenFile`, which may be rotated, takes precedence over the token in the entry."""
     path = user.get("tokenFile")
     if path:
         try:
-            if text := read_text(Path(path), _MAX_TOKEN).strip():
+            if text := read_text(Path(path), MIB).strip():
                 return text
             reason = "is empty"
         except OSError as error:
@@ -163,7 +218,7 @@ def _read_data(body: dict[str, Any], key: str) -> bytes | None:
             return base64.b64decode(re.sub(r"[\r\n]", "", inline), validate=True)
         except binascii.Error:
             raise ValueError(f"{key}-data is not valid base64") from None
-    return Path(path).read_bytes() if path else None
+    return read_bytes(Path(path), 16 * MIB) if path else None
 
 
 def _build_http_client(cluster: dict[str, Any], pair: Pair | None, proxy: str | None) -> HttpClient:
@@ -176,6 +231,8 @@ def _build_http_client(cluster: dict[str, Any], pair: Pair | None, proxy: str | 
     configuration.tls_server_name = cluster.get("tls-server-name") or None
     if authority is not None:
         configuration.ca_cert_data = tls.extract_certificates(authority)
+    else:
+        configuration.ssl_ca_cert = tls.find_fallback_roots()
     with tempfile.TemporaryDirectory(prefix="bevel-tui-") as folder:  # mkdtemp: 0700
         if pair is not None:
             configuration.cert_file = _private_file(Path(folder), "client.crt", pair[0])
@@ -185,11 +242,14 @@ def _build_http_client(cluster: dict[str, Any], pair: Pair | None, proxy: str | 
     return http_client
 
 
-def cluster_for_plugins(entry: validate_context.ContextEntry) -> dict[str, Any]:
-    """Return the cluster data for a plugin with `provideClusterInfo` (client-go, rest/exec.go).
+def _describe_plugin(entry: validate_context.ContextEntry) -> Plugin:
+    """Raises BevelError(KUBECONFIG)."""
+    config = entry.user["exec"]
+    return Plugin(config, _describe_cluster(entry) if config.get("provideClusterInfo") else None)
 
-    Raises BevelError(KUBECONFIG).
-    """
+
+def _describe_cluster(entry: validate_context.ContextEntry) -> dict[str, Any]:
+    """Return the cluster data for a plugin with `provideClusterInfo` (client-go, rest/exec.go)."""
     cluster = entry.cluster
     try:
         authority = _read_data(cluster, "certificate-authority")
@@ -226,20 +286,13 @@ def _impersonation_headers(user: dict[str, Any]) -> Iterator[tuple[str, str]]:
 
 
 async def log_in(kubeconfig: Kubeconfig, context: str) -> None:
-    """Run the context's credential plugin on the terminal, so that the user can log in.
+    """Run the context's credential plugin on the terminal, if it has one.
 
-    The credentials are kept while this process runs. A context without a plugin needs no login. Raises
-    BevelError(ACCESS_DENIED) if the login fails, BevelError(CONTEXT_UNKNOWN), BevelError(KUBECONFIG).
+    Raises BevelError(ACCESS_DENIED) if the login fails, BevelError(CONTEXT_UNKNOWN), BevelError(KUBECONFIG).
     """
-    if plugin := plugin_of(kubeconfig, context):
-        entry = validate_context.find_usable_entry(kubeconfig, context)
-        await exec_plugins.get_credential(plugin, cluster_for_plugins(entry), terminal=True)
-
-
-def plugin_of(kubeconfig: Kubeconfig, context: str) -> dict[str, Any] | None:
-    """Return the `exec` section that the context's user needs, or None. Raises BevelError(CONTEXT_UNKNOWN)."""
-    users = kubeconfig.only(context).document["users"]
-    return users[0]["user"]["exec"] if users and uses_plugin(users[0]["user"]) else None
+    entry = validate_context.find_usable_entry(kubeconfig, context)
+    if uses_plugin(entry.user):
+        await logins.find_login(_describe_plugin(entry)).log_in()
 
 
 def uses_plugin(user: dict[str, Any]) -> bool:

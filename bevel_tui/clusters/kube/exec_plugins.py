@@ -1,7 +1,7 @@
-"""Credential plugins of a kubeconfig (`exec`). They run without the terminal, except when the user must log in.
+"""One run of a kubeconfig's credential plugin (`exec`), by the protocol of client-go. `logins` decides when it runs.
 
 The official client gives its terminal to every plugin, which would then read the keys typed into a full-screen program.
-It also ignores `interactiveMode` and `provideClusterInfo` (client-go: tools/clientcmd, exec credential plugins).
+It also ignores `interactiveMode` and `provideClusterInfo`.
 """
 
 from __future__ import annotations
@@ -14,168 +14,199 @@ import os
 import subprocess
 import sys
 from collections.abc import Iterator, Mapping
-from typing import Any, Literal
+from dataclasses import dataclass, field
+from typing import Any
 
-from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.clusters.kube.api_errors import AccessError
+from bevel_tui.clusters.kube.contexts import yaml_loader
+from bevel_tui.records.errors import Code
+from bevel_tui.records.preset_problem import printable
+from bevel_tui.records.text.bounded_parsers import load_json, load_yaml
 
-#: timeout in seconds for a plugin without a terminal
-PATIENCE = 30.0
 _RELOGIN = "Log in again with your provider's tool (aws sso login, gcloud auth login, az login...)."
+#: bytes of a plugin's answer and of its text that are kept
+_MAX_ANSWER, _MAX_TEXT = 1 << 20, 2000
 
-#: credentials of interactive logins in this process, by plugin configuration, until they expire
-_kept: dict[str, Mapping[str, Any]] = {}
-_taken = False
+
+@dataclass(eq=False, slots=True)
+class Credential:
+    """What identifies the user to a server. `expires` is in seconds since the epoch."""
+
+    token: str | None = field(default=None, repr=False)
+    #: a client certificate and its key
+    pair: tuple[bytes, bytes] | None = field(default=None, repr=False)
+    expires: float = float("inf")
+    #: whether a server has accepted it
+    is_accepted: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Plugin:
+    """The `exec` section of a user. `cluster` is what the plugin is told with `provideClusterInfo`."""
+
+    config: Mapping[str, Any] = field(repr=False)
+    cluster: Mapping[str, Any] | None = None
+
+    @property
+    def command(self) -> str:
+        """The program."""
+        return str(self.config["command"])
+
+    @property
+    def mode(self) -> str:
+        """The `interactiveMode`. It is optional in v1beta1."""
+        return str(self.config.get("interactiveMode") or "IfAvailable")
+
+    @property
+    def key(self) -> str:
+        """Equal for plugins that get the same input, and so share a credential."""
+        return json.dumps([self.config, self.cluster], sort_keys=True, default=str)
+
+
+class PluginRun(asyncio.SubprocessProtocol):
+    """A plugin's process. It ends with its answer, although a browser that it has opened may keep its stderr."""
+
+    def __init__(self, plugin: Plugin, *, has_terminal: bool) -> None:
+        self._plugin = plugin
+        #: whether it gets our stdin and stderr, as with kubectl. Otherwise it cannot open the terminal.
+        self._has_terminal = has_terminal
+        self._is_shown = has_terminal
+        self._answer = self._text = b""
+        self._answered, self._exited = asyncio.Event(), asyncio.Event()
+        #: set when it has written to stderr
+        self.spoke = asyncio.Event()
+
+    def pipe_data_received(self, fd: int, data: bytes) -> None:
+        """Keep the answer and the text."""
+        if fd == 1:
+            self._answer = (self._answer + data)[:_MAX_ANSWER]
+            return
+        self._text = (self._text + data)[-_MAX_TEXT:]
+        self.spoke.set()
+        if self._is_shown:
+            _write_text(data)
+
+    def pipe_connection_lost(self, fd: int, exc: Exception | None) -> None:
+        """Note the end of the answer."""
+        if fd == 1:
+            self._answered.set()
+
+    def process_exited(self) -> None:
+        """Note the end of the process."""
+        self._exited.set()
+
+    def show_text(self) -> None:
+        """Write the plugin's text to stderr: what it has written so far, and all that follows."""
+        self._is_shown = True
+        _write_text(self._text)
+
+    def list_last_lines(self) -> tuple[str, ...]:
+        """Return the end of the plugin's text."""
+        lines = self._text.decode(errors="replace").splitlines()
+        return tuple(printable(line.strip(), 500) for line in lines if line.strip())[-6:]
+
+    async def run(self) -> Credential:
+        """Run the plugin. A cancellation kills it. Raises AccessError."""
+        is_interactive = self._has_terminal and self._plugin.mode != "Never" and os.isatty(0)
+        if self._plugin.mode == "Always" and not is_interactive:
+            raise self._fail("it needs a terminal (interactiveMode: Always)")
+        with _restore_terminal() if self._has_terminal else contextlib.nullcontext():
+            process = await self._start(is_interactive)
+            try:
+                await self._exited.wait()
+                await self._answered.wait()
+            finally:
+                process.close()
+                await self._exited.wait()
+        if code := process.get_returncode():
+            raise self._fail(*self.list_last_lines() or (f"it exited with code {code}",))
+        try:
+            return _read_credential(self._answer, str(self._plugin.config["apiVersion"]))
+        except ValueError as error:
+            raise self._fail(str(error)) from None
+
+    async def _start(self, is_interactive: bool) -> asyncio.SubprocessTransport:
+        command, config = self._plugin.command, self._plugin.config
+        try:
+            process, _ = await asyncio.get_running_loop().subprocess_exec(
+                lambda: self,
+                command,
+                *map(str, config.get("args") or ()),
+                env=_build_environment(self._plugin, is_interactive),
+                stdin=None if is_interactive else subprocess.DEVNULL,
+                stderr=None if self._has_terminal and os.isatty(2) else subprocess.PIPE,
+                start_new_session=not self._has_terminal,
+            )
+        except FileNotFoundError:
+            raise AccessError(
+                Code.ACCESS_DENIED,
+                "plugin-missing",
+                f"The credential plugin {command!r} in the kubeconfig is not installed.",
+                remedy=config.get("installHint") or f"Install {command} and make sure that it is on PATH.",
+            ) from None
+        except (OSError, ValueError) as error:
+            raise self._fail(str(error)) from None
+        return process
+
+    def _fail(self, *reasons: str) -> AccessError:
+        message = f"The credential plugin {self._plugin.command!r} in the kubeconfig failed."
+        return AccessError(Code.ACCESS_DENIED, "plugin-failed", message, details=reasons, remedy=_RELOGIN)
+
+
+def _write_text(data: bytes) -> None:
+    with contextlib.suppress(OSError, ValueError):  # stderr is closed
+        sys.stderr.write(data.decode(errors="replace"))
+        sys.stderr.flush()
 
 
 @contextlib.contextmanager
-def terminal_taken() -> Iterator[None]:
-    """Keep the terminal from plugins while a full-screen program uses it."""
-    global _taken  # noqa: PLW0603 - there is one terminal
-    was_taken, _taken = _taken, True
+def _restore_terminal() -> Iterator[None]:
+    """A plugin that is killed while it asks for a password leaves the echo off."""
+    import termios
+
+    settings = termios.tcgetattr(0) if os.isatty(0) else None
     try:
         yield
     finally:
-        _taken = was_taken
+        with contextlib.suppress(termios.error):
+            if settings is not None and termios.tcgetattr(0) != settings:
+                termios.tcsetattr(0, termios.TCSANOW, settings)
 
 
-def interactive_mode(config: Mapping[str, Any]) -> Literal["Never", "IfAvailable", "Always"]:
-    """Return the plugin's `interactiveMode`. In v1beta1 it is optional and defaults to IfAvailable."""
-    value = config.get("interactiveMode")
-    return value if value in ("Never", "Always") else "IfAvailable"
+def _build_environment(plugin: Plugin, is_interactive: bool) -> dict[str, str]:
+    spec: dict[str, object] = {"interactive": is_interactive}
+    if plugin.cluster is not None:
+        spec["cluster"] = dict(plugin.cluster)
+    info = {"apiVersion": plugin.config["apiVersion"], "kind": "ExecCredential", "spec": spec}
+    variables = {str(item["name"]): str(item.get("value") or "") for item in plugin.config.get("env") or ()}
+    return {**os.environ, **variables, "KUBERNETES_EXEC_INFO": json.dumps(info)}
 
 
-def needs_terminal(config: Mapping[str, Any]) -> bool:
-    """Whether the plugin needs an interactive login that has not yet taken place."""
-    return interactive_mode(config) == "Always" and remembered_credential(config) is None
-
-
-async def get_credential(config: Mapping[str, Any], cluster: Mapping[str, Any], *, terminal: bool = False) -> Any:
-    """Return the `status` of the plugin's ExecCredential.
-
-    With `terminal`, the plugin may use the terminal, and the credential is kept. Raises BevelError(ACCESS_DENIED).
-    """
-    earlier_credential = remembered_credential(config)
-    if earlier_credential is not None and not terminal:
-        return earlier_credential
-    free = terminal or (not _taken and sys.stdin is not None and sys.stdin.isatty())
-    if interactive_mode(config) == "Always" and not free:
-        raise BevelError(
-            Code.ACCESS_DENIED,
-            f"The credential plugin {config['command']!r} needs a terminal to log in.",
-            remedy="Log in from the cluster list, or run the plugin once in a terminal.",
-        )
-    status = await _run_plugin(config, cluster, interactive=free and interactive_mode(config) != "Never")
-    if terminal:
-        _kept[_plugin_key(config)] = status
-    return status
-
-
-def forget(config: Mapping[str, Any]) -> None:
-    """Remove a kept credential that the server refused, so that the plugin runs again."""
-    _kept.pop(_plugin_key(config), None)
-
-
-def _plugin_key(config: Mapping[str, Any]) -> str:
-    return json.dumps([config.get("command"), config.get("args"), config.get("env")], default=str)
-
-
-def remembered_credential(config: Mapping[str, Any]) -> Mapping[str, Any] | None:
-    """Return the credential of an interactive login in this process, or None if there is none or it has expired."""
-    kept_credential = _kept.get(_plugin_key(config))
-    if kept_credential is None:
-        return None
-    until = kept_credential.get("expirationTimestamp")
-    if until:
-        with contextlib.suppress(ValueError):
-            if datetime.datetime.fromisoformat(str(until)) <= datetime.datetime.now(datetime.UTC):
-                del _kept[_plugin_key(config)]
-                return None
-    return kept_credential
-
-
-async def _run_plugin(config: Mapping[str, Any], cluster: Mapping[str, Any], *, interactive: bool) -> Any:
-    command = str(config["command"])
+def _read_credential(answer: bytes, version: str) -> Credential:
+    """Raises ValueError with the reason, which never quotes the answer."""
     try:
-        process = await asyncio.create_subprocess_exec(
-            command,
-            *map(str, config.get("args") or ()),
-            env=_plugin_environment(config, cluster, interactive),
-            stdin=None if interactive else subprocess.DEVNULL,
-            stdout=subprocess.PIPE,
-            # the user must see the plugin's questions and codes
-            stderr=None if interactive else subprocess.PIPE,
-            # in its own session the plugin cannot open the terminal
-            start_new_session=not interactive,
-        )
-    except FileNotFoundError:
-        raise BevelError(
-            Code.ACCESS_DENIED,
-            f"The credential plugin {command!r} in the kubeconfig is not installed.",
-            remedy=config.get("installHint") or f"Install {command} and make sure that it is on PATH.",
-        ) from None
-    except OSError as error:
-        raise _plugin_error(command, str(error)) from None
-    try:
-        async with asyncio.timeout(None if interactive else PATIENCE):
-            output, errors = await process.communicate()
-    except TimeoutError:
-        raise _plugin_error(command, f"it did not respond within {PATIENCE:.0f} s") from None
-    finally:
-        if process.returncode is None:
-            with contextlib.suppress(ProcessLookupError):
-                process.kill()
-            await process.wait()
-    if process.returncode != 0:
-        error_text = (errors or b"").decode(errors="replace").strip() or f"it exited with code {process.returncode}"
-        raise _plugin_error(command, error_text[-500:])
-    return _read_status(command, output, str(config.get("apiVersion")))
+        document = _parse_answer(answer.decode())
+        status, answered_version = document["status"], document["apiVersion"]
+        token, certificate, key = map(status.get, ("token", "clientCertificateData", "clientKeyData"))
+        until = status.get("expirationTimestamp")
+        expires = datetime.datetime.fromisoformat(until).timestamp() if until else float("inf")
+    except (ValueError, KeyError, TypeError, AttributeError):
+        raise ValueError("its output is not an ExecCredential") from None
+    if answered_version != version:
+        raise ValueError(f"its output has version {answered_version}, but the kubeconfig requests {version}")
+    if bool(certificate) != bool(key) or not (certificate or token):
+        raise ValueError("its output contains neither a token nor a certificate and key")
+    pair = (str(certificate).encode(), str(key).encode()) if certificate else None
+    return Credential(str(token) if token else None, pair, expires)
 
 
-def _plugin_environment(config: Mapping[str, Any], cluster: Mapping[str, Any], interactive: bool) -> dict[str, str]:
-    spec: dict[str, Any] = {"interactive": interactive}
-    if config.get("provideClusterInfo"):
-        spec["cluster"] = dict(cluster)
-    info = {"apiVersion": config.get("apiVersion"), "kind": "ExecCredential", "spec": spec}
-    configured_variables = {str(item["name"]): str(item.get("value") or "") for item in config.get("env") or ()}
-    return {**os.environ, **configured_variables, "KUBERNETES_EXEC_INFO": json.dumps(info)}
-
-
-def _read_status(command: str, output: bytes, version: str) -> Any:
-    try:
-        document = _parse_answer(output)
-        status = document["status"]
-        if document["apiVersion"] != version:
-            raise _plugin_error(
-                command, f"its output has version {document['apiVersion']}, but the kubeconfig requests {version}"
-            )
-        if not isinstance(status, dict):
-            raise TypeError
-        certificate, key = status.get("clientCertificateData"), status.get("clientKeyData")
-        if bool(certificate) != bool(key) or not (certificate or status.get("token")):
-            raise _plugin_error(command, "its output contains neither a token nor a certificate and key")
-    except (ValueError, KeyError, TypeError):
-        raise _plugin_error(command, "its output is not an ExecCredential") from None
-    return status
-
-
-def _parse_answer(output: bytes) -> Any:
+def _parse_answer(text: str) -> Any:
     """Return the answer of a plugin, which may be JSON or YAML as in client-go. Raises ValueError."""
     with contextlib.suppress(ValueError):
-        return json.loads(output)
+        return load_json(text)
     import yaml
 
-    from bevel_tui.clusters.kube.contexts import yaml_loader
-
     try:
-        return yaml.load(output, yaml_loader())  # noqa: S506 - a safe loader
+        return load_yaml(text, yaml_loader())
     except yaml.YAMLError as error:
         raise ValueError(str(error)) from None
-
-
-def _plugin_error(command: str, reason: str) -> BevelError:
-    return BevelError(
-        Code.ACCESS_DENIED,
-        f"The credential plugin {command!r} in the kubeconfig failed.",
-        details=(reason,),
-        remedy=_RELOGIN,
-    )

@@ -12,7 +12,8 @@ from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 from typing import TYPE_CHECKING, Any
 
-from bevel_tui.clusters.kube.transport import ApiError, Transport
+from bevel_tui.clusters.kube.api_errors import ApiError
+from bevel_tui.clusters.kube.transport import Transport
 
 if TYPE_CHECKING:
     import aiohttp
@@ -84,22 +85,11 @@ async def run(
     client: Transport, namespace: str, pod: str, container: str, command: Sequence[str], *, stdin: bool = False
 ) -> AsyncIterator[ExecStream]:
     """Start a command; it is cut off with the context. Raises ApiError."""
-    import aiohttp
-
     query = [("command", argument) for argument in command]
     query += [("container", container), ("stdout", "true"), ("stderr", "true")]
     query += [("stdin", "true")] if stdin else []
     path = f"/api/v1/namespaces/{namespace}/pods/{pod}/exec"
-    try:
-        socket = await client.websocket(path, query=query, protocols=_PROTOCOLS)
-    except aiohttp.WSServerHandshakeError as error:
-        raise ApiError(
-            error.status,
-            "",
-            f"the cluster does not allow running commands in pod {namespace}/{pod} (HTTP {error.status})",
-        ) from None
-    except (aiohttp.ClientError, OSError, TimeoutError) as error:
-        raise ApiError(0, "Unreachable", str(error) or "no response in time") from None
+    socket = await client.websocket(path, query=query, protocols=_PROTOCOLS)
     try:
         yield ExecStream(socket)
     finally:

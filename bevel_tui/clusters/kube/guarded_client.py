@@ -36,6 +36,7 @@ class GuardedClient(KubeClient):
         *,
         propagation: Literal["Background", "Foreground", "Orphan"] = "Background",
         uid: str | None = None,
+        version: str | None = None,
     ) -> bool:
         """Delete an object. A key, a genesis, a volume, a namespace, a definition or an address needs a permit."""
         has_address = ref.kind == "Service" and get_spec(await self.get(ref) or {}).get("type") == "LoadBalancer"
@@ -43,7 +44,7 @@ class GuardedClient(KubeClient):
         if ref.kind in _CONTAINERS or may_identify_ledger(ref) or has_address or is_founding_record:
             namespace = ref.name if ref.kind == "Namespace" else ref.namespace
             require_permit("delete", f"{ref.kind} {ref.name}", self.context, namespace)
-        return await super().delete(ref, propagation=propagation, uid=uid)
+        return await super().delete(ref, propagation=propagation, uid=uid, version=version)
 
 
 def is_irreplaceable(obj: Object) -> bool:

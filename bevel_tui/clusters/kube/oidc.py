@@ -8,18 +8,21 @@ from __future__ import annotations
 
 import asyncio
 import base64
-import binascii
 import json
 import time
 from collections.abc import Mapping
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote_plus
 from weakref import WeakKeyDictionary
 
 from bevel_tui.clusters.kube import proxies
+from bevel_tui.clusters.kube.api_errors import AccessError
+from bevel_tui.clusters.kube.exec_plugins import Credential
 from bevel_tui.clusters.kube.tls import client_context
-from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.errors import Code
+from bevel_tui.records.text.text_files import MIB, read_bytes
 
 #: seconds before the expiry at which a token is renewed (client-go, plugin/pkg/client/auth/oidc)
 _EARLY = 10
@@ -27,61 +30,39 @@ _EARLY = 10
 _PATIENCE = 20.0
 _RELOGIN = "Log in again with the tool that created the kubeconfig, such as kubelogin."
 
-#: renewed settings, by the settings in the kubeconfig
-_renewed: dict[str, dict[str, str]] = {}
+#: the newest ID token and refresh token, by the settings in the kubeconfig
+_tokens: dict[str, tuple[Credential, str]] = {}
 _locks: WeakKeyDictionary[asyncio.AbstractEventLoop, dict[str, asyncio.Lock]] = WeakKeyDictionary()
 
 
-def current_settings(config: Mapping[str, str]) -> dict[str, str]:
-    """Return the settings of the kubeconfig with the newest tokens that this process has."""
-    return _renewed.get(_settings_key(config)) or dict(config)
+async def get_credential(config: Mapping[str, str], refused: Credential | None = None) -> Credential:
+    """Return a valid ID token. Raises BevelError(ACCESS_DENIED)."""
+    key = json.dumps(sorted(config.items()))
+    # contexts may share a user, and a refresh token may be valid for one request only
+    async with _locks.setdefault(asyncio.get_running_loop(), {}).setdefault(key, asyncio.Lock()):
+        if key not in _tokens:  # a server may have accepted the stored token before
+            stored = replace(_read_id_token(config.get("id-token") or ""), is_accepted=True)
+            _tokens[key] = stored, config.get("refresh-token") or ""
+        credential, refresh_token = _tokens[key]
+        if time.time() < credential.expires and not (credential is refused and credential.is_accepted):
+            return credential
+        if not refresh_token:
+            raise _login_error(config, "the ID token has expired, and there is no refresh token")
+        answer = await _request_tokens({**config, "refresh-token": refresh_token})
+        if not isinstance(answer.get("id_token"), str):
+            raise _login_error(config, "its response contains no ID token (the scope `openid` may be missing)")
+        _tokens[key] = _read_id_token(answer["id_token"]), str(answer.get("refresh_token") or refresh_token)
+        return _tokens[key][0]
 
 
-def remember_tokens(config: Mapping[str, str], newer: Mapping[str, str]) -> None:
-    """Keep the tokens that another client received with the settings `config`."""
-    if dict(newer) != current_settings(config):
-        _renewed[_settings_key(config)] = dict(newer)
-
-
-async def get_id_token(config: Mapping[str, str], *, renew: bool = False) -> str:
-    """Return a valid ID token; with `renew`, always a new one. Raises BevelError(ACCESS_DENIED)."""
-    earlier_settings = current_settings(config)
-    async with _login_lock(config):  # contexts may share a user, and a refresh token may be valid for one request only
-        newest_settings = current_settings(config)
-        if _is_valid(newest_settings.get("id-token") or "") and (not renew or newest_settings != earlier_settings):
-            return newest_settings["id-token"]
-        return await _renew_token(config, newest_settings)
-
-
-def _login_lock(config: Mapping[str, str]) -> asyncio.Lock:
-    return _locks.setdefault(asyncio.get_running_loop(), {}).setdefault(_settings_key(config), asyncio.Lock())
-
-
-async def _renew_token(config: Mapping[str, str], settings: dict[str, str]) -> str:
-    if not settings.get("refresh-token"):
-        raise _login_error(config, "the ID token has expired, and there is no refresh token")
-    answer = await _request_tokens(settings)
-    if not isinstance(answer.get("id_token"), str):
-        raise _login_error(config, "its response contains no ID token (the scope `openid` may be missing)")
-    newer = {**settings, "id-token": answer["id_token"]}
-    if answer.get("refresh_token"):
-        newer["refresh-token"] = str(answer["refresh_token"])
-    _renewed[_settings_key(config)] = newer
-    return str(newer["id-token"])
-
-
-def _settings_key(config: Mapping[str, str]) -> str:
-    return json.dumps(sorted(config.items()))
-
-
-def _is_valid(text: str) -> bool:
-    """Whether an ID token has not expired. Only its issuer can verify more."""
+def _read_id_token(text: str) -> Credential:
+    """Only its issuer can verify more than the expiry. A text that is no ID token has expired."""
     try:
         part = text.split(".")[1]
-        ends = json.loads(base64.urlsafe_b64decode(part + "=" * (-len(part) % 4))).get("exp")
-        return ends is None or float(ends) > time.time() + _EARLY
-    except (IndexError, ValueError, TypeError, AttributeError, binascii.Error):
-        return False
+        ends = json.loads(base64.urlsafe_b64decode(part + "=" * (-len(part) % 4))).get("exp", "inf")
+        return Credential(text, expires=float(ends) - _EARLY)
+    except (IndexError, ValueError, TypeError, AttributeError):
+        return Credential(text, expires=0.0)
 
 
 async def _request_tokens(config: Mapping[str, str]) -> dict[str, Any]:
@@ -132,12 +113,13 @@ def _read_authority(config: Mapping[str, str]) -> bytes | None:
     inline, path = config.get("idp-certificate-authority-data"), config.get("idp-certificate-authority")
     if inline:
         return base64.b64decode(inline)
-    return Path(path).read_bytes() if path else None
+    return read_bytes(Path(path), 16 * MIB) if path else None
 
 
-def _login_error(config: Mapping[str, str], reason: str) -> BevelError:
-    return BevelError(
+def _login_error(config: Mapping[str, str], reason: str) -> AccessError:
+    return AccessError(
         Code.ACCESS_DENIED,
+        "expired",
         f"The login at {config.get('idp-issuer-url')} cannot be renewed.",
         details=(reason,),
         remedy=_RELOGIN,

@@ -11,7 +11,8 @@ import contextlib
 from collections.abc import AsyncIterator
 from typing import TYPE_CHECKING
 
-from bevel_tui.clusters.kube.transport import ApiError, Transport
+from bevel_tui.clusters.kube.api_errors import ApiError
+from bevel_tui.clusters.kube.transport import Transport
 
 if TYPE_CHECKING:
     from aiohttp import ClientWebSocketResponse, web
@@ -45,18 +46,8 @@ async def forward_port(client: Transport, namespace: str, pod: str, port: int) -
 
 
 async def _open_socket(client: Transport, namespace: str, pod: str, port: int) -> ClientWebSocketResponse:
-    import aiohttp
-
     path = f"/api/v1/namespaces/{namespace}/pods/{pod}/portforward"
-    try:
-        return await client.websocket(path, query=[("ports", str(port))], protocols=PROTOCOLS)
-    except aiohttp.WSServerHandshakeError as error:
-        message = (
-            f"the cluster does not forward a port of pod {namespace}/{pod} (HTTP {error.status} for pods/portforward)"
-        )
-        raise ApiError(error.status, "", message) from None
-    except (aiohttp.ClientError, OSError, TimeoutError) as error:
-        raise ApiError(0, "Unreachable", str(error) or "no response in time") from None
+    return await client.websocket(path, query=[("ports", str(port))], protocols=PROTOCOLS)
 
 
 async def relay(

@@ -20,11 +20,11 @@ def client_context(authority: bytes | None = None) -> ssl.SSLContext:
     Raises ValueError if `authority` holds none.
     """
     if authority is None:
-        return as_go(ssl.create_default_context(cafile=_find_fallback_roots()))
+        return as_go(ssl.create_default_context(cafile=find_fallback_roots()))
     return as_go(ssl.create_default_context(cadata=extract_certificates(authority)))
 
 
-def _find_fallback_roots() -> str | None:
+def find_fallback_roots() -> str | None:
     """Mozilla's authorities, if this Python has none and the user names none. The installer for macOS leaves it so."""
     paths = ssl.get_default_verify_paths()
     is_named = paths.openssl_cafile_env in os.environ or paths.openssl_capath_env in os.environ

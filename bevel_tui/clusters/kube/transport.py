@@ -1,8 +1,7 @@
 """HTTP requests to one API server, with credentials, retries and errors. `clusters.kube.client` interprets the responses.
 
-The transport repeats a request after 429 and 503 as the server demands, and after a lost connection if a repetition is
-harmless. It renews an expired credential once for all requests that failed with it: from the plugin, the token file or
-the current kubeconfig. Every request goes to the named context.
+Requests, watches and streams all begin in `authorize`, so each of them gets a valid credential. `api_errors` says which
+errors pass.
 """
 
 from __future__ import annotations
@@ -10,20 +9,19 @@ from __future__ import annotations
 import asyncio
 import json
 import os
-from collections.abc import Mapping, Sequence
+import re
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 from urllib.parse import urlencode
 
-from bevel_tui.clusters.kube import exec_plugins
-from bevel_tui.clusters.kube.contexts import Kubeconfig, read
-from bevel_tui.clusters.kube.credentials import Credentials, load_credentials, plugin_of
+from bevel_tui.clusters.kube.api_errors import UNTRUSTED, ApiError
+from bevel_tui.clusters.kube.credentials import Credentials
+from bevel_tui.clusters.kube.exec_plugins import Credential
 from bevel_tui.records.errors import BevelError
 
 if TYPE_CHECKING:
     import aiohttp
     from multidict import CIMultiDict
-
-    from bevel_tui.clusters.kube.official_client import HttpClient
 
 #: field manager of server-side apply, and user agent
 FIELD_MANAGER = "bevel-tui"
@@ -32,41 +30,31 @@ _TRIES = 4
 ANSWER = 60.0
 #: timeout in seconds for the first response, which shows whether the cluster responds; the request is sent twice
 FIRST_ANSWER = 10.0
-#: seconds without further renewals after renewed credentials were refused, so that not every request runs a plugin
-VAIN = 30.0
+
+#: Reads whether a write has taken effect. Returns its result, or None if it has not.
+Look = Callable[[], Awaitable[dict[str, Any] | None]]
 
 
-class ApiError(Exception):
-    """An error response of the API server: HTTP `status` (0: no response), machine-readable `reason`, and `message`."""
+class _FailedAttempt(Exception):  # noqa: N818 - it says what happened
+    """One attempt of a request has failed. `is_uncertain`: the server may have carried it out."""
 
-    def __init__(self, status: int, reason: str, message: str) -> None:
-        super().__init__(f"{message} ({reason or status})")
-        self.status = status
-        self.reason = reason
-        self.message = message
+    def __init__(self, error: ApiError, pause: float, *, is_uncertain: bool, is_timeout: bool = False) -> None:
+        self.error, self.pause, self.is_uncertain, self.is_timeout = error, pause, is_uncertain, is_timeout
 
 
 class Transport:
     """Connection pool of one context. It opens no connection before the first request."""
 
-    def __init__(self, context: str, kubeconfig: Kubeconfig, credentials: Credentials) -> None:
-        self.context = context
+    def __init__(self, credentials: Credentials) -> None:
+        self.context = credentials.context
         self.server = credentials.server
         #: field manager of this client; the sandbox's controllers use other names
         self.manager = FIELD_MANAGER
-        self._kubeconfig = kubeconfig
-        self._credentials = credentials
-        self._http_client = credentials.http_client
-        self._renewing = asyncio.Lock()
-        #: number of renewals; a request sent before the latest one needs no further renewal
-        self.renewals = 0
-        self._vain: float | None = None
-        self._former_clients: list[HttpClient] = []
+        self.credentials = credentials
 
     async def close(self) -> None:
         """Close all connections. Watches end."""
-        for http_client in (*self._former_clients, self._http_client):
-            await http_client.close()
+        await self.credentials.close()
 
     async def request(
         self,
@@ -79,48 +67,39 @@ class Transport:
         raw: bool = False,
         accept: str | None = None,
         seconds: float | None = None,
+        look: Look | None = None,
     ) -> Any:
         """Send one request and return the response as JSON, or as text with `raw`. `seconds` limits one attempt.
 
-        The request is repeated in these cases:
-
-        - 429 and 503: after the time in Retry-After
-        - other 5xx: for GET only (for example while etcd elects a leader)
-        - lost connection: for all methods except POST; for POST only if the connection was never established
-        - 401: with new credentials
-        - timeout: once
-
-        Raises ApiError.
+        The request is repeated a few times after a passing error, and once after a timeout. If a write may have taken
+        effect, `look` decides. Without it, only a write is repeated that does no harm twice. Raises ApiError.
         """
         import aiohttp
 
-        silent = 0
         timeout = aiohttp.ClientTimeout(total=seconds or ANSWER, sock_connect=min(seconds or ANSWER, 10))
-        for attempt in range(_TRIES):
-            last = attempt == _TRIES - 1
-            sent = self.renewals
+        is_repeatable = look is not None or (method != "POST" and "json-patch" not in content_type)
+        failures: list[_FailedAttempt] = []
+        while True:
+            sending = self.open(
+                method, path, body=body, query=query, content_type=content_type, accept=accept, timeout=timeout
+            )
             try:
-                async with await self.open(
-                    method, path, body=body, query=query, content_type=content_type, accept=accept, timeout=timeout
-                ) as response:
-                    if response.status == 401 and not last and await self.renew(sent):
-                        continue
-                    passing = response.status in {429, 503} or (method == "GET" and response.status in {500, 502, 504})
-                    if passing and not last:
-                        await asyncio.sleep(retry_after(response.headers.get("Retry-After"), attempt))
-                        continue
-                    if response.status >= 400:
-                        raise await read_refusal(response)
-                    return await response.text() if raw else await response.json(content_type=None)
-            except aiohttp.ClientConnectorError as error:
-                if last or isinstance(error, aiohttp.ClientConnectorCertificateError):
-                    raise ApiError(0, "Unreachable", _describe_error(error)) from None
-            except (aiohttp.ClientError, OSError, TimeoutError) as error:
-                silent += isinstance(error, TimeoutError)
-                if last or method == "POST" or silent > 1:
-                    raise ApiError(0, "Unreachable", _describe_error(error)) from None
-            await asyncio.sleep(0.1 * 3**attempt)
-        raise ApiError(0, "Unreachable", f"{self.server} is not responding")
+                return await _read_answer(sending, len(failures), raw=raw)
+            except _FailedAttempt as failure:
+                failures.append(failure)
+            last = failures[-1]
+            may_repeat = _may_repeat(method, failures) and (is_repeatable or not last.is_uncertain)
+            if may_repeat:
+                await asyncio.sleep(last.pause)
+            # an earlier attempt may take effect late, and then the next one meets a conflict
+            if look is not None and any(failure.is_uncertain for failure in failures):
+                try:
+                    if result := await look():
+                        return result
+                except ApiError as error:
+                    may_repeat = may_repeat and not error.is_passing  # the user may lack the right to read
+            if not may_repeat:
+                raise last.error
 
     async def open(
         self,
@@ -133,74 +112,102 @@ class Transport:
         timeout: aiohttp.ClientTimeout | None = None,  # noqa: ASYNC109 - aiohttp's own
         accept: str | None = None,
     ) -> aiohttp.ClientResponse:
-        """Send one request and return the response, with the body unread and any status. Raises aiohttp's errors."""
+        """Send one request and return the response, with the body unread and any status. A refused credential is renewed.
+
+        Raises aiohttp's errors, and ApiError if a login fails.
+        """
         import aiohttp
 
-        headers = self._build_headers()
-        headers["Accept"] = accept or "application/json"
-        headers["Content-Type"] = content_type
-        answer = await self._http_client.request(  # type: ignore[no-untyped-call]
-            method,
-            self._build_url(path, list((query or {}).items())),
-            headers=headers,
-            body=body,
-            _request_timeout=timeout or aiohttp.ClientTimeout(total=ANSWER, sock_connect=10),
-        )
-        response: aiohttp.ClientResponse = answer.response
+        credential = await self.authorize()
+        for may_renew in (True, True, False):
+            headers = self._build_headers(credential)
+            headers.update({"Accept": accept or "application/json", "Content-Type": content_type})
+            answer = await self.credentials.http_client.request(  # type: ignore[no-untyped-call]
+                method,
+                self._build_url(path, list((query or {}).items())),
+                headers=headers,
+                body=body,
+                _request_timeout=timeout or aiohttp.ClientTimeout(total=ANSWER, sock_connect=10),
+            )
+            response: aiohttp.ClientResponse = answer.response
+            if response.status != 401:
+                credential.is_accepted = True
+                break
+            await response.read()  # this releases the connection, and keeps the server's message
+            refused = credential
+            if not may_renew or (credential := await self.authorize(refused)) is refused:
+                break
         return response
 
     async def websocket(
         self, path: str, *, query: Sequence[tuple[str, str]], protocols: Sequence[str]
     ) -> aiohttp.ClientWebSocketResponse:
-        """Open a WebSocket with one of the subprotocols. Raises aiohttp's errors."""
-        return await self._http_client.open_websocket(self._build_url(path, query), self._build_headers(), protocols)
+        """Open a WebSocket to a pod's subresource, with one of the subprotocols. Raises ApiError."""
+        import aiohttp
+
+        credential, url = await self.authorize(), self._build_url(path, query)
+        for may_renew in (True, False):
+            try:
+                return await self.credentials.http_client.open_websocket(
+                    url, self._build_headers(credential), protocols
+                )
+            except aiohttp.WSServerHandshakeError as error:
+                status = error.status
+            except (aiohttp.ClientError, OSError, TimeoutError) as error:
+                raise _describe_error(error) from None
+            if status != 401 or not may_renew:
+                break
+            credential = await self.authorize(credential)
+        namespace, _, pod, subresource = path.split("/")[-4:]
+        if status == 403:  # a WebSocket begins with GET, and newer servers also demand the verb of kubectl
+            raise ApiError(
+                403, "", f"you lack the rights get and create for pods/{subresource} in namespace {namespace}"
+            )
+        raise ApiError(status, "", f"the cluster refused pods/{subresource} of pod {namespace}/{pod} (HTTP {status})")
+
+    async def authorize(self, refused: Credential | None = None) -> Credential:
+        """Return a valid credential, after a login if necessary. Raises ApiError."""
+        try:
+            return await self.credentials.prepare(refused)
+        except BevelError as error:
+            raise ApiError(401, "Unauthorized", " ".join((error.message, *error.details)), login=error) from None
 
     def _build_url(self, path: str, query: Sequence[tuple[str, str]]) -> str:
         if not query:
             return f"{self.server}{path}"
         return f"{self.server}{path}?{urlencode(query)}"
 
-    def _build_headers(self) -> CIMultiDict[str]:
+    def _build_headers(self, credential: Credential) -> CIMultiDict[str]:
         from multidict import CIMultiDict
 
         # Impersonation repeats a header for each group.
-        headers = CIMultiDict(self._credentials.acting)
-        headers["User-Agent"] = FIELD_MANAGER
-        if self._credentials.authorization:
-            headers["Authorization"] = self._credentials.authorization
-        return headers
+        return CIMultiDict([("User-Agent", FIELD_MANAGER), *self.credentials.list_headers(credential)])
 
-    async def renew(self, sent: int) -> bool:
-        """Renew the credentials after a 401 and return whether to repeat the request.
 
-        `sent` is the value of `renewals` when the request was sent. Simultaneous requests share one renewal. If the
-        server refuses the new credentials too, there is no further renewal for `VAIN` seconds. Raises ApiError (401) if
-        no new credentials are available.
-        """
-        loop = asyncio.get_running_loop()
-        async with self._renewing:
-            if self.renewals != sent:
-                return True
-            if self._vain is not None and loop.time() < self._vain:
-                return False
-            self._vain = loop.time() + VAIN
-            try:
-                files = (
-                    self._kubeconfig.files
-                )  # the files may have changed since; several files are those of $KUBECONFIG
-                self._kubeconfig = read(str(files[0]) if len(files) == 1 else None)
-                plugin = plugin_of(self._kubeconfig, self.context)
-                if plugin is not None:
-                    exec_plugins.forget(plugin)
-                self._credentials = await load_credentials(self._kubeconfig, self.context, renew=True)
-            except BevelError as error:
-                raise ApiError(401, "Unauthorized", " ".join((error.message, *error.details))) from None
-            self.renewals += 1
-            if self._credentials.certificate:
-                # Its connections use the old certificate. Requests that still run on them continue.
-                self._former_clients.append(self._http_client)
-                self._http_client = self._credentials.http_client
-            return True
+def _may_repeat(method: str, failures: Sequence[_FailedAttempt]) -> bool:
+    error = failures[-1].error
+    is_passing = error.is_passing or (method == "GET" and error.status == 500)
+    return is_passing and len(failures) < _TRIES and sum(failure.is_timeout for failure in failures) < 2
+
+
+async def _read_answer(sending: Awaitable[aiohttp.ClientResponse], attempt: int, *, raw: bool) -> Any:
+    """Raises _FailedAttempt, and ApiError if the server is not an API server or a login fails."""
+    import aiohttp
+
+    try:
+        async with await sending as response:
+            if response.status < 400:
+                return await response.text(errors="replace") if raw else await read_document(response)
+            refusal = await read_refusal(response)
+    except (aiohttp.ClientError, OSError, TimeoutError) as error:
+        raise _FailedAttempt(
+            _describe_error(error),
+            0.1 * 3**attempt,
+            is_uncertain=not isinstance(error, aiohttp.ClientConnectorError),
+            is_timeout=isinstance(error, TimeoutError),
+        ) from None
+    pause = retry_after(response.headers.get("Retry-After"), attempt)
+    raise _FailedAttempt(refusal, pause, is_uncertain=response.status in {500, 502, 504})
 
 
 def retry_after(header: str | None, attempt: int) -> float:
@@ -214,26 +221,49 @@ def retry_after(header: str | None, attempt: int) -> float:
         return float(0.5 * 2**attempt)
 
 
-def _describe_error(error: BaseException) -> str:
+def _describe_error(error: BaseException) -> ApiError:
     import aiohttp
 
-    if isinstance(error, TimeoutError):
-        return "no response in time"
+    message = "no response in time" if isinstance(error, TimeoutError) else str(error) or type(error).__name__
     if isinstance(error, aiohttp.ClientConnectorCertificateError):
-        cause = error.certificate_error
-        return f"the certificate of {error.host}:{error.port} is not trusted: {getattr(cause, 'verify_message', cause)}"
+        cause = getattr(error.certificate_error, "verify_message", error.certificate_error)
+        return ApiError(0, UNTRUSTED, f"the certificate of {error.host}:{error.port} is not trusted: {cause}")
     if isinstance(error, aiohttp.ClientConnectorError) and error.os_error.errno is not None:
         number, reason = error.os_error.errno, error.os_error.strerror or ""
         # asyncio puts the address in place of the reason; errors of name resolution have their own numbers
-        return f"{error.host}:{error.port}: {os.strerror(number) if number > 0 else reason}"
-    return str(error) or type(error).__name__
+        message = f"{error.host}:{error.port}: {os.strerror(number) if number > 0 else reason}"
+    return ApiError(0, "Unreachable", message)
+
+
+async def read_document(response: aiohttp.ClientResponse) -> dict[str, Any]:
+    """Return the JSON object of a successful response. Raises ApiError if it has none."""
+    text = await response.text(errors="replace")
+    try:
+        document = json.loads(text)
+    except ValueError:
+        document = None
+    if not isinstance(document, dict):
+        raise ApiError(0, "NotKubernetes", _describe_other_server(response, text))
+    return document
 
 
 async def read_refusal(response: aiohttp.ClientResponse) -> ApiError:
     """Return the error for a response with status 400 or higher."""
-    text = await response.text()
+    text = await response.text(errors="replace")
+    if response.content_type == "text/html":  # its 404 must not count as an absent object
+        status = 0 if response.status == 404 else response.status
+        return ApiError(status, "NotKubernetes", _describe_other_server(response, text))
     try:
-        status = json.loads(text)
-        return ApiError(response.status, status.get("reason", ""), status.get("message", text))
+        answer = json.loads(text)
+        return ApiError(response.status, str(answer.get("reason", "")), str(answer.get("message", text[:500])))
     except (ValueError, AttributeError):
         return ApiError(response.status, response.reason or "", text.strip()[:500] or f"HTTP {response.status}")
+
+
+def _describe_other_server(response: aiohttp.ClientResponse, text: str) -> str:
+    title = re.search(r"<title>([^<]{1,80})</title>", text[:10_000], re.IGNORECASE)
+    content = f"the page {' '.join(title[1].split())!r}" if title else response.content_type
+    return (
+        f"the answer of {response.url.host} is not from a Kubernetes API server (HTTP {response.status}, {content}). "
+        "A proxy or a login page may be in between"
+    )

@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterable, Mapping, Sequence
+from contextlib import nullcontext
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
 from bevel_tui.clusters.connect_clusters import connect_client
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.kube import contexts
+from bevel_tui.clusters.kube import contexts, logins
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.state import inventory, recorded_state
 from bevel_tui.clusters.state.recorded_state import StoredHistory
@@ -128,7 +129,8 @@ async def find_networks(name: str | None, named_contexts: Sequence[str], kubecon
     places = [ContextLocation(context.name) for context in merged.contexts]
     places += dict.fromkeys(ContextLocation(hidden.name, str(hidden.file)) for hidden in merged.hidden)
     chosen = [ContextLocation(merged.context(context).name) for context in named_contexts] or places
-    copies, failures = await _read_places(chosen, name, kubeconfig)
+    with nullcontext() if named_contexts else logins.listing():
+        copies, failures = await _read_places(chosen, name, kubeconfig)
     networks: list[FoundNetwork] = []
     for network_name, copy in copies:
         if not _add_copy(networks, network_name, copy):
@@ -136,7 +138,9 @@ async def find_networks(name: str | None, named_contexts: Sequence[str], kubecon
     if len(networks) == 1 and len(chosen) < len(places) and _lacks_clusters(networks[0]):
         other_places = [place for place in places if place not in chosen]
         recorded_uids = recorded_state.recall_uids({"": networks[0].copies[0].history}).values()
-        for _, copy in (await _read_places(other_places, networks[0].name, kubeconfig))[0]:
+        with logins.listing():
+            other_copies, _ = await _read_places(other_places, networks[0].name, kubeconfig)
+        for _, copy in other_copies:
             if copy.uid in recorded_uids:
                 networks[0].copies.append(copy)
     reasons = {place.context: reason for place, reason in failures.items()}
@@ -176,7 +180,7 @@ async def _read_places(
 
     async def read(place: ContextLocation) -> None:
         try:
-            async with asyncio.timeout(_PATIENCE):
+            async with logins.time_limit(_PATIENCE):
                 client = await connect_client(place.context, place.kubeconfig or kubeconfig)
                 try:
                     copies[place] = await _read_cluster(client, place, name)

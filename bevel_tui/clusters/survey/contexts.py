@@ -9,11 +9,15 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable
+from contextlib import nullcontext
 from dataclasses import replace
 from typing import Any, Protocol
 
+from bevel_tui.clusters.kube import logins
+from bevel_tui.clusters.kube.api_errors import AccessError
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.contexts import Context, Kubeconfig
+from bevel_tui.clusters.kube.credentials import load_credentials, uses_plugin
 from bevel_tui.clusters.survey import providers
 from bevel_tui.clusters.survey.permissions import find_missing_rights
 from bevel_tui.plan.running.rights import Permission, describe_needs
@@ -108,7 +112,9 @@ async def survey_contexts(
         async with gate:
             await _survey_context(kubeconfig, row, queue.put_nowait, connect or _connect_client, budget)
 
-    tasks = [asyncio.create_task(one(row), name=f"survey of {row.context}") for row in rows]
+    rows.sort(key=lambda row: not row.current)
+    with logins.listing() if contexts is None else nullcontext():
+        tasks = [asyncio.create_task(one(row), name=f"survey of {row.context}") for row in rows]
     rows_by_context: dict[str, SurveyRow] = {}
     open_rows = {row.context for row in rows}
     try:
@@ -148,31 +154,20 @@ def _merge_row(rows_by_context: dict[str, SurveyRow], row: SurveyRow) -> list[Su
 
 
 async def _connect_client(kubeconfig: Kubeconfig, context: str) -> SurveyClient:
-    from bevel_tui.clusters.kube.credentials import load_credentials
-
-    return KubeClient(context, kubeconfig, await load_credentials(kubeconfig, context))
+    return KubeClient(await load_credentials(kubeconfig, context))
 
 
 async def _survey_context(
     kubeconfig: Kubeconfig, row: SurveyRow, tell: Callable[[SurveyRow], None], connect: Connect, budget: float
 ) -> None:
-    from bevel_tui.clusters.kube import exec_plugins
-    from bevel_tui.clusters.kube.credentials import plugin_of
-
-    plugin = plugin_of(kubeconfig, row.context)
-    row = replace(row, has_plugin=plugin is not None)
-    if plugin is not None and exec_plugins.needs_terminal(plugin):
-        cause = f"{plugin.get('command')} needs your input to log in"
-        tell(replace(row, state="login", cause=cause, remedy="Press L to log in.", complete=True))
-        return
-    row = replace(row, state="asking")
+    user = kubeconfig.entries.get(("users", row.user))
+    row = replace(row, state="asking", has_plugin=user is not None and uses_plugin(user["user"]))
     tell(row)
-    started = time.monotonic()
     client: SurveyClient | None = None
     try:
-        # a plugin starts an interpreter and may contact a remote service, so it gets more time
-        async with asyncio.timeout(budget if plugin is None else budget * 3):
-            client = await connect(kubeconfig.only(row.context), row.context)
+        async with logins.time_limit(budget):
+            client = await connect(kubeconfig, row.context)
+            started = time.monotonic()
             version = str((await client.version()).get("gitVersion") or "")
         row = replace(row, state="reachable", version=version, seconds=time.monotonic() - started)
         tell(row)
@@ -185,8 +180,7 @@ async def _survey_context(
         remedy = REMEDY[Code.ACCESS_DENIED if denied else Code.CLUSTER_UNREACHABLE]
         tell(_mark_dead(replace(row, is_denied=denied), message, _LOG_IN if error.status == 401 else remedy))
     except BevelError as error:
-        row = replace(row, is_denied=row.has_plugin and error.code is not Code.CLUSTER_UNREACHABLE)
-        tell(_mark_dead(row, " ".join((error.message, *error.details[:1])), error.remedy))
+        tell(_mark_unusable(row, error))
     except Exception as error:  # an error in one entry must not affect the others
         tell(_mark_dead(row, f"{type(error).__name__}: {error}", REMEDY[Code.KUBECONFIG]))
     finally:
@@ -194,11 +188,18 @@ async def _survey_context(
             await client.close()
 
 
+def _mark_unusable(row: SurveyRow, error: BevelError) -> SurveyRow:
+    cause = " ".join((error.message, *error.details))
+    if isinstance(error, AccessError) and error.state == "login":
+        return replace(row, state="login", cause=cause, remedy="Press L to log in.", complete=True)
+    is_denied = row.has_plugin and error.code is not Code.CLUSTER_UNREACHABLE
+    return _mark_dead(replace(row, is_denied=is_denied), cause, error.remedy)
+
+
 def _mark_dead(row: SurveyRow, cause: str, remedy: str) -> SurveyRow:
+    """Return a row with the cause of a failure. The remedy names the context, so that its command can be pasted."""
     cause_line = " ".join(cause.split())
-    remedy = remedy.replace(
-        "--context NAME", f"--context {quoted(row.context)}"
-    )  # Return a row with the cause of a failure. The remedy names the context, so that its command can be pasted.
+    remedy = remedy.replace("--context NAME", f"--context {quoted(row.context)}")
     return replace(row, state="dead", cause=cause_line[:300], remedy=remedy, complete=True)
 
 

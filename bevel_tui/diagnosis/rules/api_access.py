@@ -46,6 +46,11 @@ _STATES: dict[str, tuple[str, str, str]] = {
         "The credential plugin for cluster {name} is failing.",
         "Log in again with the provider's tool, then run the plugin in a shell.",
     ),
+    "login": (
+        "AUTH-LOGIN",
+        "The login for cluster {name} is not finished.",
+        "Run the command again in a terminal, and finish the login. On a screen, press Ctrl+P and choose Log in again.",
+    ),
     "no-context": (
         "CTX-MISSING",
         "The kubeconfig has no context for cluster {name}.",

@@ -124,7 +124,7 @@ class ClusterLedger(ClusterPods):
             try:
                 local_port = await stack.enter_async_context(forward_port(client, namespace, pod, port))
             except ApiError as error:
-                remedy = f"The pod must run, and you need permission for pods/portforward in namespace {namespace}."
+                remedy = f"The pod must run, and you need the rights get and create for pods/portforward in namespace {namespace}."
                 raise LedgerUnreadable(error.message, remedy) from None
             yield local_port
 

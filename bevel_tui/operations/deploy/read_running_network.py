@@ -7,6 +7,7 @@ from contextlib import suppress
 
 from bevel_tui.clusters.connect_clusters import close_connections, connect_all, connect_client, connect_each
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.kube.logins import time_limit
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_answers import begin_observation
@@ -109,10 +110,11 @@ async def _read_first_inventory(network: Network, kubeconfig: str | None) -> Net
     ]
     histories = []
     try:
-        for reading in asyncio.as_completed(readings, timeout=_PATIENCE):
-            histories.append(await reading)
-            if histories[-1].inventory and not histories[-1].inventory_backup:
-                break
+        async with time_limit(_PATIENCE):
+            for reading in asyncio.as_completed(readings):
+                histories.append(await reading)
+                if histories[-1].inventory and not histories[-1].inventory_backup:
+                    break
     except TimeoutError:
         pass  # the command reports the clusters that do not respond
     finally:

@@ -7,7 +7,9 @@ import time
 from email.utils import parsedate_to_datetime
 from typing import TYPE_CHECKING
 
+from bevel_tui.clusters.kube.api_errors import AccessError
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.transport import read_document
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import get_metadata
 from bevel_tui.records.snapshot import Access, AccessState
@@ -16,11 +18,18 @@ from bevel_tui.records.steps import ObjectRef
 if TYPE_CHECKING:
     import aiohttp
 
+_STATES: dict[Code, AccessState] = {
+    Code.CONTEXT_UNKNOWN: "no-context",
+    Code.CLUSTER_UNREACHABLE: "unreachable",
+    Code.ACCESS_DENIED: "expired",
+}
+
 
 async def measure_access(client: KubeClient) -> Access:
     """Send one small request and measure its time. Raises ApiError if the server does not respond or refuses."""
     import aiohttp
 
+    await client.authorize()  # a login is no latency
     began = time.monotonic()
     try:
         async with await client.open("GET", "/version", timeout=aiohttp.ClientTimeout(total=10)) as response:
@@ -28,12 +37,12 @@ async def measure_access(client: KubeClient) -> Access:
             await response.read()
             if response.status in {401, 403}:
                 raise ApiError(response.status, "Unauthorized", "the API server rejected the credentials")
-            if response.status >= 500:
-                raise ApiError(0, "Unreachable", f"the API server returned HTTP {response.status}")
-            document = await response.json(content_type=None) if response.status == 200 else {}
+            document = await read_document(response) if response.status == 200 else {}
             skew = _measure_skew(response)
     except (aiohttp.ClientError, OSError, TimeoutError) as error:
         raise ApiError(0, "Unreachable", str(error) or "no response within 10 s") from None
+    if response.status >= 500:  # it may pass
+        document = await client.version()
     uid = ""
     try:
         system_namespace = await client.get(ObjectRef("v1", "Namespace", "kube-system"))
@@ -54,30 +63,14 @@ def _measure_skew(response: aiohttp.ClientResponse) -> float | None:
 
 def describe_failed_access(error: ApiError, server: str) -> Access:
     """Return the access state for a failed request."""
-    state: AccessState = "unreachable"
-    if error.status == 401:
-        state = "expired"
-    elif error.status == 403:
-        state = "denied"
-    elif error.status == 0 and "certificate" in error.message.lower():
-        state = "untrusted"
-    return Access(state, error.message, server)
+    return Access(error.state, error.message, server)
 
 
 def describe_unusable_access(error: BevelError, server: str = "") -> Access:
     """Return the access state for a context that cannot be opened."""
-    state: AccessState = "broken"
-    if error.code is Code.CONTEXT_UNKNOWN:
-        state = "no-context"
-    elif error.code is Code.CLUSTER_UNREACHABLE:
-        state = "untrusted" if "certificate" in error.message.lower() else "unreachable"
-    elif error.code is Code.ACCESS_DENIED:
-        error_text = " ".join((error.message, *error.details)).lower()
-        state = "denied" if "HTTP 403" in error.details else "expired"
-        if "plugin" in error_text or "exec" in error_text:
-            missing = any(word in error_text for word in ("not found", "no such file", "not installed"))
-            state = "plugin-missing" if missing else "plugin-failed"
-    return Access(state, error.message, server)
+    if isinstance(error, AccessError):
+        return Access(error.state, " ".join((error.message, *error.details)), server)
+    return Access(_STATES.get(error.code, "broken"), error.message, server)
 
 
 async def wait_until_woken(seconds: float, wake: asyncio.Event) -> None:

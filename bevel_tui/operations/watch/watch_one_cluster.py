@@ -12,6 +12,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from typing import TypeVar
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.logins import time_limit
 from bevel_tui.clusters.state.inventory import NETWORK_KEY
 from bevel_tui.clusters.state.recorded_state import group_records
 from bevel_tui.diagnosis.object_fields import containers
@@ -211,7 +212,7 @@ class ClusterFeed:
         wait = _FIRST
         while True:
             try:
-                async with asyncio.timeout(_PATIENCE):
+                async with time_limit(_PATIENCE):
                     self.client = await self._connect(self.context, self.way.kubeconfig)
                     self.access = await measure_access(self.client)
                 wait = _FIRST
@@ -232,7 +233,8 @@ class ClusterFeed:
             self.settled.set()
             self._report_change()
             await asyncio.sleep(wait)
-            wait = min(wait * 2, _LONGEST)
+            # asking for an unfinished login starts no plugin, and the user may finish it at any moment
+            wait = _FIRST if self.access.state == "login" else min(wait * 2, _LONGEST)
 
     async def _watch_cluster(self, client: KubeClient) -> None:
         """Watch the cluster until the connection fails. Raises ApiError."""
@@ -301,8 +303,7 @@ class ClusterFeed:
             elif error.status == 404:
                 await self._until_defined(watched, synced)
             elif error.status == 401:
-                self.access = describe_failed_access(error, client.server)
-                self._broken.set()
+                self._broken.set()  # the next connection tells why
             else:
                 self._refused[watched] = (watched.place, error.message)
                 self._objects.pop(watched.kind, None)

@@ -59,11 +59,17 @@ from bevel_tui.clusters.helm.error_messages import one_line, reason_of, split_st
         ("silent", "unable to build kubernetes objects from release manifest: stat /k: no such file or directory"),
         ("silent", 'pods "a" is forbidden: not yet ready to handle request'),
         (
-            "api",
+            "silent",
             "Internal error occurred: failed calling webhook "
             '"policy.example.test": failed to call webhook: Post "https://127.0.0.1:1/validate?timeout=1s": dial tcp '
             "127.0.0.1:1: connect: connection refused",
         ),
+        (
+            "silent",
+            'failed pre-install: failed calling webhook "a.test": Post "https://a/m": context deadline exceeded',
+        ),
+        ("api", 'admission webhook "a.test" denied the request: etcdserver: request timed out'),
+        ("api", 'failed calling webhook "a.test": x509: certificate signed by unknown authority'),
         ("api", 'Kubernetes cluster unreachable: context "nowhere" does not exist'),
         ("api", 'secrets is forbidden: User "x" cannot list resource "secrets" in API group ""'),
         ("api", 'no matches for kind "Mapping" in version "getambassador.io/v3alpha1" ensure CRDs are installed first'),

@@ -168,18 +168,15 @@ async def test_a_lost_answer_is_asked_again_but_never_created_twice(server: Serv
             assert request.transport is not None
             request.transport.abort()
             return web.Response()
-        return web.json_response({"metadata": {"name": "one"}})
+        return web.json_response({"kind": "ConfigMap", "metadata": {"name": "one"}})
 
     server.handler = handler
     async with await connect(server, tmp_path) as client:
         assert await client.get(CONFIGMAP) is not None
         assert [m for m, _ in server.requests] == ["GET", "GET"]
         server.requests.clear()
-        with pytest.raises(ApiError):
-            await client.create(
-                {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "one", "namespace": "default"}}
-            )
-        assert [m for m, _ in server.requests] == ["POST"]
+        await client.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "one"}})
+        assert [m for m, _ in server.requests] == ["POST", "GET"]
 
 
 async def test_impersonation_has_only_the_other_users_rights(server: Server, tmp_path: Path) -> None:
@@ -307,7 +304,9 @@ async def test_expired_credentials_are_renewed_once_for_all_requests(server: Ser
     assert (tmp_path / "calls").read_text().count("x") == 2
 
 
-async def test_refused_credentials_do_not_restart_the_plugin_each_time(server: Server, tmp_path: Path) -> None:
+async def test_refused_credentials_do_not_restart_the_plugin_each_time(
+    server: Server, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     plugin = tmp_path / "plugin"
     plugin.write_text(
         f"#!/bin/sh\necho x >> {tmp_path}/calls\n"
@@ -327,11 +326,11 @@ async def test_refused_credentials_do_not_restart_the_plugin_each_time(server: S
             with pytest.raises(ApiError, match="who are you"):
                 await client.get(CONFIGMAP)
         plugin.write_text(f"#!/bin/sh\necho x >> {tmp_path}/calls\necho 'session expired' >&2; exit 1\n")
-        client._vain = None
+        monkeypatch.setattr(client.credentials.login, "_trusted_until", 0.0)
         with pytest.raises(ApiError, match="session expired") as caught:
             await client.get(CONFIGMAP)
         assert caught.value.status == 401
-        with pytest.raises(ApiError, match="who are you"):
+        with pytest.raises(ApiError, match="session expired"):
             await client.get(CONFIGMAP)
     assert (tmp_path / "calls").read_text().count("x") == 3
 
@@ -365,7 +364,6 @@ async def test_watches_use_a_rotated_token_from_the_kubeconfig(server: Server, t
         changed.clear()
         change, obj = await asyncio.wait_for(upcoming, 60)
         assert (change, obj["metadata"]["name"]) == ("ADDED", "one")
-        assert client.renewals == 1
         changed.set()
         await watch.aclose()
 

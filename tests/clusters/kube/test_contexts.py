@@ -95,7 +95,7 @@ async def test_a_context_needs_no_user(tmp_path: Path) -> None:
     del document["contexts"][0]["context"]["user"], document["clusters"][0]["cluster"]["certificate-authority"]
     (tmp_path / "config").write_text(yaml.safe_dump(document))
     found = await load_credentials(contexts.read(str(tmp_path / "config")), "proxied")
-    assert (found.server, found.authorization, found.certificate) == ("http://127.0.0.1:8001", None, False)
+    assert (found.server, list(found.list_headers(await found.get()))) == ("http://127.0.0.1:8001", [])
 
 
 def test_unknown_context_lists_the_known_ones(tmp_path: Path) -> None:

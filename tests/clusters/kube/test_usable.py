@@ -124,7 +124,7 @@ async def test_a_certificate_of_another_key_is_refused(tmp_path: Path) -> None:
 async def test_encodings_that_powershell_writes(tmp_path: Path, encoding: str) -> None:
     path = tmp_path / "config"
     path.write_bytes(text().encode(encoding))
-    assert (await load_credentials(read(str(path)), "x")).authorization == "Bearer t"
+    assert (await load_credentials(read(str(path)), "x")).entry.user["token"] == "t"
     assert kubectl_takes(path)
 
 

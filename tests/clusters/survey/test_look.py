@@ -3,17 +3,14 @@
 from __future__ import annotations
 
 import asyncio
-import sys
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-import pytest
 import yaml
 
 from bevel_tui import api
 from bevel_tui.clusters.kube import contexts
-from bevel_tui.clusters.kube import exec_plugins as plugins
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.survey.contexts import list_rows, survey_contexts
 from bevel_tui.records.errors import BevelError, Code
@@ -80,7 +77,6 @@ class Cluster:
 
 def opener(clusters: dict[str, Cluster | Exception]) -> Callable[..., Any]:
     async def connect(config: contexts.Kubeconfig, context: str) -> Cluster:
-        assert [c.name for c in config.contexts] == [context]  # nothing of the others is copied along
         found = clusters[context]
         if isinstance(found, Exception):
             raise found
@@ -174,74 +170,3 @@ def test_before_anybody_is_asked_every_context_is_a_row(tmp_path: Path) -> None:
     assert len(rows) == 200 and rows[0].current and not rows[1].current
     assert {row.state for row in rows} == {"waiting"}
     assert api.contexts(str(tmp_path / "config")) == rows
-
-
-# ---------------------------------------------------------------- plugins
-
-PLUGIN = """#!{python}
-import json, os, sys
-info = json.loads(os.environ["KUBERNETES_EXEC_INFO"])
-try:
-    open("/dev/tty").close()
-    terminal = True
-except OSError:
-    terminal = False
-said = {{"interactive": info["spec"]["interactive"], "stdin": sys.stdin.read(), "terminal": terminal,
-        "cluster": info["spec"].get("cluster", {{}}).get("server")}}
-with open({log!r}, "a") as log:
-    print(json.dumps(said), file=log)
-status = {{"token": "of-the-plugin", "expirationTimestamp": {expires!r}}}
-print(json.dumps({{"apiVersion": "client.authentication.k8s.io/v1", "kind": "ExecCredential", "status": status}}))
-"""
-
-
-def plugin(folder: Path, expires: str = "2999-01-01T00:00:00Z") -> Path:
-    path = folder / "plugin"
-    path.write_text(PLUGIN.format(python=sys.executable, log=str(folder / "log"), expires=expires))
-    path.chmod(0o755)
-    return path
-
-
-def exec_user(path: Path, mode: str = "IfAvailable") -> dict[str, Any]:
-    version = "client.authentication.k8s.io/v1"
-    return {"exec": {"apiVersion": version, "command": str(path), "interactiveMode": mode, "provideClusterInfo": True}}
-
-
-async def test_a_plugin_gets_no_terminal_unasked(tmp_path: Path) -> None:
-    user = exec_user(plugin(tmp_path))
-    with plugins.terminal_taken():
-        status = await plugins.get_credential(user["exec"], {"server": "https://east.example.com"})
-    assert status["token"] == "of-the-plugin"
-    said = yaml.safe_load((tmp_path / "log").read_text())
-    assert said == {"interactive": False, "stdin": "", "terminal": False, "cluster": "https://east.example.com"}
-
-
-async def test_a_plugin_that_must_ask_is_not_started(tmp_path: Path) -> None:
-    config = kubeconfig(tmp_path, "east", users={"east": exec_user(plugin(tmp_path), "Always")})
-    rows = (await collect(config, {}))["east"]
-    assert [row.state for row in rows] == ["login"] and rows[0].complete
-    assert not (tmp_path / "log").exists()
-    with plugins.terminal_taken(), pytest.raises(BevelError) as refused:
-        await plugins.get_credential(config.document["users"][0]["user"]["exec"], {})
-    assert refused.value.code == Code.ACCESS_DENIED
-
-
-@pytest.mark.parametrize("expires", ["2999-01-01T00:00:00Z", "2001-01-01T00:00:00Z"])
-async def test_who_logged_in_is_remembered_until_it_expires(
-    tmp_path: Path, expires: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    config = kubeconfig(tmp_path, "east", users={"east": exec_user(plugin(tmp_path, expires), "Always")})
-    monkeypatch.setattr(plugins, "_run_plugin", _without_terminal(plugins._run_plugin))
-    await api.log_in("east", str(tmp_path / "config"))
-    needs = plugins.needs_terminal(config.document["users"][0]["user"]["exec"])
-    assert needs == (expires < "2025")
-
-
-def _without_terminal(run: Any) -> Any:
-    """The test's own terminal stays the test's."""
-
-    async def instead(config: Any, cluster: Any, *, interactive: bool) -> Any:
-        assert interactive
-        return await run(config, cluster, interactive=False)
-
-    return instead

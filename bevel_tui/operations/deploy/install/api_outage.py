@@ -16,6 +16,7 @@ from bevel_tui.clusters.connect_clusters import LOG_IN_AGAIN
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.helm.driver import HelmOutcome
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.kube.logins import time_limit
 from bevel_tui.clusters.state.lease import Lease
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.operations.deploy.run.event_log import Emitter
@@ -33,14 +34,12 @@ TIMES = 5
 PAUSE = 2.0
 #: timeout in seconds for one check
 _ANSWER = 10.0
-#: HTTP statuses that do not come from the API server or say nothing about the request; 0: no response
-_SILENT = frozenset({0, 429, 502, 503, 504})
-
-
 #: client-go's messages about status 401, and about a plugin that cannot log in
 _REFUSED_LOGIN = re.compile(
     r"\bUnauthorized\b|asked for the client to provide credentials|must be logged in|getting credentials: exec"
 )
+#: `reason` of that error. Helm cannot repeat a request after its credential has expired, but the step can.
+_HELM_LOGIN = "HelmUnauthorized"
 
 
 class RunClusters(Protocol):
@@ -57,10 +56,10 @@ class RunClusters(Protocol):
 
 
 def is_silence(error: ApiError | BevelError) -> bool:
-    """Whether the cluster did not respond to the request, or has only just started."""
+    """Whether the cluster, or a part of it such as a webhook, did not respond to the request."""
     if isinstance(error, BevelError):
         return error.code == Code.CLUSTER_UNREACHABLE
-    return error.status in _SILENT or "not yet ready to handle request" in error.message
+    return error.is_passing
 
 
 def check_response(outcome: HelmOutcome) -> HelmOutcome:
@@ -69,9 +68,10 @@ def check_response(outcome: HelmOutcome) -> HelmOutcome:
     Raises ApiError if the cluster did not respond, so that the result is unknown, or if it refused the login.
     """
     if not outcome.ok and outcome.reason not in {"hook", "render"} and _REFUSED_LOGIN.search(outcome.error or ""):
-        raise ApiError(401, "Unauthorized", f"Helm: {outcome.error}")
+        raise ApiError(401, _HELM_LOGIN, f"Helm: {outcome.error}")
     if outcome.reason == "silent":
-        raise ApiError(0, "Unreachable", f"Helm: {outcome.error}")
+        answered = ApiError(500, "InternalError", f"Helm: {outcome.error}")
+        raise answered if answered.is_passing else ApiError(0, "Unreachable", answered.message)
     return outcome
 
 
@@ -89,6 +89,8 @@ def describe_error(context: str, error: ApiError) -> str:
 
 def remedy_for(error: ApiError, otherwise: str) -> str:
     """Return the remedy for a step that ends with this error: another login, or else `otherwise`."""
+    if error.login is not None:
+        return error.login.remedy
     return f"{LOG_IN_AGAIN} The next run continues where this one stopped." if error.status == 401 else otherwise
 
 
@@ -103,7 +105,8 @@ async def retry_after_outage(
         try:
             return await attempt(times > 1)
         except (ApiError, BevelError) as error:
-            if not is_silence(error) or times > TIMES or cancel.stopping.is_set():
+            has_expired = isinstance(error, ApiError) and error.reason == _HELM_LOGIN and times <= 2
+            if not (is_silence(error) or has_expired) or times > TIMES or cancel.stopping.is_set():
                 raise
             pause = PAUSE * times
             for cluster in acting_in(step):
@@ -125,7 +128,7 @@ async def _wait_for_cluster(
     )
     while not await cancel.pause(pause):
         try:
-            async with asyncio.timeout(_ANSWER):
+            async with time_limit(_ANSWER):
                 still_ours = await _is_still_ours(run, cluster)
         except TimeoutError:
             still_ours = None

@@ -13,6 +13,7 @@ from collections.abc import Awaitable, Callable, Hashable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Literal, Protocol
 
+from bevel_tui.clusters.kube.logins import time_limit
 from bevel_tui.clusters.stop_pause_retry import GRACE, Cancellation, RunControl
 from bevel_tui.records.problem import Problem
 
@@ -353,9 +354,8 @@ class _Scheduler:
     async def _run_task(self, task: Task, hold: TaskHold) -> Result:
         loop = asyncio.get_running_loop()
         started = loop.time()
-        deadline = asyncio.timeout(task.budget)
         try:
-            async with deadline:
+            async with time_limit(task.budget) as deadline:
                 if task.budget is not None:
                     self.deadlines[task.id] = (deadline, task.budget)
                 result = await self.perform(task, hold)

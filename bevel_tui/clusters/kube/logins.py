@@ -1,0 +1,312 @@
+"""The one owner of the credentials that plugins give. Requests, watches, streams and Helm all get them here.
+
+Nothing tells beforehand whether a plugin answers at once or waits for a person, so only time decides that.
+
+- A login is *attended* if the user has chosen its context. Such logins run one at a time, and the plugin's text is shown.
+  Without a screen, the plugin gets the terminal as with kubectl. A screen only makes room when the plugin waits or fails.
+- A *listing* asks contexts that nobody has chosen. It does not wait for a person, and it starts no further entry of a
+  program that needs one.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import contextvars
+import os
+import time
+from collections.abc import AsyncIterator, Iterator
+from dataclasses import dataclass, field
+from weakref import WeakKeyDictionary
+
+from bevel_tui.clusters.kube.api_errors import AccessError
+from bevel_tui.clusters.kube.exec_plugins import Credential, Plugin, PluginRun
+from bevel_tui.clusters.terminal import MakeRoom, get_terminal_user, keep_terminal
+from bevel_tui.records.errors import Code
+
+#: seconds after which a plugin is taken to wait for a person; the same if it has written a text
+SLOW, SLOW_WITH_TEXT = 10.0, 2.0
+#: seconds for a login without a terminal, and with one; device codes are valid for 15 minutes
+UNATTENDED_LIMIT, TERMINAL_LIMIT = 120.0, 900.0
+#: seconds before the expiry at which a credential is renewed
+EARLY = 60.0
+#: seconds until a plugin runs again: after a quick failure; after a credential that no server has accepted; after an
+#: unfinished login. The last doubles each time, so that a night opens few browser tabs.
+AFTER_FAILURE, AFTER_REFUSAL, AFTER_UNFINISHED = 2.0, 30.0, 120.0
+#: most runs of one program at a time, after it has answered without a person
+_RUNS_AT_ONCE = 4
+_FINISH = (
+    "Run the command again in a terminal, and finish the login. On a screen, press Ctrl+P and choose Log in again."
+)
+
+is_listing = contextvars.ContextVar("is_listing", default=False)
+
+
+@contextlib.contextmanager
+def listing() -> Iterator[None]:
+    """Mark the connections of this context and of its new tasks as a listing. The current context counts as chosen."""
+    token = is_listing.set(True)
+    try:
+        yield
+    finally:
+        is_listing.reset(token)
+
+
+@dataclass(slots=True)
+class _LoopState:
+    """What the logins of one event loop share."""
+
+    person: asyncio.Lock = field(default_factory=asyncio.Lock)
+    #: the turns of each program, and their number
+    turns: dict[str, asyncio.Semaphore] = field(default_factory=dict)
+    widths: dict[str, int] = field(default_factory=dict)
+    waiters: int = 0
+    #: each time limit, with the seconds that it had left when the first waiter came
+    limits: dict[asyncio.Timeout, float | None] = field(default_factory=dict)
+
+    def stop_limits(self) -> None:
+        for limit in self.limits:
+            if (when := limit.when()) is not None and not limit.expired():
+                self.limits[limit] = when - asyncio.get_running_loop().time()
+                limit.reschedule(None)
+
+    def resume_limits(self) -> None:
+        for limit, seconds in self.limits.items():
+            if seconds is not None and not limit.expired():
+                limit.reschedule(asyncio.get_running_loop().time() + seconds)
+
+
+_loop_states: WeakKeyDictionary[asyncio.AbstractEventLoop, _LoopState] = WeakKeyDictionary()
+
+
+def _get_loop_state() -> _LoopState:
+    return _loop_states.setdefault(asyncio.get_running_loop(), _LoopState())
+
+
+@contextlib.asynccontextmanager
+async def time_limit(seconds: float | None) -> AsyncIterator[asyncio.Timeout]:
+    """Like `asyncio.timeout`, but the time stands still while anything waits for a login."""
+    state = _get_loop_state()
+    async with asyncio.timeout(None if state.waiters else seconds) as limit:
+        state.limits[limit] = seconds
+        try:
+            yield limit
+        finally:
+            del state.limits[limit]
+
+
+@contextlib.contextmanager
+def _stop_time_limits() -> Iterator[None]:
+    state = _get_loop_state()
+    state.waiters += 1
+    state.stop_limits()
+    try:
+        yield
+    finally:
+        state.waiters -= 1
+        if not state.waiters:
+            state.resume_limits()
+
+
+class Login:
+    """The credential of one user entry, and the plugin that renews it. Get it with `find_login`."""
+
+    def __init__(self, plugin: Plugin) -> None:
+        self._plugin = plugin
+        self._credential: Credential | None = None
+        #: time at which the plugin must run again; before `_trusted_until`, a refusal does not change that
+        self._due = self._trusted_until = 0.0
+        self._failure: AccessError | None = None
+        self._pause = AFTER_UNFINISHED
+        #: whether the last run took as long as a person does
+        self._needs_person = False
+        #: whether the plugin has had the terminal since its last success
+        self._was_handed_over = False
+        self._attempt: _Attempt | None = None
+        self._attending: asyncio.Task[None] | None = None
+
+    @property
+    def due(self) -> float:
+        """The time at which the credential is renewed, in seconds since the epoch."""
+        return self._due
+
+    async def get(self, *, is_chosen: bool) -> Credential:
+        """Return a valid credential. Raises AccessError."""
+        if time.time() >= self._due and not self._is_valid_while_renewed():
+            with _stop_time_limits():
+                await (self._join_attending(is_asked=False) if is_chosen else self._ask_quietly())
+        if self._credential is not None and (self._failure is None or time.time() < self._credential.expires):
+            return self._credential
+        raise (self._failure or self._describe_unfinished()).with_traceback(None)
+
+    def refuse(self, credential: Credential) -> None:
+        """Note that a server has refused a credential, so that `get` renews it."""
+        if credential is self._credential and (credential.is_accepted or time.time() >= self._trusted_until):
+            self._credential, self._trusted_until = None, time.time() + AFTER_REFUSAL
+            self._due = self._due if self._failure else 0.0
+
+    async def log_in(self) -> None:
+        """Run the plugin on the terminal now, because the user asks for it. Raises AccessError."""
+        with _stop_time_limits():
+            await self._join_attending(is_asked=True)
+        if self._failure is not None:
+            raise self._failure
+
+    def _is_running(self) -> bool:
+        return self._attempt is not None and not self._attempt.task.done()
+
+    def _is_valid_while_renewed(self) -> bool:
+        """Whether requests can go on with the former credential, so that a slow login does not stop a Lease's renewal."""
+        return self._is_running() and self._credential is not None and time.time() < self._credential.expires
+
+    async def _ask_quietly(self) -> None:
+        if self._attempt is None or not self._is_running():
+            if self._plugin.mode == "Always":
+                self._failure = self._describe_unfinished("It needs your input.")
+                return
+            self._attempt = self._start(has_terminal=False, is_chosen=False)
+        await self._attempt.slow.wait()
+        if self._is_running():  # it goes on, because the user may have the browser's tab before them
+            raise self._describe_unfinished(*self._attempt.run.list_last_lines())
+
+    async def _join_attending(self, *, is_asked: bool) -> None:
+        if self._attending is None or self._attending.done():
+            self._attending = asyncio.create_task(self._attend(is_asked=is_asked), name="login")
+        await asyncio.shield(self._attending)
+
+    async def _attend(self, *, is_asked: bool) -> None:
+        async with _get_loop_state().person:
+            user = get_terminal_user()
+            if self._attempt is not None and self._is_running():
+                await self._show(self._attempt, user.make_room or keep_terminal)
+            elif time.time() < self._due and not is_asked:
+                return  # a listing was faster
+            elif is_asked:  # without `make_room`, the caller has freed the terminal
+                await self._hand_over(user.make_room or keep_terminal)
+            elif user.make_room is None:
+                await self._show(self._start(has_terminal=False), keep_terminal)
+            elif not user.is_full_screen or self._plugin.mode == "Always":
+                await self._hand_over(user.make_room)
+            else:
+                await self._show(self._start(has_terminal=False), user.make_room)
+                if self._failure and self._failure.state == "plugin-failed" and not self._was_handed_over:
+                    await self._hand_over(user.make_room)  # it may have wanted to ask something
+
+    async def _hand_over(self, make_room: MakeRoom) -> None:
+        """Run the plugin with the terminal."""
+        attempt = self._start(has_terminal=True)
+        self._was_handed_over = True
+        with make_room(attempt.give_up):
+            await asyncio.wait([attempt.task])
+
+    async def _show(self, attempt: _Attempt, make_room: MakeRoom) -> None:
+        """Wait for a run without the terminal. Show its text if it takes long."""
+        attempt.is_chosen = True
+        await asyncio.wait([attempt.task], timeout=SLOW_WITH_TEXT)
+        signs = [asyncio.create_task(event.wait()) for event in (attempt.run.spoke, attempt.slow)]
+        await asyncio.wait(signs, return_when=asyncio.FIRST_COMPLETED)
+        for sign in signs:
+            sign.cancel()
+        if not attempt.task.done():
+            with make_room(attempt.give_up):
+                attempt.run.show_text()
+                await asyncio.wait([attempt.task])
+
+    def _start(self, *, has_terminal: bool, is_chosen: bool = True) -> _Attempt:
+        self._attempt = attempt = _Attempt(PluginRun(self._plugin, has_terminal=has_terminal), is_chosen)
+        attempt.task = asyncio.create_task(self._run(attempt), name="credential plugin")
+        attempt.task.add_done_callback(lambda _: attempt.slow.set())
+        return attempt
+
+    async def _run(self, attempt: _Attempt) -> None:
+        """Run the plugin in its turn, and store the result."""
+        state, program = _get_loop_state(), self._plugin.command
+        turns = state.turns.setdefault(program, asyncio.Semaphore(1))
+        if not attempt.is_chosen:
+            await asyncio.sleep(0.05)  # the current context goes first
+        async with turns:
+            if not attempt.is_chosen and self._is_held_back():
+                self._failure = self._describe_unfinished("It has not begun, because it may open another browser tab.")
+                return
+            running = asyncio.create_task(self._store_result(attempt), name="credential plugin")
+            await asyncio.wait([running], timeout=SLOW)
+            self._needs_person = not running.done() or attempt.slow.is_set()
+        if self._needs_person:
+            attempt.slow.set()
+        elif self._failure is None and state.widths.setdefault(program, 1) < _RUNS_AT_ONCE:
+            state.widths[program] += 1
+            turns.release()
+        await running
+
+    def _is_held_back(self) -> bool:
+        """Whether another entry of the program shows that this one would open one more browser tab."""
+        is_new = self._due == self._trusted_until == 0.0
+        return any(
+            other._needs_person and (is_new or other._is_running() or other._failure is not None)
+            for other in _logins.values()
+            if other is not self and other._plugin.command == self._plugin.command
+        )
+
+    async def _store_result(self, attempt: _Attempt) -> None:
+        seconds = TERMINAL_LIMIT if os.isatty(0) else UNATTENDED_LIMIT
+        try:
+            async with asyncio.timeout(seconds) as attempt.limit:
+                self._keep(await attempt.run.run())
+        except TimeoutError:
+            self._note_failure(self._describe_unfinished(*attempt.run.list_last_lines()))
+        except AccessError as error:
+            self._note_failure(self._describe_unfinished(*error.details) if attempt.slow.is_set() else error)
+
+    def _keep(self, credential: Credential) -> None:
+        now, former = time.time(), self._credential
+        if credential.expires <= now:  # the clocks differ, so only the server can tell
+            credential.expires = now + SLOW
+        # a plugin with a cache repeats its credential until the very end
+        is_repeated = former is not None and (former.token, former.pair) == (credential.token, credential.pair)
+        self._due = credential.expires - (0.0 if is_repeated else min(EARLY, (credential.expires - now) / 4))
+        self._credential, self._failure, self._pause = credential, None, AFTER_UNFINISHED
+        self._was_handed_over = False
+
+    def _note_failure(self, error: AccessError) -> None:
+        self._failure, self._due = error, time.time() + AFTER_FAILURE
+        if error.state == "login":
+            self._due, self._pause = time.time() + self._pause, self._pause * 2
+
+    def _describe_unfinished(self, *details: str) -> AccessError:
+        message = f"The login with the credential plugin {self._plugin.command!r} is not finished."
+        return AccessError(Code.ACCESS_DENIED, "login", message, details=details, remedy=_FINISH)
+
+
+@dataclass(slots=True)
+class _Attempt:
+    """A run of a plugin, from its wait for a turn to its result."""
+
+    run: PluginRun
+    is_chosen: bool
+    task: asyncio.Task[None] = field(init=False)
+    limit: asyncio.Timeout | None = None
+    #: set when it has ended, or seems to wait for a person
+    slow: asyncio.Event = field(default_factory=asyncio.Event)
+
+    def give_up(self) -> None:
+        """End the login as unfinished."""
+        self.slow.set()
+        if self.limit is not None:
+            with contextlib.suppress(RuntimeError):  # it has just ended
+                self.limit.reschedule(0)
+
+
+_logins: dict[str, Login] = {}
+
+
+def find_login(plugin: Plugin) -> Login:
+    """Return the one login of this process for a plugin."""
+    return _logins.setdefault(plugin.key, Login(plugin))
+
+
+async def repeat_unfinished_logins() -> int:
+    """Begin again each login that has failed or still waits, and return their number. Raises AccessError."""
+    logins = [login for login in _logins.values() if login._failure is not None or login._is_running()]
+    for login in logins:
+        await login.log_in()
+    return len(logins)

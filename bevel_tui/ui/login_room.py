@@ -1,0 +1,52 @@
+"""A screen makes room for a login, and returns after it. Runs and watches go on meanwhile, so the event loop must not wait."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import signal
+import sys
+from collections.abc import Callable, Iterator
+from functools import partial
+from typing import Any
+
+from textual.app import App
+
+from bevel_tui.api.contexts import repeat_unfinished_logins
+from bevel_tui.clusters.terminal import TerminalUser, use_terminal
+from bevel_tui.records.errors import BevelError
+
+_HEADING = "\nThe kubeconfig's credential plugin needs you to log in. Look below, or in your browser. Ctrl+C returns to bevel-tui.\n\n"
+
+
+def offer_room(app: App[Any]) -> Callable[[], None]:
+    """Let logins ask this application for the terminal. The returned function ends that."""
+    make_room = None if app.is_headless or app.is_web else partial(_make_room, app)
+    use = contextlib.ExitStack()
+    use.enter_context(use_terminal(TerminalUser(make_room)))
+    return use.close
+
+
+async def log_in_again(app: App[Any]) -> None:
+    """Begin the unfinished logins again, and tell the result."""
+    try:
+        count = await repeat_unfinished_logins()
+    except BevelError as error:
+        app.notify(" ".join((error.message, *error.details)), severity="error", timeout=10, markup=False)
+        return
+    app.notify("You are logged in." if count else "No login is unfinished.")
+
+
+@contextlib.contextmanager
+def _make_room(app: App[Any], give_up: Callable[[], None]) -> Iterator[None]:
+    loop = asyncio.get_running_loop()
+    former_handler = signal.signal(signal.SIGINT, lambda *_: loop.call_soon_threadsafe(give_up))
+    try:
+        # A suspended application would block on its next updates, because nothing writes them.
+        with app.batch_update(), app.suspend():
+            sys.stderr.write(_HEADING)
+            yield
+            if not app.is_running:  # it has ended meanwhile, and must not take the terminal again
+                raise asyncio.CancelledError
+    finally:
+        signal.signal(signal.SIGINT, former_handler)
