@@ -75,6 +75,7 @@ class ClusterClient(Protocol):
         *,
         propagation: Literal["Background", "Foreground", "Orphan"] = "Background",
         uid: str | None = None,
+        version: str | None = None,
     ) -> bool: ...
 
     async def logs(

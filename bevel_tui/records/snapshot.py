@@ -27,6 +27,7 @@ AccessState = Literal[
     "expired",
     "plugin-missing",
     "plugin-failed",
+    "login",
     "untrusted",
     "no-context",
     "broken",

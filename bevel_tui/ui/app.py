@@ -23,7 +23,7 @@ from textual.screen import Screen
 
 from bevel_tui.key_bindings import DEFAULTS, complete_keymap
 from bevel_tui.records.errors import ExitCode
-from bevel_tui.ui import signals
+from bevel_tui.ui import login_room, signals
 from bevel_tui.ui.chosen_theme import read_theme, save_theme
 from bevel_tui.ui.control_characters import ControlCharacterFilter
 from bevel_tui.ui.key_order import OrderedKeys
@@ -103,6 +103,7 @@ class BevelApp(OrderedKeys[int]):
         #: whether the user has confirmed quitting, and the application only waits for its runs
         self._is_quitting = False
         self._deaf: Callable[[], None] = lambda: None
+        self._withdraw_room: Callable[[], None] = lambda: None
         for own_theme in THEMES:
             self.register_theme(own_theme)
         self._theme_setting = theme
@@ -174,6 +175,7 @@ class BevelApp(OrderedKeys[int]):
         if self.console.color_system == "standard" and not self.is_headless:
             self.use_few_colours()
         self._deaf = signals.listen(self._end)
+        self._withdraw_room = login_room.offer_room(self)
         for complaint in self._complaints:
             self.notify(complaint, severity="warning")
 
@@ -181,6 +183,7 @@ class BevelApp(OrderedKeys[int]):
         """The palette's commands that work on every screen."""
         yield SystemCommand("Theme", "Choose the colours. The choice is kept", self.action_change_theme)
         yield SystemCommand("Screenshot", "Save a screenshot (SVG) in the current folder", self.save_picture)
+        yield SystemCommand("Log in again", "Begin the unfinished logins", partial(login_room.log_in_again, self))
         yield SystemCommand("Quit", "Leave bevel-tui", self.action_quit)
         for session in self.sessions:
             yield SystemCommand(
@@ -262,6 +265,7 @@ class BevelApp(OrderedKeys[int]):
     async def on_unmount(self) -> None:
         """End every run and every simulated cluster."""
         self._deaf()
+        self._withdraw_room()
         for session in self.sessions:
             await session.close()
 

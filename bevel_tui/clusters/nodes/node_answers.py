@@ -57,11 +57,7 @@ async def ask_program(client: KubeClient, namespace: str, pod: str, program: Pro
             async with asyncio.timeout(seconds):
                 local_port = await stack.enter_async_context(forward_port(client, namespace, pod, program.port))
         except ApiError as error:
-            is_denied = error.status == 403
-            return ProgramReply(
-                "unasked",
-                f"you lack the right pods/portforward in namespace {namespace}" if is_denied else error.message,
-            )
+            return ProgramReply("unasked", error.message)
         except (TimeoutError, OSError):
             return ProgramReply("unasked", f"the cluster did not forward a port within {seconds:g} s")
         started = _read_waiting_time()

@@ -16,6 +16,7 @@ from itertools import chain
 from typing import Any
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.kube import logins
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.guarded_client import GuardedClient
 from bevel_tui.clusters.local_networks import find_by_context
@@ -119,11 +120,14 @@ class Watching:
             raise explain_missing_contexts(self.wanted.kubeconfig)
         for network in self.wanted.networks:
             self._add_network(network, dump(network))
-        for context in self.wanted.contexts or (() if self._named else tuple(c.name for c in merged.contexts)):
+        for context in self.wanted.contexts:
             self._add_feed(context, self.wanted.kubeconfig)
         if not self._named:
-            for hidden in merged.hidden:  # another file of $KUBECONFIG has the same names, as those of k3s do
-                self._add_feed(hidden.name, str(hidden.file))
+            with logins.listing():
+                for listed in merged.contexts:
+                    self._add_feed(listed.name, self.wanted.kubeconfig)
+                for hidden in merged.hidden:  # another file of $KUBECONFIG has the same names, as those of k3s do
+                    self._add_feed(hidden.name, str(hidden.file))
         if not self._is_single:
             self._probers.append(asyncio.create_task(self._compare_for_ever()))
         if self.wanted.probe is not None:
@@ -174,7 +178,7 @@ class Watching:
     async def settled(self, within: float) -> bool:
         """Wait until all clusters are read, or for `within` seconds. Return whether all are read."""
         with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(within):
+            async with logins.time_limit(within):
                 while True:
                     feeds = tuple(self.feeds.values())
                     await asyncio.gather(*(feed.settled.wait() for feed in feeds))
@@ -190,7 +194,8 @@ class Watching:
 
     async def snapshots(self, *, patience: float = PATIENCE) -> AsyncGenerator[Snapshot, None]:
         """Yield snapshots without end. The first one waits `patience` seconds for slow clusters."""
-        await self.settled(patience)
+        with contextlib.suppress(TimeoutError):
+            await asyncio.wait_for(self.settled(patience), patience)  # also during a login
         last: Snapshot | None = None
         while True:
             self._changed.clear()

@@ -8,7 +8,7 @@ from typing import ClassVar
 
 from rich.text import Text
 from textual import events, work
-from textual.app import ComposeResult, SuspendNotSupported
+from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Vertical
 from textual.content import Content
@@ -315,13 +315,7 @@ class ClustersScreen(StepScreen):
         if current is None:
             return
         try:
-            with self.app.suspend():
-                await api.log_in(current, self.setup.kubeconfig)
-        except SuspendNotSupported:
-            self.notify(
-                "This terminal cannot be used to log in. Log in with kubectl in another terminal.", severity="error"
-            )
-            return
+            await api.log_in(current, self.setup.kubeconfig)
         except BevelError as error:
             self.notify(" ".join((error.message, *error.details)), severity="error", timeout=10)
             return
