@@ -30,6 +30,7 @@ def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     yield from _find_other_accounts(read_settings(past.founding), read_settings(wanted))
     yield from _find_stopped_leavers(past, wanted)
     yield from _find_allowlist_change(past, wanted)
+    yield from _find_size_limit(past, wanted)
     old_tag, new_tag = read_settings(past.deployed).version, read_settings(wanted).version
     # a version that no node starts with is refused by the rules for all Ethereum ledgers
     if old_tag != new_tag and find_refusal(wanted) is None and (reason := _find_version_obstacle(past, wanted)):
@@ -48,6 +49,13 @@ def _find_allowlist_change(past: PermanentFacts, wanted: Network) -> Iterator[Ef
         yield make_effect("allowlist-ends", wanted.name, sentence, "warning")
     elif read_settings(wanted).node_allowlist and not read_settings(past.deployed).node_allowlist:
         yield make_effect("allowlist-begins", wanted.name, "nodes that are not in the preset lose their connections")
+
+
+def _find_size_limit(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+    had_limit = has_change(read_version(past.deployed), "transaction_size_limit")
+    if has_change(read_version(wanted), "transaction_size_limit") and not had_limit:
+        sentence = "Besu then refuses transactions above 128 KiB, unless the nodes' `env` has BESU_TX_POOL_MAX_TX_BYTES"
+        yield make_effect("transaction-size-limit", wanted.name, sentence)
 
 
 def _find_other_accounts(founding: Besu, wanted: Besu) -> Iterator[Effect]:
