@@ -7,6 +7,7 @@ marks depend on the cluster at that moment, so they are not part of a release's 
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping
 from dataclasses import replace
 
@@ -69,7 +70,8 @@ async def let_release_finish(client: ClusterClient, step: ReleaseStep) -> Releas
     if all(item.ref.kind != "Job" for item in step.expects) or find_behaviour(step.chart) is None:
         return step
     job = next((obj for obj in manifests(step) if obj["kind"] == "Job"), None)
-    marks = await choose_marks(client, job) if job else {}
+    # a manifest may refer to files and secrets, whose content does not matter for the trial
+    marks = await choose_marks(client, json.loads(json.dumps(job, default=str))) if job else {}
     if not marks:
         return step
     rules = [*read_policy(step.values).get("rules", ()), {"job": True}]

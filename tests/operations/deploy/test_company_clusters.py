@@ -17,13 +17,14 @@ from bevel_tui.operations.deploy.admission.cloud_provider import ApiServer, ApiS
 from bevel_tui.operations.deploy.admission.new_namespaces import NamespaceTrial, write_creation
 from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelease
 from bevel_tui.plan.build import build
+from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.running.running import ObjectList, Running
 from bevel_tui.records.objects import get_annotations, get_labels
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.operations.deploy.test_volume_expansion import deploy, list_running_pods, make_network
-from tests.platforms.networks import besu
+from tests.platforms.networks import besu, corda, fabric, indy, quorum, substrate
 
 JOB = {
     "metadata": {"name": "count", "namespace": "one-bes"},
@@ -136,6 +137,21 @@ async def test_job_stays_in_a_mesh_with_native_sidecars(site):
     assert await mesh_sidecars.choose_marks(client, JOB) == mesh_sidecars.NATIVE
     native_by_default.append(True)
     assert await mesh_sidecars.choose_marks(client, JOB) == {}
+
+
+@pytest.mark.sandbox
+@pytest.mark.parametrize("make", [besu, quorum, fabric, indy, corda, substrate])
+async def test_every_job_of_every_ledger_leaves_the_mesh(site, make):
+    client, _, _ = site
+    steps = [step for step in build(make()).steps if isinstance(step, ReleaseStep)]
+    for name in {step.namespace for step in steps}:
+        await create_namespace(client, name=name, labels={"istio-injection": "enabled"})
+    marked = [await mesh_sidecars.let_release_finish(client, step) for step in steps]
+    workloads = [obj for step in marked for obj in manifests(step) if "template" in obj.get("spec", {})]
+    outside = [
+        obj for obj in workloads if get_labels(obj["spec"]["template"]).get("sidecar.istio.io/inject") == "false"
+    ]
+    assert outside and outside == [obj for obj in workloads if obj["kind"] == "Job"]
 
 
 def judge_empty_cluster(server, *, is_new=True, **fields):
