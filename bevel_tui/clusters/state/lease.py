@@ -117,7 +117,16 @@ async def delete_dead_lease(client: ClusterClient, network: str, now: Callable[[
         return
     spec = get_spec(lease)
     if _is_unheld(spec) or _measure_age(spec, now()) > SKEW:
-        await client.delete(lease_ref(network), uid=lease["metadata"].get("uid"))
+        await _delete_unchanged(client, network, lease)
+
+
+async def _delete_unchanged(client: ClusterClient, network: str, lease: Object) -> None:
+    """Delete a Lease unless it has changed since it was read. A takeover keeps the uid. Raises ApiError."""
+    try:
+        await client.delete(lease_ref(network), version=lease["metadata"]["resourceVersion"])
+    except ApiError as error:
+        if error.status != 409:
+            raise
 
 
 async def is_held(client: ClusterClient, network: str) -> bool:
@@ -205,10 +214,12 @@ class Lease:
             await asyncio.gather(self._renewing, return_exceptions=True)
             self._renewing = None
         if self._held is not None:
-            lease, self._held = self._held, None
+            self._held = None
             with contextlib.suppress(ApiError, TimeoutError):
                 async with asyncio.timeout(within):
-                    await self._client.delete(self._ref, uid=lease["metadata"].get("uid"))
+                    lease = await self._client.get(self._ref)
+                    if lease is not None and get_spec(lease).get("holderIdentity") == self._me:
+                        await _delete_unchanged(self._client, self._network, lease)
 
     async def _find_dead_holder(self, lease: dict[str, Any]) -> str | None:
         """Return the previous holder if its run has ended.
