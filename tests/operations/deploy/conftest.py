@@ -148,7 +148,9 @@ class MemoryCluster:
             raise ApiError(409, "Conflict", "the object has been modified")
         return self._store("replace", key, copied(dict(obj)), "MODIFIED")
 
-    async def delete(self, ref: ObjectRef, *, propagation: str = "Background", uid: str | None = None) -> bool:
+    async def delete(
+        self, ref: ObjectRef, *, propagation: str = "Background", uid: str | None = None, version: str | None = None
+    ) -> bool:
         self._answer()
         key = (ref.api_version, ref.kind, ref.namespace, ref.name)
         there = self.objects.get(key)
@@ -156,6 +158,8 @@ class MemoryCluster:
             return False
         if uid is not None and there["metadata"]["uid"] != uid:
             raise ApiError(409, "Conflict", "uid differs")
+        if version is not None and there["metadata"]["resourceVersion"] != version:
+            raise ApiError(409, "Conflict", "the object has been modified")
         self._remove(key)
         if ref.kind == "Namespace":
             for inner in [k for k in self.objects if k[2] == ref.name]:
