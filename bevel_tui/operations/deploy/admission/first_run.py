@@ -1,7 +1,7 @@
 """New releases against the Kubernetes nodes of their cluster: taints, room and architecture.
 
-Pure. Nothing here concerns a release that runs. The room is that of empty nodes, so the sum can only be too favourable. An
-autoscaler can add nodes that do not exist yet; then, and if the preset states sizes, a lack is a warning.
+Pure. Only pods that do not fit on empty nodes are refused, because other pods may end or be evicted. An autoscaler can add
+nodes that do not exist yet; then, and if the preset states sizes, a lack is a warning too.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.operations.deploy.admission.planned_workloads import WORKLOADS, PlannedRelease, list_containers
-from bevel_tui.operations.deploy.admission.quotas import Usage, measure_pod
+from bevel_tui.operations.deploy.admission.quotas import Usage, measure_pod, select_replaced_pods
 from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
 from bevel_tui.plan.pod_settings import has_restricted_pods
 from bevel_tui.plan.running import capacity
@@ -26,6 +26,7 @@ _ARCHITECTURE = "kubernetes.io/arch"
 #: parts of the names of images that exist only for amd64, also in a mirror
 _AMD64_IMAGES = ("hyperledger/bevel-", "hyperledger-labs/")
 _CODES = {"cpu": "POD-SCHED-CPU", "memory": "POD-SCHED-MEM"}
+_ENDED = ("Succeeded", "Failed")
 #: taints that a controller removes by itself, when a node is ready or its maintenance has ended
 _PASSING_TAINT = re.compile(
     r"^node\.(cloudprovider\.)?kubernetes\.io/|not-?ready$|uninitialized$|^ToBeDeleted|^karpenter\.sh/"
@@ -70,6 +71,45 @@ def judge_new_releases(running: Running, network: Network, releases: Sequence[Pl
     return [Obstacle(cluster.name, first.id, problem) for problem in problems]
 
 
+def judge_free_room(running: Running, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+    """Warn if the new and the growing pods of one cluster do not fit beside those that run. Empty without the rights."""
+    if not releases:
+        return []
+    cluster = releases[0].step.cluster
+    nodes = running.list_if_allowed(cluster, "v1", "Node")
+    if not nodes or capacity.can_grow(running, cluster):
+        return []
+    pods = running.list_if_allowed(cluster, "v1", "Pod")
+    placed = [pod for pod in pods if get_spec(pod).get("nodeName") and get_status(pod).get("phase") not in _ENDED]
+    growing = [release for release in releases if _needs_more_room(release, placed)]
+    replaced = select_replaced_pods(growing, placed)
+    workloads = [obj for release in growing for obj in release.objects]
+    staying = [pod for pod in placed if pod not in replaced]
+    resource = find_lacking_resource(nodes, workloads, staying) if placed else None
+    if resource is None:
+        return []
+    cause = (
+        f"the pods that already run leave too little {resource} for those of this deployment, which would stay Pending"
+    )
+    remedy = "Add nodes, remove other pods, or request less in `pods.resources`."
+    return [Obstacle(cluster, growing[0].step.id, make_problem(_CODES[resource], cause, remedy, is_certain=False))]
+
+
+def _needs_more_room(release: PlannedRelease, placed: Sequence[Object]) -> bool:
+    planned = sum((usage for usage, _ in _list_lasting_pods(release.objects)), Usage())
+    present = sum((measure_pod(get_spec(pod)) for pod in select_replaced_pods([release], placed)), Usage())
+    return any(planned[f"requests.{name}"] > present[f"requests.{name}"] for name in _CODES)
+
+
+def _list_lasting_pods(workloads: Sequence[Object]) -> list[tuple[Usage, Object]]:
+    pods = []
+    for workload in workloads:
+        if workload["kind"] in ("StatefulSet", "Deployment"):
+            spec = get_pod_spec(workload)
+            pods += [(measure_pod(spec), spec)] * int(get_spec(workload).get("replicas", 1))
+    return pods
+
+
 def find_blocking_taints(nodes: Sequence[Object], workloads: Sequence[Object]) -> list[str]:
     """Return the taints that keep a pod from every node that its selector allows. Empty if each pod has a node."""
     for pod in map(get_pod_spec, workloads):
@@ -95,15 +135,18 @@ def _list_untolerated(node: Object, pod: Object) -> list[str]:
     ]
 
 
-def find_lacking_resource(nodes: Sequence[Object], workloads: Sequence[Object]) -> str | None:
-    """Return ``cpu`` or ``memory`` if the lasting pods do not fit on the nodes that they tolerate. The largest is placed first."""
+def find_lacking_resource(
+    nodes: Sequence[Object], workloads: Sequence[Object], placed: Sequence[Object] = ()
+) -> str | None:
+    """Return ``cpu`` or ``memory`` if the lasting pods do not fit beside the `placed` ones. The largest is placed first."""
     offers = [get_status(node).get("allocatable") or {} for node in nodes]
     rooms = [{name: 1000 * (number(offer.get(name)) or float("inf")) for name in _CODES} for offer in offers]
-    pods: list[tuple[Usage, Object]] = []
-    for workload in workloads:
-        if workload["kind"] in ("StatefulSet", "Deployment"):
-            spec = get_pod_spec(workload)
-            pods += [(measure_pod(spec), spec)] * int(get_spec(workload).get("replicas", 1))
+    rooms_by_node = dict(zip((node["metadata"].get("name") for node in nodes), rooms, strict=True))
+    for spec in map(get_spec, placed):
+        if free := rooms_by_node.get(spec["nodeName"]):
+            usage = measure_pod(spec)
+            free.update({name: free[name] - usage[f"requests.{name}"] for name in _CODES})
+    pods = _list_lasting_pods(workloads)
     for usage, spec in sorted(pods, key=lambda pod: (pod[0]["requests.memory"], pod[0]["requests.cpu"]), reverse=True):
         needs = {name: usage[f"requests.{name}"] for name in _CODES}
         open_rooms = [

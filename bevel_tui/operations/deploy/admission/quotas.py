@@ -13,7 +13,7 @@ from bevel_tui.operations.deploy.admission.planned_workloads import WORKLOADS, P
 from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
 from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.volumes import get_size, list_claims
-from bevel_tui.records.objects import Object, find_owner, get_name, get_pod_spec, get_spec, get_status
+from bevel_tui.records.objects import Object, find_owner, get_name, get_namespace, get_pod_spec, get_spec, get_status
 from bevel_tui.records.text.quantities import quantity
 
 #: amounts by their names in quotas, in thousandths
@@ -90,15 +90,23 @@ def _sum_planned(releases: Iterable[PlannedRelease], admitted: Mapping[tuple[str
     return lasting, job
 
 
-def _sum_replaced(releases: Iterable[PlannedRelease], pods: Iterable[Object], claims: Iterable[Object]) -> Usage:
-    """Return the usage of the existing pods and claims of these releases."""
-    names = {item.ref.name for release in releases for item in release.step.expects if item.ref.kind != "Job"}
-    replaced = Usage()
+def select_replaced_pods(releases: Iterable[PlannedRelease], pods: Iterable[Object]) -> list[Object]:
+    """Return those of the pods that the workloads of these releases keep running."""
+    refs = (item.ref for release in releases for item in release.step.expects if item.ref.kind != "Job")
+    names = {(ref.namespace, ref.name) for ref in refs}
+    selected = []
     for pod in pods:
         kind, owner = find_owner(pod) or ("", "")
         workload = owner.rpartition("-")[0] if kind == "ReplicaSet" else owner
-        if workload in names and get_status(pod).get("phase") not in ("Succeeded", "Failed"):
-            replaced += measure_pod(get_spec(pod))
+        if (get_namespace(pod), workload) in names and get_status(pod).get("phase") not in ("Succeeded", "Failed"):
+            selected.append(pod)
+    return selected
+
+
+def _sum_replaced(releases: Sequence[PlannedRelease], pods: Iterable[Object], claims: Iterable[Object]) -> Usage:
+    """Return the usage of the existing pods and claims of these releases."""
+    names = {item.ref.name for release in releases for item in release.step.expects if item.ref.kind != "Job"}
+    replaced = sum((measure_pod(get_spec(pod)) for pod in select_replaced_pods(releases, pods)), Usage())
     for claim in claims:
         without_ordinal = get_name(claim).rpartition("-")[0]
         if get_name(claim) in names or any(without_ordinal.endswith(f"-{name}") for name in names):

@@ -15,7 +15,7 @@ from bevel_tui.clusters.read_answers import Readers
 from bevel_tui.gateways.common import exposed_endpoints
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.admission.cloud_provider import ApiServerOf, judge_provider, read_api_server
-from bevel_tui.operations.deploy.admission.first_run import judge_new_releases
+from bevel_tui.operations.deploy.admission.first_run import judge_free_room, judge_new_releases
 from bevel_tui.operations.deploy.admission.gateway import judge_gateway
 from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelease, list_planned_releases
 from bevel_tui.operations.deploy.admission.quotas import judge_quotas
@@ -101,7 +101,10 @@ def _judge_volumes(submission: Submission, running: Running, cluster: str) -> li
 def _judge_nodes(submission: Submission, running: Running, cluster: str) -> list[Obstacle]:
     if not submission.network.probe.admission:
         return []
-    return judge_new_releases(running, submission.network, _list_releases(submission, cluster))
+    releases = _list_releases(submission, cluster)
+    obstacles = judge_new_releases(running, submission.network, releases)
+    lacks_nodes = any(obstacle.code.startswith("POD-SCHED-") for obstacle in obstacles)
+    return obstacles if lacks_nodes else obstacles + judge_free_room(running, releases)
 
 
 def _judge_provider(submission: Submission, running: Running, cluster: str) -> list[Obstacle]:
