@@ -49,6 +49,11 @@ _BEYOND_BASELINE = re.compile(
     r'|SETFCAP|SETGID|SETPCAP|SETUID|SYS_CHROOT)")'
 )
 
+#: containers that service meshes and other injectors add to a pod
+_INJECTED = re.compile(
+    r"\b(?:istio-(?:proxy|init|validation)|linkerd-(?:proxy|init)|kuma-(?:sidecar|init)|consul-dataplane|daprd|vault-agent(?:-init)?)\b"
+)
+
 _HARDEN = "Pods of Fabric and Besu have a restricted security context with `defaults: 2026` in the preset."
 _NO_HOST_PATH = "A Fabric peer needs no host path if its chaincodes are `external` and its organization is closed."
 #: what a policy is about, by words in its name or message, and the field of the preset for it
@@ -102,6 +107,12 @@ def explain_refusal(refusal: AdmissionRefusal, message: str, namespace: str, acc
     parts |= {key: extract_core_message(value) for key, value in (match.groupdict() if match else {}).items() if value}
     raised = _quota_arguments(message) if refusal.code == "QUOTA" else ""
     remedy = _choose_remedy(refusal.code, parts, match[0] if match else "")
+    if injected := _INJECTED.search(parts["words"]):
+        own_way = (
+            f"Container {injected[0]} comes from an injector, so the preset cannot change it. Ask the injector's owner to make it "
+            f"comply, or turn injection off for namespace {namespace}."
+        )
+        remedy = f"{own_way} {remedy}" if refusal.code == "POD-SECURITY" else own_way
     return Problem(
         refusal.why.format(**parts), remedy, code=refusal.code, command=raised or refusal.arguments.format(**parts)
     )

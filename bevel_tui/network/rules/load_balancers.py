@@ -23,6 +23,26 @@ _OFF = ("", "false", "none", "0", "no")
 AWS_SCHEME = "service.beta.kubernetes.io/aws-load-balancer-scheme"
 AWS_INTERNAL = "service.beta.kubernetes.io/aws-load-balancer-internal"
 _AWS_TYPE = "service.beta.kubernetes.io/aws-load-balancer-type"
+AWS_TARGETS = "service.beta.kubernetes.io/aws-load-balancer-target-group-attributes"
+_AWS_TARGET_TYPE = "service.beta.kubernetes.io/aws-load-balancer-nlb-target-type"
+#: a value of `AWS_TARGETS`
+OWN_SOURCE = "preserve_client_ip.enabled=false"
+
+
+def drops_own_traffic(annotations: Mapping[str, str], *, has_controller: bool) -> bool:
+    """Whether annotations give an internal network load balancer that keeps the client's address.
+
+    It drops a connection that it sends back to the node it came from. `has_controller`: the cluster has the AWS Load Balancer
+    Controller, which makes network load balancers. [kubernetes/cloud-provider-aws: issue 1160]
+    """
+    if annotations.get(AWS_SCHEME) != "internal" and annotations.get(AWS_INTERNAL, "false") == "false":
+        return False
+    attributes = annotations.get(AWS_TARGETS, "")
+    if "preserve_client_ip" in attributes:
+        return OWN_SOURCE not in attributes
+    if annotations.get(_AWS_TARGET_TYPE) == "ip" or annotations.get(_AWS_TYPE) == "nlb-ip":
+        return False
+    return has_controller or annotations.get(_AWS_TYPE) in ("nlb", "external")
 
 
 def has_aws_scheme(annotations: Mapping[str, str]) -> bool:

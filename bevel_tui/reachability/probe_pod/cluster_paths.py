@@ -314,7 +314,7 @@ def _choose_remedy(pattern: Pattern, report: PodReport, to: str, wrong: Sequence
         return (
             "Enable hairpinning (NAT loopback) on the load balancer, set the Service's externalTrafficPolicy so "
             "that the nodes accept traffic for its address, or resolve these names to the gateway's ClusterIP in "
-            "the cluster's DNS."
+            "the cluster's DNS. An internal network load balancer of AWS needs preserve_client_ip.enabled=false."
         )
     unresolved_hosts = [trouble.key.partition(" ")[2] for trouble in wrong if trouble.key.startswith("name ")]
     domain = next(filter(None, map(address_names.find_domain, unresolved_hosts)), None)

@@ -12,7 +12,8 @@ from bevel_tui.api.evidence import examine_clusters
 from bevel_tui.clusters import mesh_sidecars
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.network.rules.load_balancers import AWS_SCHEME
+from bevel_tui.diagnosis.messages.admission_refusals import explain_refusal, find_refusal
+from bevel_tui.network.rules.load_balancers import AWS_INTERNAL, AWS_SCHEME, AWS_TARGETS, OWN_SOURCE
 from bevel_tui.operations.deploy.admission.cloud_provider import ApiServer, ApiServerOf, judge_provider
 from bevel_tui.operations.deploy.admission.new_namespaces import NamespaceTrial, write_creation
 from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelease
@@ -154,6 +155,18 @@ async def test_every_job_of_every_ledger_leaves_the_mesh(site, make):
     assert outside and outside == [obj for obj in workloads if obj["kind"] == "Job"]
 
 
+@pytest.mark.parametrize(
+    "message",
+    [
+        'admission webhook "g" denied the request: [limits] container <linkerd-proxy> has no memory limit',
+        'violates PodSecurity "baseline:latest": non-default capabilities (container "istio-init" must not include "NET_ADMIN")',
+    ],
+)
+def test_refused_sidecar_is_not_blamed_on_the_preset(message):
+    remedy = explain_refusal(find_refusal(message), message, "one-bes").remedy
+    assert "injector" in remedy and "pods.resources" not in remedy
+
+
 def judge_empty_cluster(server, *, is_new=True, **fields):
     cluster = {"name": "east", "context": "east", "domain": "east.harbour.org", **fields}
     network = besu(
@@ -165,6 +178,7 @@ def judge_empty_cluster(server, *, is_new=True, **fields):
 
 
 EKS = ApiServer("v1.34.1-eks-3cfe0ce")
+INTERNAL_NLB = {AWS_INTERNAL: "true", "service.beta.kubernetes.io/aws-load-balancer-type": "nlb"}
 
 
 @pytest.mark.parametrize(
@@ -174,6 +188,13 @@ EKS = ApiServer("v1.34.1-eks-3cfe0ce")
         (EKS, {"is_new": False}, []),
         (EKS, {"provider": "aws"}, []),
         (EKS, {"gateway_annotations": {AWS_SCHEME: "internal"}}, []),
+        (EKS, {"gateway_annotations": INTERNAL_NLB}, ["path-hairpin"]),
+        (EKS, {"gateway_annotations": {**INTERNAL_NLB, AWS_TARGETS: OWN_SOURCE}}, []),
+        (
+            ApiServer(EKS.version, groups=frozenset({"elbv2.k8s.aws"})),
+            {"gateway_annotations": {AWS_SCHEME: "internal"}},
+            ["path-hairpin"],
+        ),
         (EKS, {"existing_gateway": {"namespace": "edge", "service": "in"}}, []),
         (EKS, {"domain": "auto", "provider": "aws"}, ["DNS-ZONE"]),
         (ApiServer("v1.34.1"), {"domain": "auto", "provider": "aws"}, ["DNS-ZONE"]),

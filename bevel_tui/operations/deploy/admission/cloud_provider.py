@@ -15,7 +15,13 @@ from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.survey.providers import detect_provider
 from bevel_tui.network.model import Cluster, Network
-from bevel_tui.network.rules.load_balancers import AWS_SCHEME, has_aws_scheme
+from bevel_tui.network.rules.load_balancers import (
+    AWS_SCHEME,
+    AWS_TARGETS,
+    OWN_SOURCE,
+    drops_own_traffic,
+    has_aws_scheme,
+)
 from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelease
 from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
 from bevel_tui.plan.running.capacity import is_eks_auto_mode
@@ -29,7 +35,7 @@ from bevel_tui.records.text import address_names
 _RESERVED_DOMAIN = re.compile(r"(^|\.)(test|example|invalid|localhost|example\.(com|net|org))$")
 _CLOUDS = ("EKS", "AKS", "GKE", "DOKS")
 #: API groups of the AWS Load Balancer Controller and of EKS Auto Mode
-_INTERNAL_BY_DEFAULT = frozenset({"elbv2.k8s.aws", "eks.amazonaws.com"})
+_CONTROLLER, _AUTO_MODE = "elbv2.k8s.aws", "eks.amazonaws.com"
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,8 +75,9 @@ def judge_provider(running: Running, network: Network, releases: Sequence[Planne
         provider = "EKS"
     problems = list(_check_domain(network, cluster, provider)) if network.probe.admission else []
     if provider == "EKS" and any(step.id == gateway_ready_id(cluster.name) for step in new_steps):
-        is_internal = is_eks_auto_mode(nodes) or not _INTERNAL_BY_DEFAULT.isdisjoint(server.groups)
+        is_internal = is_eks_auto_mode(nodes) or not server.groups.isdisjoint((_CONTROLLER, _AUTO_MODE))
         problems += _check_scheme(cluster, is_internal=is_internal)
+        problems += _check_hairpin(cluster, has_controller=_CONTROLLER in server.groups)
     return [Obstacle(cluster.name, new_steps[0].id, problem) for problem in problems]
 
 
@@ -87,6 +94,13 @@ def _check_scheme(cluster: Cluster, *, is_internal: bool) -> Iterator[Problem]:
         f"`gateway_annotations: {{{AWS_SCHEME}: internal}}` there. Choose now, because another scheme replaces the address."
     )
     yield make_problem("balancer-scheme", cause, remedy, is_certain=False)
+
+
+def _check_hairpin(cluster: Cluster, *, has_controller: bool) -> Iterator[Problem]:
+    if drops_own_traffic(cluster.gateway_annotations, has_controller=has_controller):
+        cause = "an internal network load balancer drops some connections from its own cluster, which the nodes and Jobs need"
+        remedy = f"Add `{AWS_TARGETS}: {OWN_SOURCE}` to the `gateway_annotations` of cluster {cluster.name}."
+        yield make_problem("path-hairpin", cause, remedy, is_certain=False)
 
 
 def _check_domain(network: Network, cluster: Cluster, provider: Provider) -> Iterator[Problem]:
