@@ -19,11 +19,20 @@ LOST_CONNECTION = (
     r"\beof\b|tls handshake timeout|client\.timeout exceeded|sent goaway|use of closed|server misbehaving|"
     r"temporary failure in name resolution"
 )
-#: a part behind the API server did not answer [kubernetes: apiserver/pkg/admission/plugin/webhook; etcd: api/v3rpc/rpctypes]
-PASSING_TEXT = (
-    rf"failed calling webhook.*(?:{LOST_CONNECTION}|deadline exceeded|no endpoints available)|"
-    r"etcdserver: (?:request timed out|leader changed|no leader)|not yet ready to handle request|"
-    r"the server is currently unable to handle|apiserver is shutting down"
+#: a part behind the API server is slow, busy or restarting
+PASSING_TEXT = "|".join(
+    (
+        # admission: webhooks and quotas. A quota counts in an object of its own, which simultaneous requests change.
+        rf"(?:failed calling webhook|internal error occurred).*(?:{LOST_CONNECTION}|deadline exceeded|timed out|timeout(?!=))",
+        r"no endpoints available for service|no agent available|cannot be fulfilled on \w*resourcequotas",
+        # storage: etcd, and the databases of k3s and MicroK8s
+        r"etcdserver: (?:request timed out|leader changed|no leader|too many requests)|database is locked",
+        r"rpc error: code = (?:Unavailable|DeadlineExceeded)",
+        # the API server itself, and client-go's words for the statuses below
+        r"not yet ready to handle request|apiserver is shutting down|request did not complete within",
+        r"the server (?:is currently unable to handle|was unable to return a response|has received too many requests)",
+        r"an error on the server .* has prevented the request",
+    )
 )
 _PASSING = re.compile(PASSING_TEXT, re.IGNORECASE | re.DOTALL)
 #: HTTP statuses that say nothing about the request; 0: no response

@@ -266,6 +266,8 @@ class Login:
         self._due = credential.expires - (0.0 if is_repeated else min(EARLY, (credential.expires - now) / 4))
         self._credential, self._failure, self._pause = credential, None, AFTER_UNFINISHED
         self._was_handed_over = False
+        if former is not None:  # no refusal has led to this one
+            self._trusted_until = 0.0
 
     def _note_failure(self, error: AccessError) -> None:
         self._failure, self._due = error, time.time() + AFTER_FAILURE

@@ -148,13 +148,16 @@ class Transport:
         credential, url = await self.authorize(), self._build_url(path, query)
         for may_renew in (True, False):
             try:
-                return await self.credentials.http_client.open_websocket(
+                socket = await self.credentials.http_client.open_websocket(
                     url, self._build_headers(credential), protocols
                 )
             except aiohttp.WSServerHandshakeError as error:
                 status = error.status
             except (aiohttp.ClientError, OSError, TimeoutError) as error:
                 raise _describe_error(error) from None
+            else:
+                credential.is_accepted = True
+                return socket
             if status != 401 or not may_renew:
                 break
             credential = await self.authorize(credential)

@@ -10,14 +10,17 @@ import ipaddress
 import json
 import os
 import ssl
+import time
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
 from typing import Any
 
 import pytest
+import trustme
 import yaml
 from aiohttp import web
+from aiohttp.test_utils import TestServer as LoopbackServer
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
@@ -309,6 +312,42 @@ async def test_plugin_may_answer_in_yaml_or_json(server: Server, tmp_path: Path,
     run["env"] = [{"name": "REGION"}]
     path = server.kubeconfig(tmp_path / "kubeconfig", {"exec": run})
     assert await server.asked_by_both(path) == ["Bearer p"] * 2
+
+
+async def test_connections_follow_the_renewed_certificate_of_a_plugin(tmp_path: Path, monkeypatch) -> None:
+    authority, names, now = trustme.CA(), [], time.time()
+    tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
+    tls.verify_mode = ssl.CERT_REQUIRED
+    authority.issue_cert("127.0.0.1").configure_cert(tls)
+    authority.configure_trust(tls)
+
+    async def version(request: web.Request) -> web.Response:
+        names.append(request.get_extra_info("peercert")["subjectAltName"][0][1])
+        return web.json_response({})
+
+    def issue(name: str, ends: float) -> None:
+        issued = authority.issue_cert(name)
+        status = {
+            "clientCertificateData": issued.cert_chain_pems[0].bytes().decode(),
+            "clientKeyData": issued.private_key_pem.bytes().decode(),
+            "expirationTimestamp": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(ends)),
+        }
+        (tmp_path / "answer").write_text(json.dumps({"apiVersion": run["apiVersion"], "status": status}))
+
+    run = {"apiVersion": "client.authentication.k8s.io/v1beta1", "command": "cat", "args": [str(tmp_path / "answer")]}
+    app = web.Application()
+    app.router.add_get("/version", version)
+    listener = LoopbackServer(app)
+    await listener.start_server(ssl=tls)
+    trusted = {"certificate-authority-data": base64.b64encode(authority.cert_pem.bytes()).decode()}
+    path = Server(listener.port, Authority()).kubeconfig(tmp_path / "kubeconfig", {"exec": run}, **trusted)
+    issue("first.test", now + 300)
+    async with await KubeClient.connect("x", str(path)) as client:
+        issue("second.test", now + 600)
+        monkeypatch.setattr(time, "time", lambda: now + 290)
+        await client.version()
+    await listener.close()
+    assert names == ["first.test", "second.test"]
 
 
 async def test_an_openid_login_is_renewed_with_verified_tls(server: Server, tmp_path: Path) -> None:

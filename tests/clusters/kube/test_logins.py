@@ -137,6 +137,16 @@ async def test_unfinished_login_is_reported_and_not_begun_again(company, monkeyp
     await connect(path)
 
 
+async def test_a_night_without_the_user_opens_few_tabs(company, monkeypatch):
+    path, began = company.write(BROWSER), time.time()
+    with open_screen(lambda give_up: give_up()):
+        for minute in range(12 * 60):
+            monkeypatch.setattr(time, "time", lambda minute=minute: began + 60 * minute)
+            with pytest.raises(BevelError):
+                await connect(path)
+    assert company.starts == 9
+
+
 async def test_screen_makes_room_for_a_browser_login(company, capfd):
     with open_screen(lambda _: (company.folder / "done").touch()) as moves:
         await connect(company.write(BROWSER))

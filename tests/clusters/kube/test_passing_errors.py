@@ -6,6 +6,7 @@ import pytest
 from aiohttp import web
 from aiohttp.test_utils import TestServer as LoopbackServer
 
+from bevel_tui.clusters.helm.error_messages import reason_of
 from bevel_tui.clusters.kube.client import ApiError, KubeClient, ref_of
 
 OBJECT = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a", "namespace": "n"}, "data": {"k": "ours"}}
@@ -52,6 +53,21 @@ async def test_uncertain_creation_is_read_before_it_is_repeated(store, fault, ha
     await store.client.create(OBJECT)
     assert store.methods == ["POST", "GET"] + ["POST"] * (not has_effect)
     assert store.stored == OBJECT
+
+
+@pytest.mark.parametrize(
+    "fault",
+    [
+        (409, 'Operation cannot be fulfilled on resourcequotas "team": the object has been modified; please apply'),
+        (500, "Internal error occurred: resource quota evaluation timed out"),
+        (500, "Internal error occurred: resource quota evaluates timeout"),
+    ],
+)
+async def test_fault_of_a_quota_passes_for_us_and_helm(store, fault):
+    store.faults = [(*fault, False)]
+    await store.client.create(OBJECT)
+    assert store.stored == OBJECT
+    assert reason_of(f"INSTALLATION FAILED: failed pre-install: {fault[1]}") == "silent"
 
 
 async def test_object_of_another_author_is_not_taken_for_ours(store):
