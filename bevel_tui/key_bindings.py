@@ -1,6 +1,7 @@
 """Names of key bindings and keys for keymaps, available without loading a screen.
 
-A test compares `DEFAULTS` with the bindings of all screens.
+A letter has one meaning on all screens; only dialogs have letters of their own. Tests check that, and compare `DEFAULTS` with the
+bindings of all screens.
 """
 
 from __future__ import annotations
@@ -8,23 +9,25 @@ from __future__ import annotations
 import unicodedata
 from collections.abc import Mapping
 
-#: ids of the bindings that version 0.4 had, with their default keys
+#: stands for the key of an action that has none. No terminal sends it
+NO_KEY = "unbound"
+#: bindings that still have the keys of version 0.4
 _RELEASED: dict[str, str] = {
     "back": "escape", "filter": "slash", "go": "colon", "help": "question_mark,f1",
     "jump": "ctrl+o", "palette": "ctrl+p", "quit": "ctrl+q",
-    "adopt.read": "r", "adopt.save": "s", "adopt.watch": "d",
+    "adopt.read": "r",
     "check.close": "escape,enter,q",
     "choice.back": "escape", "choice.clear": "backspace,delete", "choice.next": "right,space", "choice.open": "enter",
     "choice.previous": "left",
-    "clusters.again": "ctrl+l", "clusters.login": "l", "clusters.use": "space",
-    "connect.copy": "y", "connect.save": "s",
+    "clusters.again": "ctrl+l", "clusters.use": "space",
+    "connect.copy": "y",
     "copy.close": "escape", "copy.save": "s",
-    "dashboard.act": "a", "dashboard.adopt": "n", "dashboard.checks": "r", "dashboard.connect": "c",
-    "dashboard.events": "d,e", "dashboard.filter": "f", "dashboard.findings": "1", "dashboard.ledger": "b",
-    "dashboard.logs": "l", "dashboard.manage": "m", "dashboard.matrix": "3", "dashboard.object": "o",
-    "dashboard.nodes": "6", "dashboard.places": "5", "dashboard.previous": "p", "dashboard.prompt": "A", "dashboard.root": "u",
-    "dashboard.shell": "exclamation_mark", "dashboard.tab-checks": "2", "dashboard.test": "t",
-    "dashboard.timeline": "4", "dashboard.yaml": "y",
+    "dashboard.act": "a", "dashboard.checks": "r",
+    "dashboard.events": "d,e", "dashboard.findings": "1", "dashboard.ledger": "b",
+    "dashboard.logs": "l", "dashboard.manage": "m",
+    "dashboard.places": "5", "dashboard.prompt": "A", "dashboard.root": "u",
+    "dashboard.shell": "exclamation_mark", "dashboard.tab-checks": "2",
+    "dashboard.timeline": "4",
     "demo.next": "ctrl+n",
     "dialog.back": "escape", "dialog.next": "right,down", "dialog.page-down": "pagedown", "dialog.page-up": "pageup",
     "dialog.previous": "left,up",
@@ -33,22 +36,21 @@ _RELEASED: dict[str, str] = {
     "form.down": "down", "form.toggle": "enter,space,left,right", "form.up": "up",
     "help.close": "escape,f1,question_mark,q", "help.down": "down,j", "help.names": "n", "help.up": "up,k",
     "jump.stay": "escape",
-    "ledger.copy": "y", "ledger.find": "f", "ledger.fold": "e", "ledger.send": "i",
+    "ledger.copy": "y", "ledger.send": "i",
     "lines.next": "n", "lines.previous": "N",
-    "logs.container": "c", "logs.times": "t",
     "map.down": "down", "map.left": "left", "map.open": "enter", "map.right": "right", "map.up": "up",
     "network.add": "plus", "network.back-up": "B", "network.close": "C", "network.destroy": "D", "network.edit": "E",
     "network.renew": "R", "network.restore": "U",
-    "organizations.add": "a,insert", "organizations.earlier": "shift+up", "organizations.later": "shift+down",
-    "organizations.remove": "d,delete", "organizations.table-1": "1", "organizations.table-2": "2",
+    "organizations.earlier": "shift+up", "organizations.later": "shift+down",
+    "organizations.table-1": "1", "organizations.table-2": "2",
     "organizations.table-3": "3", "organizations.table-4": "4",
     "panel.events": "2,e", "panel.logs": "3,l", "panel.needs": "u", "panel.step": "1,d",
     "question.back": "escape", "question.next": "down", "question.page-down": "pagedown", "question.page-up": "pageup",
     "question.previous": "up",
-    "reach.again": "k", "reach.all": "a", "reach.copy": "y", "reach.problems": "o",
-    "review.changes": "5", "review.command": "4", "review.document": "1", "review.editor": "e", "review.needs": "3",
+    "reach.copy": "y",
+    "review.changes": "5", "review.command": "4", "review.document": "1", "review.needs": "3",
     "review.plan": "2",
-    "run.cancel": "c", "run.copy": "y", "run.extend": "x", "run.pause": "p", "run.practise": "b", "run.reach": "r",
+    "run.cancel": "c", "run.copy": "y", "run.extend": "x", "run.pause": "p", "run.reach": "r",
     "run.retry": "t", "run.send": "i", "run.steps": "s", "run.watch": "w",
     "services.try": "ctrl+t",
     "table.first": "home", "table.invert": "I", "table.last": "end", "table.sort": "S",
@@ -59,17 +61,22 @@ _RELEASED: dict[str, str] = {
     "wizard.deploy": "ctrl+n", "wizard.more": "ctrl+e", "wizard.next": "ctrl+n", "wizard.review": "ctrl+r",
     "wizard.save": "ctrl+s",
 }  # fmt: skip
-#: later bindings. A keymap may have given their keys to other actions already, so these defaults give way
+#: later bindings, and those whose keys have changed. A keymap may have given their keys to other actions already, so these defaults give way
 _ADDED: dict[str, str] = {
-    "leave": "q", "start.open": "enter",
+    "down": "j", "up": "k", "leave": "q", "start.open": "enter",
     "hosts.down": "down", "hosts.first": "home", "hosts.last": "end", "hosts.left": "left", "hosts.open": "enter",
     "hosts.page-down": "pagedown", "hosts.page-up": "pageup", "hosts.right": "right", "hosts.up": "up",
-    "reach.connect": "c", "reach.watch": "w",
+    "reach.connect": "o", "reach.watch": "w",
+    "adopt.save": "ctrl+s", "adopt.watch": "w", "clusters.login": "L", "connect.save": "ctrl+s",
+    "dashboard.adopt": "O", "dashboard.connect": "o", "dashboard.copy": "y", "dashboard.filter": "u",
+    "dashboard.matrix": NO_KEY, "dashboard.nodes": "3,6", "dashboard.object": "enter", "dashboard.open": "enter",
+    "dashboard.previous": "P", "dashboard.test": "ctrl+t", "dashboard.yaml": "Y",
+    "ledger.find": "F", "ledger.fold": "z", "logs.container": "K", "logs.times": "T",
+    "organizations.add": "plus,insert", "organizations.remove": "minus,delete",
+    "reach.again": "r", "reach.all": "v", "reach.problems": "u", "review.editor": "E", "run.practise": "X",
 }  # fmt: skip
 #: ids of the screens' key bindings, with their default keys
 DEFAULTS: dict[str, str] = _RELEASED | _ADDED
-#: stands for the key of an action that has none. No terminal sends it
-NO_KEY = "unbound"
 ACTIONS: tuple[str, ...] = tuple(DEFAULTS)
 
 _MODIFIERS = {"ctrl", "shift", "alt", "super", "hyper", "meta"}
@@ -93,13 +100,19 @@ _SCREENS: tuple[frozenset[str], ...] = (
     *(frozenset({"", "wizard", step}) for step in ("clusters", "organizations", "review", "services")),
 )
 _EVERYWHERE = frozenset({"quit", "palette"})
-#: the last step uses the key of this binding for another action
-_INSTEAD = frozenset({"wizard.next", "wizard.deploy"})
+#: bindings that share a key, because a screen or a focused widget has only one of them
+_ALTERNATIVES = (
+    frozenset({"wizard.next", "wizard.deploy"}),
+    frozenset({"dashboard.open", "dashboard.object", "hosts.open"}),
+    frozenset({"dashboard.filter", "dashboard.root"}),
+    frozenset({"down", "tree.down"}),
+    frozenset({"up", "tree.up"}),
+)
 
 
 def collide(one: str, other: str) -> bool:
     """Whether two actions can be available at the same time, so that they need different keys."""
-    if {one, other} == _INSTEAD:
+    if any({one, other} <= names for names in _ALTERNATIVES):
         return False
     if one in _EVERYWHERE or other in _EVERYWHERE:
         return True

@@ -182,10 +182,15 @@ def build_screen(
         test_paths=test_paths,
         connect=connect,
         setup=setup,
-        follow=partial(api.follow_ledger, kubeconfig=kubeconfig, pods=False),
     )
     source = SnapshotSource(
-        watching, kubeconfig=kubeconfig, readonly=readonly, preset=preset, network=network, clock=time.time
+        watching,
+        kubeconfig=kubeconfig,
+        readonly=readonly,
+        preset=preset,
+        network=network,
+        is_probing=probe is not None,
+        clock=time.time,
     )
     source.preview = preview
     dashboard = DashboardScreen(source, retry=retry, tools=tools)

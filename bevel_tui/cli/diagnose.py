@@ -16,7 +16,7 @@ from bevel_tui.records.text.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.records.findings import Diagnosis
-    from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+    from bevel_tui.records.snapshot import Snapshot
 
 
 @click.command(cls=help_format.ClickCommand)
@@ -38,10 +38,10 @@ if TYPE_CHECKING:
 @click.option(
     "-o",
     "--output",
-    type=click.Choice(["text", "json", "prompt"]),
+    type=click.Choice(["text", "wide", "json", "prompt"]),
     default="text",
     show_default=True,
-    help="prompt: the findings, with secrets masked, as text to paste into an AI assistant.",
+    help="wide: with the evidence and the consequences. prompt: the findings, with secrets masked, as text to paste into an AI assistant.",
 )
 @options.kubeconfig
 @options.color
@@ -72,6 +72,8 @@ def command(
       bevel-tui diagnose my-network -o json
       bevel-tui diagnose --save now.json         to read it on another machine
     """
+    from bevel_tui.cli.output import status
+    from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.cli.output.pager import paged
     from bevel_tui.views.local_findings import adapt_findings
     from bevel_tui.views.one_network import select_network
@@ -86,10 +88,15 @@ def command(
         preset_option = f"--preset {quoted(preset or '')}{options.repeat_options(own)}" if has_file else ""
         diagnosis = adapt_findings(diagnosis, snapshot, preset_option=preset_option)
         if output == "prompt":
-            code = _print_prompt(snapshot, diagnosis, kubeconfig, is_live=file is None)
+            _print_prompt(snapshot, diagnosis, kubeconfig, is_live=file is None)
+        elif output == "json":
+            _print_json(snapshot, diagnosis)
         else:
-            code = _show_diagnosis(snapshot, diagnosis, output, color, checked=not no_checks)
-    ctx.exit(code)
+            printer = results(colour=color)
+            status.print_diagnosis(printer, snapshot, diagnosis, kubeconfig=kubeconfig, wide=output == "wide")
+            if no_checks and not diagnosis.findings:
+                printer.line("Addresses were not checked (--no-checks). To test them, run bevel-tui check.")
+    ctx.exit(exit_code(snapshot, diagnosis))
 
 
 def get_snapshot(
@@ -123,23 +130,18 @@ def save_snapshot(snapshot: Snapshot, path: Path) -> None:
         raise BevelError(Code.USAGE, f"{path} cannot be written: {error.strerror or error}.") from None
 
 
-def _print_prompt(snapshot: Snapshot, diagnosis: Diagnosis, kubeconfig: str | None, *, is_live: bool) -> int:
+def _print_prompt(snapshot: Snapshot, diagnosis: Diagnosis, kubeconfig: str | None, *, is_live: bool) -> None:
     from bevel_tui.api.evidence import read_secret_values
     from bevel_tui.views.report.assistant_text import write_prompt
 
     secret_values = asyncio.run(read_secret_values(snapshot, kubeconfig)) if is_live else ()
     sys.stdout.write(write_prompt(snapshot, diagnosis, secret_values))
-    return exit_code(snapshot, diagnosis)
 
 
-def _show_diagnosis(snapshot: Snapshot, diagnosis: Diagnosis, output: str, color: str, *, checked: bool) -> int:
-    from bevel_tui.cli.output import diagnosis as findings
-    from bevel_tui.cli.output.choose_renderer import results
-    from bevel_tui.cli.output.status import list_unchecked
+def _print_json(snapshot: Snapshot, diagnosis: Diagnosis) -> None:
+    from bevel_tui.cli.output.diagnosis import to_json
     from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
-    from bevel_tui.diagnosis.relations.network_presence import is_stopped, may_be_deployed
 
-    ledgers = list_ledger_lines(snapshot)
     clusters = [
         {
             "name": cluster.cluster,
@@ -150,56 +152,11 @@ def _show_diagnosis(snapshot: Snapshot, diagnosis: Diagnosis, output: str, color
         }
         for cluster in snapshot.clusters
     ]
-    unseen = snapshot.unseen
     clusters += [
         {"name": name, "context": context, "state": "no-context", "version": "", "simulated": False}
-        for name, context in unseen.items()
+        for name, context in snapshot.unseen.items()
     ]
-    if output == "json":
-        sys.stdout.write(findings.to_json(diagnosis, clusters=clusters, ledgers=ledgers) + "\n")
-    else:
-        names = ", ".join(
-            f"{cluster.cluster}{' (simulated)' if cluster.simulated else ''}" for cluster in snapshot.clusters
-        )
-        networks = ", ".join(map(_label_network, snapshot.networks)) or "none found"
-        objects = sum(
-            len(objects_of_kind) for cluster in snapshot.clusters for objects_of_kind in cluster.objects.values()
-        )
-        coverage = f"Read {objects} objects from {names}; networks: {networks}."
-        if unseen:
-            missing = ", ".join(f"{name} (context {context})" for name, context in unseen.items())
-            coverage += f" Skipped because the context is missing from the kubeconfig: {missing}."
-        absent_networks = [
-            network.name
-            for network in snapshot.networks
-            if _is_readable(network) and not may_be_deployed(snapshot, network)
-        ]
-        stopped_networks = {network.name for network in snapshot.networks if is_stopped(snapshot, network)}
-        for network in absent_networks:
-            if network in stopped_networks:
-                coverage += (
-                    f" Network {network} is stopped, with its data kept. To resume it: bevel-tui deploy {network}"
-                )
-            else:
-                coverage += f" No part of network {network} is installed. To deploy it: bevel-tui deploy --preset FILE"
-        coverage += "".join(f" Not checked: {summary}." for summary in list_unchecked(snapshot))
-        if not (checked or diagnosis.findings):
-            coverage += " Addresses were not checked (--no-checks). To test them, run bevel-tui check."
-        is_deployed = not snapshot.networks or len(absent_networks) < len(snapshot.networks)
-        if is_deployed and not diagnosis.findings:
-            coverage += f" Not examined: {_describe_limits(snapshot)}."
-        findings.text(results(colour=color), diagnosis, coverage=coverage, is_deployed=is_deployed, ledgers=ledgers)
-    return exit_code(snapshot, diagnosis)
-
-
-def _describe_limits(snapshot: Snapshot) -> str:
-    """What may be wrong although there is no finding."""
-    limits = ["application settings and cloud accounts", "custom resources of other programs"]
-    if not snapshot.networks:
-        limits.insert(0, "addresses and ledgers (no network was found)")
-    else:
-        limits.insert(0, "connections from inside the clusters (to test them, run bevel-tui check)")
-    return "; ".join(limits)
+    sys.stdout.write(to_json(diagnosis, clusters=clusters, ledgers=list_ledger_lines(snapshot)) + "\n")
 
 
 def exit_code(snapshot: Snapshot, diagnosis: Diagnosis) -> ExitCode:
@@ -208,16 +165,3 @@ def exit_code(snapshot: Snapshot, diagnosis: Diagnosis) -> ExitCode:
         return ExitCode.CLUSTER
     wrong = any(finding.severity == "error" for finding in diagnosis.findings)
     return ExitCode.FINDINGS if wrong else ExitCode.OK
-
-
-def _is_readable(network: NetworkFacts) -> bool:
-    """False if a newer version deployed the network, so that only its name is known."""
-    return bool(network.platform or network.steps)
-
-
-def _label_network(network: NetworkFacts) -> str:
-    return (
-        network.name
-        if _is_readable(network)
-        else f"{network.name} (deployed with a newer version of bevel-tui: update your installation)"
-    )

@@ -23,7 +23,7 @@ from bevel_tui.records.survey import Answer
 @options.kubeconfig
 @options.charts
 @click.option("--offline", is_flag=True, help="Do not contact resolvers or clusters, and do not download charts.")
-@click.option("-o", "--output", type=click.Choice(["text", "json"]), default="text", show_default=True)
+@click.option("-o", "--output", type=click.Choice(["text", "wide", "json"]), default="text", show_default=True)
 @options.color
 @click.pass_context
 def command(
@@ -77,7 +77,7 @@ def command(
     if output == "json":
         sys.stdout.write(doctor.to_json(answers) + "\n")
     else:
-        doctor.text(results(colour=color), answers)
+        doctor.text(results(colour=color), answers, wide=output == "wide")
     ctx.exit(ExitCode.FAILED if any(answer.status == "failed" for answer in answers) else ExitCode.OK)
 
 

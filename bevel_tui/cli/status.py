@@ -58,5 +58,5 @@ def command(
     if output == "json":
         sys.stdout.write(status.to_json(network_overview, diagnosis, snapshot) + "\n")
     else:
-        status.text(results(colour=color), network_overview, diagnosis, snapshot=snapshot)
+        status.text(results(colour=color), network_overview, diagnosis, snapshot, kubeconfig=kubeconfig)
     ctx.exit(exit_code(snapshot, diagnosis))

@@ -35,6 +35,17 @@ class FatalLoss(NamedTuple):
         return f"the loss of node {self.host.name} in cluster {self.host.cluster} stops {_name_services(self.services)}"
 
 
+def describe_losses(losses: Sequence[FatalLoss]) -> str:
+    """One clause about several losses. Nodes whose loss stops the same services stand together."""
+    hosts_by_services: dict[str, list[str]] = {}
+    for loss in losses:
+        hosts_by_services.setdefault(_name_services(loss.services), []).append(
+            f"{loss.host.name} in {loss.host.cluster}"
+        )
+    clauses = (f"node {' or '.join(hosts)} stops {services}" for services, hosts in hosts_by_services.items())
+    return "the loss of " + "; that of ".join(clauses)
+
+
 def list_fatal_losses(services: Sequence[Service], hosts: Mapping[LedgerNode, Collection[Host]]) -> list[FatalLoss]:
     """The Kubernetes nodes without which a working service stops.
 

@@ -11,6 +11,7 @@ from bevel_tui.gateways import external_dns
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.gateways.external_dns_annotations import CREDENTIAL_KEYS
+from bevel_tui.records.objects import get_name, get_namespace
 from bevel_tui.sandbox.faults.partition import set_firewall
 from bevel_tui.sandbox.gateway_owner import create_gateways
 from bevel_tui.sandbox.process import start
@@ -56,22 +57,28 @@ async def set_partition(kubeconfig: str, *, is_cut: bool) -> None:
         await set_firewall(clients, "*", is_cut=is_cut)
 
 
-async def break_something(kubeconfig: str) -> str:
-    """Delete the Service of a ledger node, so that the node cannot be reached. `kubeconfig` must be that of a
-    sandbox.
+async def break_something(kubeconfig: str, turn: int = 0) -> str:
+    """Break a ledger node. Turns alternate between deleting its Service and scaling it to zero, and go through the nodes.
+    `kubeconfig` must be that of a sandbox.
 
-    Returns the Service as NAMESPACE/NAME. Raises BevelError if no node is deployed.
+    Returns the changed object as NAMESPACE/NAME. Raises BevelError if no node is deployed.
     """
     for context in reversed(read(kubeconfig).contexts):
         async with await KubeClient.connect(context.name, kubeconfig) as client:
-            services = {
-                (s["metadata"]["namespace"], s["metadata"]["name"]): s for s in await client.list("v1", "Service")
-            }
-            for node in reversed(await client.list("apps/v1", "StatefulSet")):
-                key = (node["metadata"]["namespace"], node["spec"].get("serviceName") or node["metadata"]["name"])
-                if key in services:
-                    await client.delete(ref_of(services[key]))
-                    return "/".join(key)
+            services = {(get_namespace(s), get_name(s)): s for s in await client.list("v1", "Service")}
+            nodes = [
+                (node, services[key])
+                for node in reversed(await client.list("apps/v1", "StatefulSet"))
+                if (key := (get_namespace(node), node["spec"].get("serviceName") or get_name(node))) in services
+            ]
+            if not nodes:
+                continue
+            node, service = nodes[turn // 2 % len(nodes)]
+            if turn % 2:
+                await client.patch(ref_of(node), {"spec": {"replicas": 0}})
+            else:
+                await client.delete(ref_of(service))
+            return f"{get_namespace(node)}/{get_name(node if turn % 2 else service)}"
     raise BevelError(
         Code.USAGE, "No ledger node is deployed on the simulated clusters.", remedy="Deploy a network first."
     )

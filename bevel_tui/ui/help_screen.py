@@ -26,15 +26,16 @@ _NARROW, _WIDE, _FRAME = 76, 128, 8
 
 #: the groups in their order, each with ids or first words of ids. The empty title stands for that of the screen
 _GROUPS: dict[str, str] = {
-    "Selected row": "dashboard.yaml dashboard.events dashboard.logs dashboard.act dashboard.object dashboard.root",
+    "Selected row": "dashboard.open dashboard.yaml dashboard.events dashboard.logs dashboard.act dashboard.copy "
+    "dashboard.object dashboard.root",
     "": "",
     "Network": "network dashboard.manage dashboard.ledger dashboard.connect dashboard.adopt",
-    "Tabs": "dashboard.findings dashboard.tab-checks dashboard.matrix dashboard.timeline dashboard.places "
+    "Tabs": "dashboard.findings dashboard.tab-checks dashboard.timeline dashboard.places "
     "dashboard.nodes panel review.document review.plan review.needs review.command review.changes",
     "Wizard": "wizard",
     "Logs": "logs dashboard.previous",
     "Drawing": "map",
-    "Lists and texts": "table tree hosts lines",
+    "Lists and texts": "down up table tree hosts lines",
     "Fields": "choice form",
     "Everywhere": "back filter go help jump palette leave quit",
 }

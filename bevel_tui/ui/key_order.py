@@ -8,10 +8,11 @@ from __future__ import annotations
 
 import asyncio
 from collections import deque
-from typing import TypeVar
+from typing import ClassVar, TypeVar
 
 from textual import events
 from textual.app import App
+from textual.binding import Binding, BindingType
 from textual.message import Message
 from textual.widget import Widget
 from textual.widgets import Input
@@ -35,7 +36,12 @@ class KeyHandled(Message):
 
 
 class OrderedKeys(App[T]):
-    """An application that handles one key after the other."""
+    """An application that handles one key after the other. Outside text fields, j and k stand for Down and Up."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("j", "act_like('down')", "Down", show=False, id="down"),
+        Binding("k", "act_like('up')", "Up", show=False, id="up"),
+    ]
 
     _number = 0
     #: the number of the key that is being handled; 0 if there is none
@@ -66,6 +72,11 @@ class OrderedKeys(App[T]):
                 self._handling = self._number
                 self._start_timer(self._number, _EXTENSIONS)
                 self._follow(self._number, _ROUNDS)
+
+    async def action_act_like(self, key: str) -> None:
+        """Run the action of another key at once. A simulated key would wait behind those that the user has typed since."""
+        if (active := self.active_bindings.get(key)) is not None:
+            await self.run_action(active.binding.action, active.node)
 
     def _follow(self, number: int, rounds: int) -> None:
         self._asked = self._target

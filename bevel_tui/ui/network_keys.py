@@ -4,24 +4,21 @@ from __future__ import annotations
 
 from textual.binding import Binding
 
-#: each runs the screen's action ``manage`` with the name of a method of `wizard.network_actions.NetworkActions`
-VERBS = (
-    Binding("E", "manage('edit')", "Edit", id="network.edit", tooltip="Edit the network, and see what would change"),
-    Binding("plus", "manage('add')", "Add", id="network.add", tooltip="Add an organization, a channel or a user"),
-    Binding("R", "manage('renew')", "Renew", id="network.renew", tooltip="Renew the certificates"),
+MANAGE = Binding("m", "menu", "Manage", id="dashboard.manage", tooltip="List the actions on the network")
+#: by the name of a method of `wizard.network_actions.NetworkActions`: its key, and what it does
+MENU = {
+    "edit": ("E", "Edit its settings"),
+    "add": ("+", "Add an organization, a channel or a user"),
+    "renew": ("R", "Renew its certificates"),
+    "back_up": ("B", "Back up keys, genesis and certificates"),
+    "close": ("C", "Close it: replace its insecure defaults"),
+    "restore": ("U", "Restore an organization from a backup"),
+    "destroy": ("D", "Destroy: stop or remove it"),
+}
+#: the same without the menu
+VERBS = tuple(
     Binding(
-        "B", "manage('back_up')", "Back up", id="network.back-up", tooltip="Back up keys, genesis and certificates"
-    ),
-    Binding(
-        "C",
-        "manage('close')",
-        "Close",
-        show=False,
-        id="network.close",
-        tooltip="Restrict outside access (networks of 0.1, 0.2)",
-    ),
-    Binding("U", "manage('restore')", "Restore", id="network.restore", tooltip="Restore an organization from a backup"),
-    Binding(
-        "D", "manage('destroy')", "Destroy", id="network.destroy", tooltip="Destroy: remove the network. It asks first"
-    ),
+        "plus" if key == "+" else key, f"manage('{verb}')", words, show=False, id=f"network.{verb.replace('_', '-')}"
+    )
+    for verb, (key, words) in MENU.items()
 )

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from bevel_tui.diagnosis.health.judge import judge_health, judge_links
+from bevel_tui.diagnosis.rules.helm import has_claims
 from bevel_tui.network.wizard import choices, fields, questions, tables
 from bevel_tui.network.wizard.proposals import role_field
 from bevel_tui.platforms.registry import PLATFORMS
@@ -130,7 +131,7 @@ def list_running_nodes(snapshot: Snapshot, row: OrganizationRow, diagnosis: Diag
             if any(state.cluster in cut for cut in health.cuts)
         }
         broken |= {
-            one.state.node.release: "warning" if one.link == "blocks" else "failed"
+            one.state.node.release: "warning" if one.link in ("blocks", "download", "vote") else "failed"
             for one in health.broken_links
             if one.link != "pod" and one.state.node.organization == place.organization
         }
@@ -148,14 +149,20 @@ def list_running_nodes(snapshot: Snapshot, row: OrganizationRow, diagnosis: Diag
 
 def _judge_node(cluster: ClusterSnapshot, step: SnapshotStep, diagnosis: Diagnosis) -> str:
     """Whether the workloads of a release have a ready pod. A node without one has failed if its namespace has an error."""
+    has_errors = any(
+        (f.cluster, f.namespace, f.severity) == (cluster.cluster, step.namespace, "error") for f in diagnosis.findings
+    )
     for kind, namespace, name in (key.split("/", 2) for key in step.renders):
-        if kind in _WORKLOADS and not get_status(cluster.find(kind, namespace, name) or {}).get("readyReplicas"):
-            if not cluster.knows(kind):
-                return "unknown"
-            place = (cluster.cluster, step.namespace, "error")
-            return (
-                "failed"
-                if any((f.cluster, f.namespace, f.severity) == place for f in diagnosis.findings)
-                else "waiting"
-            )
+        workload = cluster.find(kind, namespace, name)
+        if kind not in _WORKLOADS or (workload is not None and get_status(workload).get("readyReplicas")):
+            continue
+        if not cluster.knows(kind):
+            return "unknown"
+        if workload is None and not has_claims(cluster, step) and not _is_installed(cluster, step):
+            return "planned"
+        return "failed" if has_errors else "waiting"
     return "ok"
+
+
+def _is_installed(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
+    return any((release.namespace, release.name) == (step.namespace, step.release) for release in cluster.releases)

@@ -6,7 +6,7 @@ the user should do. Exit codes do not depend on it: they follow findings and che
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
@@ -16,6 +16,7 @@ from bevel_tui.diagnosis.health.model import Health, join_names
 from bevel_tui.diagnosis.relations.network_presence import at_work, is_stopped, may_be_deployed
 from bevel_tui.views.checks import ledger
 from bevel_tui.views.finding_subject import is_lost_organization
+from bevel_tui.views.one_network import select_network
 from bevel_tui.views.run_parts import refused
 from bevel_tui.views.state_labels import Span, glyph
 
@@ -104,6 +105,11 @@ class NetworkState:
         """False if no node is installed, and none is missed."""
         return self.name not in ("stopped", "removed", "absent")
 
+    @property
+    def is_about_ledger(self) -> bool:
+        """Whether the Ledger line decides the state. The other states are about the deployment."""
+        return self.name in ("running", "degraded", "down", "unknown")
+
     def draw_sign(self, *, unicode: bool = True) -> str:
         """Such as ``✓``."""
         return glyph(_LOOKS[self.name].sign, unicode=unicode)
@@ -118,31 +124,40 @@ _DEPLOYING = NetworkState("deploying", "A run of bevel-tui is changing the netwo
 _WAITING = NetworkState("waiting", "The deployment needs DNS records")
 _UNFINISHED = NetworkState("unfinished", "The deployment is not complete")
 _UNFINISHED_CHANGE = NetworkState("unfinished", "The network is deployed, but its last change is not complete")
-_STOPPED = NetworkState("stopped", "No node runs, and the ledger's data is kept")
+_STOPPED = NetworkState("stopped", "Nothing is deployed, but the ledger's data is kept")
 _REMOVED = NetworkState("removed", "The network and its data are deleted")
-_ABSENT = NetworkState("absent", "No part of the network is installed")
 
 
-def judge_network(
-    snapshot: Snapshot, diagnosis: Diagnosis, network: NetworkFacts, *, is_asking: bool = False, was_seen: bool = False
-) -> NetworkState:
-    """The state of a network in a snapshot. `diagnosis` has only its findings (see `select_network`).
+def judge_networks(
+    snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bool = False, seen: Container[str] = ()
+) -> dict[str, NetworkState]:
+    """The state of each network of a snapshot, by name.
 
-    `is_asking`: a later snapshot will have the answers of the nodes. `was_seen`: an earlier snapshot had the network.
+    `is_asking`: a later snapshot will have the answers of the nodes. `seen`: the networks that earlier snapshots had.
     """
+    return {
+        network.name: _judge_network(
+            *select_network(snapshot, diagnosis, network.name), is_asking=is_asking, was_seen=network.name in seen
+        )
+        for network in snapshot.networks
+    }
+
+
+def _judge_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bool, was_seen: bool) -> NetworkState:
+    network = snapshot.networks[0]
     if at_work(snapshot, network.name):
         return _DEPLOYING
     if is_stopped(snapshot, network):
         return _STOPPED
     if not may_be_deployed(snapshot, network):
-        return _REMOVED if was_seen else _ABSENT
+        return _REMOVED if was_seen else NetworkState("absent", f"No part of network {network.name} is installed")
     health = judge_health(snapshot, network)
     if (incomplete := _judge_incomplete(diagnosis.findings, health)) is not None:
         return incomplete
     has_errors = any(finding.severity == "error" for finding in diagnosis.roots)
     if is_asking and health.answer == "unknown" and not has_errors and _is_unasked(snapshot, network, health):
         return _ASKING
-    line = next(line for line in list_ledger_lines(snapshot) if line.target == network.name)
+    line = list_ledger_lines(snapshot)[0]
     is_partial = health.answer == "yes" and health.blocked
     reason = health.organizations[health.blocked[0]].reason if is_partial else health.reason
     return _judge_ledger(line, reason, has_errors=has_errors)

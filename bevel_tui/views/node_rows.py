@@ -14,12 +14,22 @@ from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.records.checks import split_target
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.records.objects import Object, get_name, get_spec, get_status
+from bevel_tui.records.objects import Object, get_metadata, get_name, get_spec, get_status
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.views.checks import is_leader
 from bevel_tui.views.network_drawings import list_running_nodes
-from bevel_tui.views.objects import ScreenSubject, find_pods
+from bevel_tui.views.objects import ScreenSubject, find_pods, format_age
 from bevel_tui.views.overview import OrganizationRow, Overview
+
+#: the state and the words for a broken link. The other links lie before the node
+_LINKS = {
+    "blocks": ("warning", "behind"),
+    "download": ("warning", "behind"),
+    "vote": ("warning", "no vote"),
+    "channel": ("failed", "no channel"),
+    "chaincode": ("failed", "no chaincode"),
+    "requests": ("failed", "requests fail"),
+}
 
 
 class Condition(NamedTuple):
@@ -34,7 +44,8 @@ class Condition(NamedTuple):
 class NodeRow:
     """A node by the name of its release. With several channels, `height` is the highest and `peers` the lowest figure.
 
-    `cause` is the root cause of a finding about the node's workload or pods.
+    `cause` is the root cause of a finding about the node's workload or pods. `container` runs the node's program, `machine` is
+    the Kubernetes node of its pod, and `age` is that of the pod, such as ``6d``.
     """
 
     name: str
@@ -48,6 +59,9 @@ class NodeRow:
     pod: str
     addresses: tuple[str, ...]
     cause: Finding | None
+    container: str
+    machine: str
+    age: str
 
     @property
     def key(self) -> str:
@@ -66,6 +80,15 @@ def list_node_rows(snapshot: Snapshot, overview: Overview, diagnosis: Diagnosis)
         for node in _list_rows(snapshot, networks[organization.place.network], organization, diagnosis)
     ]
     return sorted(rows, key=lambda row: {"failed": 0, "warning": 1}.get(row.condition.state, 2))
+
+
+def count_nodes(nodes: Sequence[NodeRow]) -> str:
+    """Such as ``5/6 nodes · block 4,312``. Empty without nodes."""
+    if not nodes:
+        return ""
+    working = f"{sum(node.condition.state == 'ok' for node in nodes)}/{len(nodes)} nodes"
+    heights = [node.height for node in nodes if node.height is not None]
+    return f"{working} · block {max(heights):,}" if heights else working
 
 
 def _list_rows(
@@ -94,11 +117,13 @@ def _list_rows(
         condition = _judge_condition(node.state, pods, state, health)
         if condition.state == "ok" and leaders.intersection(endpoint.host for endpoint in endpoints):
             condition = condition._replace(words="leader")
+        pod, cluster = pods[0] if pods else {}, snapshot.cluster(place.cluster)
+        container = _find_program(pod, network.platform, node.role)
         yield NodeRow(
             release,
             organization,
             condition,
-            _read_version(pods, network.platform, node.role),
+            _name_image(container).partition(":")[2],
             max((each.height for each in figures if each.height is not None), default=None),
             min((each.peers for each in figures if each.peers is not None), default=None),
             sum(int(status.get("restartCount") or 0) for status in statuses) if pods else None,
@@ -106,12 +131,17 @@ def _list_rows(
             get_name(pods[0]) if pods else "",
             tuple(dict.fromkeys(f"{endpoint.host}:{endpoint.port}" for endpoint in endpoints if endpoint.host)),
             _find_cause(diagnosis, workloads, pods),
+            container.get("name", ""),
+            get_spec(pod).get("nodeName", ""),
+            format_age(cluster.now, get_metadata(pod).get("creationTimestamp", "")) if cluster else "",
         )
 
 
 def _judge_condition(drawn_state: str, pods: Sequence[Object], state: NodeState | None, health: Health) -> Condition:
     if drawn_state == "stopped":
         return Condition("stopped", "stopped", "its data is kept")
+    if drawn_state == "planned":
+        return Condition("absent", "not installed")
     if state is not None and state.silent_programs:
         return Condition("failed", "no answer", f"its pod runs, but {state.silent_programs[0]} does not answer")
     if state is None or state.state == "unseen":
@@ -120,8 +150,7 @@ def _judge_condition(drawn_state: str, pods: Sequence[Object], state: NodeState 
         return Condition("waiting" if drawn_state == "ok" else drawn_state, _describe_pods(pods))
     broken = next((link for link in health.broken_links if link.state.node == state.node), None)
     if broken is not None:
-        is_behind = broken.link == "blocks"
-        return Condition("warning" if is_behind else "failed", "behind" if is_behind else "unreachable", broken.reason)
+        return Condition(*_LINKS.get(broken.link, ("failed", "unreachable")), broken.reason)
     if others := sorted({end for cut in health.cuts if state.cluster in cut for end in cut} - {state.cluster}):
         return Condition("warning", "isolated", f"its cluster has no connection with {' and '.join(others)}")
     if any(figures.has_leader is False for figures in state.figures):
@@ -149,13 +178,16 @@ def _find_cause(diagnosis: Diagnosis, workloads: Sequence[ScreenSubject], pods: 
     return None
 
 
-def _read_version(pods: Sequence[Object], platform: str, role: str) -> str:
-    """The tag of the node's image. Its pod also has helpers, whose images are not named after the ledger and the role."""
-    images = [
-        str(container.get("image", "")).partition("@")[0].rpartition("/")[2]
-        for pod in pods
-        for container in get_spec(pod).get("containers") or ()
-    ]
+def _find_program(pod: Object, platform: str, role: str) -> Object:
+    """The container with the node's program. The images of its helpers are not named after the ledger and the role."""
     ledger = platform.partition("-")[0]
-    image = max(images, key=lambda name: (ledger in name, f"-{role.lower()}" in name), default="")
-    return image.partition(":")[2]
+
+    def rank(container: Object) -> tuple[bool, bool]:
+        return ledger in _name_image(container), f"-{role.lower()}" in _name_image(container)
+
+    return max(get_spec(pod).get("containers", ()), key=rank, default={})
+
+
+def _name_image(container: Object) -> str:
+    """The name and the tag, without registry and digest."""
+    return str(container.get("image", "")).partition("@")[0].rpartition("/")[2]

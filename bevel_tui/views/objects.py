@@ -67,7 +67,7 @@ def describe_object(snapshot: Snapshot, subject: ScreenSubject) -> list[Line]:
     objects = [] if observed_object is None or subject.kind == "Pod" else [(subject.kind, observed_object)]
     objects += [("Pod", pod) for pod in find_pods(snapshot, subject)]
     lines = [line for kind, obj in objects for line in _state_lines(kind, obj)]
-    events = list_events(snapshot, subject)
+    events = _list_events(snapshot, subject)
     return [*lines, (("Events", "bold"),), *events] if events else [*lines, (("No events.", "dim"),)]
 
 
@@ -112,7 +112,7 @@ def _state_lines(kind: str, obj: Object) -> Iterator[Line]:
     yield ()
 
 
-def list_events(snapshot: Snapshot, subject: ScreenSubject) -> list[Line]:
+def _list_events(snapshot: Snapshot, subject: ScreenSubject) -> list[Line]:
     """The events of an object and its pods, newest first. The lines are neither wrapped nor cleaned."""
     cluster, pods = snapshot.cluster(subject.cluster), find_pods(snapshot, subject)
     if cluster is None:
@@ -130,11 +130,11 @@ def list_events(snapshot: Snapshot, subject: ScreenSubject) -> list[Line]:
         reason, message = str(event.get("reason")), str(event.get("message"))
         text = f"{message}{times}" if message.startswith(reason) else f"{reason}{times}: {message}"
         sign, words = _mark("warning" if event.get("type") == "Warning" else "info", text)
-        dated_lines.append((when, (sign, (f"{_format_age(cluster.now, when):>4}  ", "dim"), words)))
+        dated_lines.append((when, (sign, (f"{format_age(cluster.now, when):>4}  ", "dim"), words)))
     return [line for _, line in sorted(dated_lines, reverse=True)]
 
 
-def _format_age(now: float, when: str) -> str:
+def format_age(now: float, when: str) -> str:
     """The age of an RFC 3339 time as kubectl shows it, such as ``5m``. Empty if it is no time."""
     try:
         seconds = max(0.0, now - datetime.fromisoformat(when).timestamp())

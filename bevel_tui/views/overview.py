@@ -5,7 +5,7 @@ A state is the worst one that is known. Objects that cannot be read are ``unknow
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable, Mapping
+from collections.abc import Container, Iterable
 from dataclasses import dataclass, replace
 from typing import Literal
 
@@ -17,6 +17,7 @@ from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.objects import Object, get_metadata, get_spec, get_status
 from bevel_tui.records.snapshot import ClusterSnapshot, LedgerFigures, Snapshot
 from bevel_tui.views import object_health
+from bevel_tui.views.state_labels import plural
 
 State = Literal["ok", "waiting", "warning", "failed", "unknown", "absent", "stopped"]
 
@@ -48,6 +49,13 @@ class OrganizationRow:
     peers: int | None
     errors: int
     warnings: int
+
+    @property
+    def ledger_text(self) -> str:
+        """Such as ``block 42, 4 peers``. Empty if the nodes report nothing."""
+        height = f"block {self.height}" if self.height is not None else ""
+        peers = plural(self.peers, "peer") if self.peers is not None else ""
+        return ", ".join(filter(None, (height, peers)))
 
 
 @dataclass(frozen=True, slots=True)
@@ -292,16 +300,3 @@ def _gateway_addresses(snapshot: Snapshot, cluster: ClusterSnapshot) -> tuple[st
 def _count_passed(checks: Iterable[CheckResult], categories: set[str]) -> tuple[int, int]:
     finished_checks = [check for check in checks if check.category in categories and check.status != "skipped"]
     return sum(check.status != "failed" for check in finished_checks), len(finished_checks)
-
-
-def matrix(checks: Iterable[CheckResult]) -> Mapping[tuple[str, str], CheckResult]:
-    """The worst result of the checks from pods in one cluster to another: (from, to) -> result."""
-    order = {"failed": 0, "warning": 1, "skipped": 2, "ok": 3}
-    worst_results: dict[tuple[str, str], CheckResult] = {}
-    for check in checks:
-        if check.vantage == "here":
-            continue
-        key = (check.vantage, check.cluster)
-        if key not in worst_results or order[check.status] < order[worst_results[key].status]:
-            worst_results[key] = check
-    return worst_results

@@ -1,4 +1,4 @@
-"""The one layout of a problem: the cause first, then who has it, the remedy, and the evidence.
+"""The one layout of a problem: the cause, what it affects, the fix, and the command. The evidence follows on demand.
 
 Screens, terminals and reports all start from `list_paragraphs`, so a problem reads the same everywhere. The
 ``from_...`` functions convert the released types.
@@ -9,10 +9,11 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 from dataclasses import replace
+from itertools import accumulate
 from typing import TYPE_CHECKING, NamedTuple
 
 from bevel_tui.records.problem import Problem
-from bevel_tui.views.state_labels import Line, Span, few, glyph, style, word
+from bevel_tui.views.state_labels import Line, Span, few, glyph, join_words, style, word
 from bevel_tui.views.text_width import Canvas, command, draw_frame, wrap
 
 if TYPE_CHECKING:
@@ -21,12 +22,23 @@ if TYPE_CHECKING:
     from bevel_tui.records.events import RunFinished
     from bevel_tui.records.findings import Finding
 
-_EFFECTS = {"restarts": " (restarts pods)", "changes": " (changes objects)", "destroys": " (destroys data)"}
-#: the most places that are named; the others are counted
-_NAMED_PLACES = 6
-#: cells from which a screen lists the sentences of a remedy one below the other
-_LISTED_FROM = 96
-_SENTENCE_END = re.compile(r"(?<=\w\w\.|.\)\.) (?=[A-Z][a-z ])")
+_EFFECTS = {"restarts": "The command restarts pods.", "destroys": "The command destroys data."}
+#: the most places that are named, and the most characters of their names; the others are counted
+_NAMED_PLACES, _PLACES_WIDTH = 6, 90
+
+
+class Labels(NamedTuple):
+    """The words before the parts of a problem, with their padding. `reading` is for a command that repairs nothing."""
+
+    places: str
+    remedy: str
+    command: str
+    reading: str
+
+
+_ALIGNED = Labels("Affects  ", "Fix      ", "Run      ", "Inspect  ")
+#: scripts search errors and the output of `-o plain` for these words
+PLAIN = Labels("where:  ", "remedy: ", "  $ ", "inspect: ")
 
 
 class Paragraph(NamedTuple):
@@ -49,8 +61,10 @@ def from_finding(finding: Finding, place: str | None = None) -> Problem:
 
     if place is None and finding.kind == "Ledger":  # it has no place in one cluster
         place = f"network {finding.name}"
+    elif place is None and finding.name == finding.cluster:
+        place = f"cluster {finding.name}"
     elif place is None:
-        place = f"{'/'.join(filter(None, (finding.cluster, finding.namespace)))} {name_subject(finding)}"
+        place = f"{name_subject(finding)} in {'/'.join(filter(None, (finding.cluster, finding.namespace)))}"
     cause, *details = split_cause(finding)
     return Problem(
         cause,
@@ -105,13 +119,10 @@ def list_paragraphs(
     evidence: bool = True,
     heading: Span | None = None,
     indent: int = 2,
-    is_listed: bool = False,
+    labels: Labels = _ALIGNED,
 ) -> list[Paragraph]:
-    """The parts of a problem, in the order of reading. `heading` replaces the sign before the cause and the code after it.
-
-    `is_listed` gives each sentence of a long remedy a bullet.
-    """
-    margin, hang = " " * indent, indent + 8
+    """The parts of a problem, in the order of reading. `heading` replaces the sign before the cause and the code after it."""
+    margin, hang = " " * indent, indent + len(labels.remedy)
     if heading is None:
         sign = (f"{glyph(problem.severity, unicode=unicode)} ", style(problem.severity))
         code = (f"  [{problem.code}]" if problem.code else "", "dim")
@@ -119,31 +130,32 @@ def list_paragraphs(
     else:
         paragraphs = [Paragraph((heading, (problem.cause, "")), indent)]
     paragraphs += [Paragraph(((f"{margin}- ", "dim"), (detail, "")), indent + 2) for detail in problem.details]
-    if problem.places:
-        paragraphs.append(Paragraph(((f"{margin}where:  ", "dim"), (few(problem.places, _NAMED_PLACES), "")), hang))
-    label = f"{margin}remedy{_EFFECTS.get(problem.effect, '')}: "
-    remedy_lines = problem.remedy.splitlines()
-    sentences = _SENTENCE_END.split(problem.remedy) if is_listed and len(remedy_lines) == 1 else []
-    bullet = ("• " if unicode else "- ") if len(sentences) > 1 and len(problem.remedy) > _LISTED_FROM else ""
-    for line in sentences if bullet else remedy_lines:
-        paragraphs.append(
-            Paragraph(((label + bullet, "dim"), (line.strip(), "")), len(label + bullet) if bullet else hang)
-        )
-        label = " " * (len(label) if bullet else hang)
+    if affected := _name_affected(problem):
+        paragraphs.append(Paragraph(((margin + labels.places, "dim"), (affected, "")), hang))
+    label = margin + labels.remedy
+    for line in problem.remedy.splitlines():
+        paragraphs.append(Paragraph(((label, "dim"), (line.strip(), "")), hang))
+        label = " " * hang
+    if problem.effect in _EFFECTS:
+        paragraphs.append(Paragraph(((label, "dim"), (_EFFECTS[problem.effect], "yellow")), hang))
     if problem.command and problem.command not in problem.remedy:
-        # a command that only reads must not look like the repair
-        prompt = f"{margin}inspect: " if problem.effect == "reads" else f"{margin}  $ "
+        prompt = margin + (labels.reading if problem.effect == "reads" else labels.command)
         paragraphs.append(Paragraph(((prompt, "dim"), (problem.command, "cyan")), len(prompt), is_command=True))
     if evidence:
         paragraphs += [Paragraph(((f"{margin}| {fact}", "dim"),), indent + 2) for fact in problem.evidence]
     return paragraphs
 
 
+def _name_affected(problem: Problem) -> str:
+    fitting = sum(length <= _PLACES_WIDTH for length in accumulate(map(len, problem.places[:_NAMED_PLACES])))
+    places = few(problem.places, max(1, fitting))
+    consequences = join_words(problem.consequences)
+    return f"{places}; as a result, {consequences}" if places and consequences else places or consequences
+
+
 def draw_problem(problem: Problem, canvas: Canvas, *, evidence: bool = True) -> list[Line]:
     """The lines of a problem for a screen. They are wrapped and never cut, because a remedy must stay complete."""
-    is_listed = canvas.width >= _LISTED_FROM
-    paragraphs = list_paragraphs(problem, unicode=canvas.unicode, evidence=evidence, is_listed=is_listed)
-    return _wrap_paragraphs(paragraphs, problem, canvas)
+    return _wrap_paragraphs(list_paragraphs(problem, unicode=canvas.unicode, evidence=evidence), problem, canvas)
 
 
 def draw_problem_frame(
@@ -154,14 +166,7 @@ def draw_problem_frame(
 
     if not title:
         title = BY_CODE[problem.code].title if problem.code in BY_CODE else word(problem.severity).capitalize()
-    paragraphs = list_paragraphs(
-        problem,
-        unicode=canvas.unicode,
-        evidence=evidence,
-        heading=("", ""),
-        indent=0,
-        is_listed=canvas.width >= _LISTED_FROM,
-    )
+    paragraphs = list_paragraphs(problem, unicode=canvas.unicode, evidence=evidence, heading=("", ""), indent=0)
     lines = _wrap_paragraphs(paragraphs, problem, Canvas(canvas.width - 4))
     heading = (f"{glyph(problem.severity, unicode=canvas.unicode)} {title}", style(problem.severity))
     return draw_frame(lines, canvas, [heading], edge=style(problem.severity), note=problem.code, foot=keys)
@@ -180,5 +185,5 @@ def _wrap_paragraphs(paragraphs: Iterable[Paragraph], problem: Problem, canvas: 
 
 def format_problem(problem: Problem, *, evidence: bool = False) -> str:
     """A problem as plain text without a sign, for dialogs, notifications and files."""
-    paragraphs = list_paragraphs(problem, evidence=evidence, heading=("", ""))
+    paragraphs = list_paragraphs(problem, evidence=evidence, heading=("", ""), labels=PLAIN)
     return "\n".join("".join(text for text, _ in paragraph.spans) for paragraph in paragraphs)

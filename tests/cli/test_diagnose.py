@@ -28,15 +28,14 @@ def saved(tmp_path: Path):
 def test_problem_has_a_remedy_and_gives_exit_code_7(bevel, saved) -> None:
     done = bevel("diagnose", "--snapshot", saved("pod-crash/must"), NO_COLOR="1")
     assert done.returncode == 7, done.stderr
-    assert "1. ✗ error POD-CRASH  east/org Pod node-0" in done.stdout
-    assert "inspect: kubectl --context east -n org logs node-0 -c main --previous" in done.stdout
-    assert "bevel-tui help POD-CRASH" in done.stdout
+    assert "[POD-CRASH]" in done.stdout and "Affects  Pod node-0 in east/org" in done.stdout
+    assert "Inspect  kubectl --context east -n org logs node-0 -c main --previous" in done.stdout
     assert "\x1b[" not in done.stdout
 
 
 def test_warnings_alone_and_nothing_at_all_end_with_zero(bevel, saved) -> None:
     warned = bevel("diagnose", "--snapshot", saved("node-pressure/must"))
-    assert warned.returncode == 0 and "0 root problems, 1 warning" in warned.stdout
+    assert warned.returncode == 0 and "1. ! " in warned.stdout
     well = bevel("diagnose", "--snapshot", saved("node-pressure/near"))
     assert well.returncode == 0 and well.stdout.startswith("No problem found.")
 
@@ -138,5 +137,5 @@ def test_removed_network_is_not_called_healthy(bevel, tmp_path: Path) -> None:
     taken = {"version": 1, "taken": 1767225600.0, "clusters": [cluster], "networks": networks}
     (tmp_path / "snapshot.json").write_text(json.dumps(taken))
     done = bevel("diagnose", "--snapshot", str(tmp_path / "snapshot.json"))
-    assert done.stdout.startswith("Nothing is deployed."), done.stdout + done.stderr
+    assert "Not deployed" in done.stdout and "No problem" not in done.stdout, done.stdout + done.stderr
     assert done.returncode == 0

@@ -26,22 +26,22 @@ def saved(snapshot: Snapshot, folder: Path) -> str:
 def test_status_shows_every_organization_with_its_numbers(tmp_path: Path) -> None:
     done = status("--snapshot", saved(recorded.healthy(), tmp_path))
     assert done.exit_code == 0, done.output
-    print(done.output)
     assert "Network besu-two-clusters (besu)" in done.output
     rows = {line.split()[0]: line for line in done.output.splitlines() if line.startswith("  ")}
     assert "block 120, 5 peers" in rows["supplychain"]
     assert "✓ ok" in rows["carrier"]
-    assert done.output.endswith("No problem found.\n")
+    assert done.output.splitlines()[0].endswith("Healthy. No problem found.")
 
 
 def test_status_counts_problems_and_ends_with_seven(tmp_path: Path) -> None:
     path = saved(recorded.image_gone(), tmp_path)
     done = status("--snapshot", path)
     assert done.exit_code == 7
-    assert "1 problem, " in done.output
+    assert "An image is missing" in done.output
     assert "bevel-tui diagnose" in done.output
     document = json.loads(status("--snapshot", path, "-o", "json").output)
     assert document["problems"] == 1
+    assert document["network_states"] == {"besu-two-clusters": "degraded"}
     assert [cluster["state"] for cluster in document["clusters"]] == ["failed", "ok"]
 
 
@@ -49,3 +49,16 @@ def test_an_unreachable_cluster_is_not_ok(tmp_path: Path) -> None:
     done = status("--snapshot", saved(recorded.cluster_dead(), tmp_path))
     assert done.exit_code == 7
     assert "connection refused" in done.output
+
+
+def test_no_problem_never_stands_beside_an_unknown_ledger(tmp_path: Path) -> None:
+    path = saved(recorded.unasked(), tmp_path)
+    for command in ("status", "diagnose"):
+        done = CliRunner().invoke(cli, [command, "--snapshot", path])
+        assert "Unknown" in done.output and "No problem" not in done.output
+
+
+def test_status_of_an_unfinished_network_ends_with_resume(tmp_path: Path) -> None:
+    done = status("--snapshot", saved(recorded.unfinished(), tmp_path))
+    assert "Unfinished" in done.output.splitlines()[0]
+    assert done.output.splitlines()[-1].endswith("bevel-tui deploy besu-two-clusters")

@@ -85,7 +85,7 @@ def test_a_team_needs_no_cluster_wide_right(
         assert plane.request("GET", "/api/v1/namespaces/team-records/configmaps/bevel-tui-team")
         run("deploy", "--yes", *charts)
         run("check")
-        assert "0 root problems" in run("diagnose")
+        assert "✗" not in run("diagnose")
         run("destroy", "--yes", "--purge-data")
         assert not plane.request("GET", "/apis/apps/v1/namespaces/one-bes/statefulsets")["items"]
         assert not plane.request("GET", "/api/v1/namespaces/one-bes/persistentvolumeclaims")["items"]

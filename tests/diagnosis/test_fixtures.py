@@ -19,7 +19,7 @@ from bevel_tui.diagnosis.catalogue import BY_CODE, CATALOGUE, GROUPS, page
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.knowledge.entries import load_table
 from bevel_tui.diagnosis.rules.log_patterns import list_log_entries
-from bevel_tui.diagnosis.short_findings import SHORT, split_cause
+from bevel_tui.diagnosis.short_findings import SHORT, get_short_cause
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot_file import from_tree, to_tree
 from bevel_tui.sandbox.faults.catalogue import FAULTS
@@ -53,9 +53,7 @@ def test_fixture(path: Path) -> None:
         finding = found.findings[0]
         assert finding.severity in {BY_CODE[code].severity, "warning"} or following, "the cause of an error is an error"
         assert finding.cause.endswith((".", ")", "…")) or finding.evidence
-        sentence, *details = split_cause(finding)
-        assert len(sentence) <= SHORT
-        assert set(re.findall(r"\w+", finding.cause)) <= set(re.findall(r"\w+", " ".join((sentence, *details))))
+        assert len(get_short_cause(finding)) <= SHORT
         assert "CONTEXT" not in (finding.command or "") + finding.remedy
     else:
         assert [finding.code for finding in found.findings] == fixture.get("yields", [])

@@ -49,7 +49,7 @@ async def test_the_demo_deploys_breaks_and_heals_a_network():
         await pilot.press("1", "enter")
         await see("Demo 4/5", "NET-PARTITION", is_recorded=False)  # its command has a path of this machine
         await pilot.press("ctrl+n")
-        await see("Demo 5/5", "✓ HEALTHY", "No problems")
+        await see("Demo 5/5", "✓ HEALTHY")
         await pilot.press("q")
     assert app.return_value == 0
     if os.environ.get("BEVEL_TUI_RECORD"):

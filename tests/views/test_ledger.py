@@ -2,8 +2,6 @@
 
 from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction, NodeHeight
 from bevel_tui.views.ledger_explorer import Activity, LedgerView
-from bevel_tui.views.network_list import draw_blocks
-from bevel_tui.views.text_width import Canvas
 
 NOW = 1_000_000.0
 
@@ -47,11 +45,3 @@ def test_empty_selection_tells_the_newest_block():
     view = LedgerView("carrier")
     view.apply(height(7))
     assert view.describe_state(NOW) == "no blocks in this selection; the latest is 7"
-
-
-def test_heights_stand_in_for_unreadable_blocks():
-    view = LedgerView()
-    for entry in (height(5, channel="claims"), height(18, channel="trade"), height(19, "carrier", "trade")):
-        view.apply(entry)
-    rows = ["".join(text for text, _ in line).split()[:2] for line in draw_blocks(view, Canvas(60, 10))]
-    assert rows[1:] == [["claims", "5"], ["trade", "19"]]

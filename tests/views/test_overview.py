@@ -7,12 +7,11 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui import api
-from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.views.deployment import release_tree
 from bevel_tui.views.object_health import ObjectHealth
-from bevel_tui.views.overview import Overview, belongs, matrix, overview, places, worst
+from bevel_tui.views.overview import Overview, belongs, overview, places, worst
 from tests.ui.dashboard.recorded import checked, cluster_dead, healthy, image_gone
 
 
@@ -104,19 +103,6 @@ def test_checks_are_counted_by_what_they_ask() -> None:
     west = next(row for row in known.clusters if row.cluster == "west")
     assert west.dns[0] == west.dns[1] - 1
     assert west.matrix == (1, 2)
-    assert matrix(checked().checks)["east", "west"].status == "failed"
-    assert ("here", "west") not in matrix(checked().checks)
-
-
-def test_the_worst_answer_of_a_pair_counts() -> None:
-    def one(status: str) -> CheckResult:
-        return CheckResult.model_validate(
-            {"id": "m", "category": "clusters", "cluster": "west", "target": status, "status": status, "summary": "", "vantage": "east"}
-        )  # fmt: skip
-
-    for answers in (("ok", "failed"), ("failed", "ok"), ("warning", "ok", "failed")):
-        assert matrix(map(one, answers))["east", "west"].status == "failed"
-    assert matrix(map(one, ("ok", "warning")))["east", "west"].status == "warning"
 
 
 def test_without_a_plan_findings_belong_to_their_namespace() -> None:

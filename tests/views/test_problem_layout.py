@@ -13,15 +13,11 @@ def join(line):
     return "".join(text for text, _ in line)
 
 
-def test_a_wide_screen_lists_the_sentences_of_a_remedy():
-    sentences = [
-        "Push the image docker.io/a/b:4.1.3 to your mirror (pods.mirror).",
-        "Or choose a tag, e.g. Latest.",
-        "Deploy again.",
-    ]
-    problem = Problem("The image is missing.", " ".join(sentences))
-    assert [join(line).partition("• ")[2] for line in draw_problem(problem, Canvas(120))[1:]] == sentences
-    assert "•" not in "".join(map(join, draw_problem(problem, Canvas(80))))
+def test_a_problem_is_cause_affects_fix_and_command():
+    problem = Problem("No image.", "Push it.", places=("peer0",), consequences=("2 pods",), command="crane copy a b")
+    lines = [join(line).split() for line in draw_problem(problem, Canvas(80))]
+    assert [words[0] for words in lines] == ["✗", "Affects", "Fix", "Run"]
+    assert {"peer0;", "pods"} <= set(lines[1])
 
 
 def test_the_host_table_has_no_unused_column():

@@ -7,9 +7,9 @@ from collections.abc import AsyncIterator, Callable
 
 from bevel_tui import api
 from bevel_tui.cli.common.signals import cancel_on_signals
-from bevel_tui.cli.output import diagnosis as diagnosis_text
 from bevel_tui.cli.output import short_summary, summary
 from bevel_tui.cli.output.choose_renderer import results
+from bevel_tui.cli.output.diagnosis import print_causes
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError, Code, ExitCode
@@ -46,11 +46,11 @@ async def print_demo(network: Network, speed: float) -> int:
             _print_heading(printer, "2. Cut the link between the clusters, and look for the cause")
             await set_partition(kubeconfig, is_cut=True)
             broken = await _wait_for(snapshots, lambda found: any(root.code == "NET-PARTITION" for root in found.roots))
-            diagnosis_text.text(printer, broken, coverage="")
+            print_causes(printer, broken)
             _print_heading(printer, "3. Remove the firewall, and wait for the network")
             await set_partition(kubeconfig, is_cut=False)
-            healed = await _wait_for(snapshots, lambda found: not found.findings)
-            diagnosis_text.text(printer, healed, coverage="")
+            await _wait_for(snapshots, lambda found: not found.findings)
+            printer.line(("No problem found.", "green"))
     print_next_steps(printer)
     return ExitCode.OK
 

@@ -29,7 +29,7 @@ _ORDER: tuple[CheckStatus, ...] = ("ok", "warning", "failed", "skipped")
 #: lines of a small terminal that remain beside the Ledger line, the counts and the shell's prompt
 _SCREEN = 18
 #: the most lines of the table, with and without a failure
-_SHORT_TABLE, _LONG_TABLE = 8, 24
+_SHORT_TABLE, _LONG_TABLE = 8, 14
 #: the most facts of evidence for one problem
 _EVIDENCE = 3
 

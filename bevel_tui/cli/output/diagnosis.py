@@ -1,26 +1,27 @@
-"""The output of `bevel-tui diagnose`: text or JSON. Consequences are below their root cause."""
+"""The output of `bevel-tui diagnose`: text or JSON.
+
+The text is short enough to paste into a chat: the answer, then each cause in four lines. `-o wide` adds the evidence and the
+consequences.
+"""
 
 from __future__ import annotations
 
 import json
 from collections.abc import Sequence
-from dataclasses import replace
 from typing import Any
 
-from bevel_tui.cli.output.checks import describe_ledgers, ledger_line
+from bevel_tui.cli.output.checks import describe_ledgers
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.records.problem import Problem
-from bevel_tui.views.finding_subject import name_subject
-from bevel_tui.views.problems import from_finding, merge_equal
-from bevel_tui.views.state_labels import few
+from bevel_tui.views.causes import describe_cause, group_by_cause, list_consequences, name_places
+from bevel_tui.views.finding_subject import name_cause, name_subject
+from bevel_tui.views.problems import list_paragraphs
+from bevel_tui.views.state_labels import few, glyph, join_words, plural, style
 
-_STYLE = {"error": "bold red", "warning": "yellow", "info": "dim"}
-_GLYPH = {"error": "✗", "warning": "!", "info": "·"}
-#: the most consequences that are shown for a finding; the others are counted
-_SHOWN = 8
+#: without `-o wide`, the most causes with their fix, and the most with one line
+_EXPLAINED, _LISTED = 3, 5
 
 
 def to_json(diagnosis: Diagnosis, *, clusters: list[dict[str, Any]], ledgers: Sequence[CheckResult] = ()) -> str:
@@ -39,74 +40,48 @@ def to_json(diagnosis: Diagnosis, *, clusters: list[dict[str, Any]], ledgers: Se
     return json.dumps(document, indent=1, ensure_ascii=False)
 
 
-def text(
-    printer: TextStream,
-    diagnosis: Diagnosis,
-    *,
-    coverage: str,
-    is_deployed: bool = True,
-    ledgers: Sequence[CheckResult] = (),
-) -> None:
-    """Print each root cause with remedy and evidence, a line for each consequence, and the Ledger line of each network."""
-    if not diagnosis.findings:
-        is_certain = all(line.facts.get("answer") == "yes" for line in ledgers)
-        headline = ("No problem found.", "green" if is_certain else "") if is_deployed else "Nothing is deployed."
-        printer.line(headline, f" {coverage}")
-    groups = _group_equal(diagnosis.roots)
-    for number, (problem, roots) in enumerate(groups, start=1):
-        _print_cause(printer, number, problem)
-        for root in roots:
-            _print_consequences(printer, diagnosis, root, 1)
+def print_causes(printer: TextStream, diagnosis: Diagnosis, *, wide: bool = False) -> None:
+    """Print the root causes. Without `wide`, only the first one of a code has its fix, and warnings give way to errors."""
+    groups = group_by_cause(diagnosis.roots)
+    explained = groups if wide else _choose_explained(groups)
+    others = [group for group in groups if group not in explained]
+    for number, group in enumerate(explained, start=1):
         printer.line("")
-    for line in ledgers if is_deployed else ():
-        ledger_line(printer, [line])
-    if not diagnosis.findings:
-        return
-    errors = sum(problem.severity == "error" for problem, _ in groups)
-    warnings = len(groups) - errors
-    folded = len(diagnosis.findings) - len(diagnosis.roots)
-    printer.line(
-        f"{errors} {_plural_word('root problem', errors)}, {warnings} {_plural_word('warning', warnings)}, "
-        f"{folded} {_plural_word('consequence', folded)}. {coverage}"
-    )
+        problem = describe_cause(diagnosis, group)
+        first, *rest = list_paragraphs(problem, unicode=printer.unicode, evidence=wide, indent=3)
+        printer.paragraphs([first._replace(spans=((f"{number}. ", ""), *first.spans)), *rest])
+        if wide:
+            _print_consequences(printer, [below for root in group for below in list_consequences(diagnosis, root)])
+    if others:
+        printer.line("")
+    for number, group in enumerate(others[:_LISTED], start=len(explained) + 1):
+        root = group[0]
+        sign = (f"{glyph(root.severity, unicode=printer.unicode)} ", style(root.severity))
+        printer.line(f"{number}. ", sign, f"{name_cause(root)}: {name_places(group)}", (f"  [{root.code}]", "dim"))
+    if len(others) > _LISTED:
+        printer.line(f"   and {len(others) - _LISTED} more")
+    printer.line("")
+    printer.line((_point_to_more(diagnosis, wide=wide, has_others=bool(others)), "dim"))
 
 
-def _plural_word(word: str, count: int) -> str:
-    return word if count == 1 else f"{word}s"
+def _choose_explained(groups: Sequence[list[Finding]]) -> list[list[Finding]]:
+    by_code: dict[str, list[Finding]] = {}
+    for group in groups:
+        if group[0].severity == groups[0][0].severity:
+            by_code.setdefault(group[0].code, group)
+    return list(by_code.values())[:_EXPLAINED]
 
 
-def _print_cause(printer: TextStream, number: int, problem: Problem) -> None:
-    glyph = _GLYPH[problem.severity] if printer.unicode else "x"
-    sign = (f"{glyph} {problem.severity}", _STYLE[problem.severity])
-    printer.line(f"{number}. ", sign, " ", (problem.code, "bold"), f"  {few(problem.places, 3)}")
-    printer.problem(
-        replace(problem, places=problem.places if len(problem.places) > 3 else ()), heading=("  ", ""), indent=1
-    )
-    printer.line((f"   more: bevel-tui help {problem.code}", "dim"))
-
-
-def _group_equal(roots: Sequence[Finding]) -> list[tuple[Problem, list[Finding]]]:
-    """Each problem with the root causes that are its places."""
-    problems = [from_finding(root) for root in roots]
-    return [
-        (merged, [root for root, one in zip(roots, problems, strict=True) if len(merge_equal([merged, one])) == 1])
-        for merged in merge_equal(problems)
-    ]
-
-
-def _print_consequences(printer: TextStream, diagnosis: Diagnosis, finding: Finding, depth: int) -> None:
-    following = diagnosis.consequences(finding)
+def _print_consequences(printer: TextStream, consequences: Sequence[Finding]) -> None:
     arrow = "└" if printer.unicode else "-"
-    for consequence in following[:_SHOWN]:
-        printer.line(
-            f"   {'  ' * (depth - 1)}{arrow} {consequence.code} {place(consequence)}: {get_short_cause(consequence)}"
-        )
-        _print_consequences(printer, diagnosis, consequence, depth + 1)
-    if len(following) > _SHOWN:
-        printer.line(f"   {'  ' * (depth - 1)}{arrow} and {len(following) - _SHOWN} more")
+    for group in group_by_cause(consequences):
+        subjects = few([f"{name_subject(finding)} in {finding.cluster}" for finding in group])
+        printer.line(f"   {arrow} {group[0].code} {subjects}: {get_short_cause(group[0])}", hang=5)
 
 
-def place(finding: Finding) -> str:
-    """The place of a finding: cluster, namespace, object."""
-    cluster_and_namespace = f"{finding.cluster}/{finding.namespace}" if finding.namespace else finding.cluster
-    return f"{cluster_and_namespace} {name_subject(finding)}"
+def _point_to_more(diagnosis: Diagnosis, *, wide: bool, has_others: bool) -> str:
+    if wide:
+        return f"More about a code: bevel-tui help {diagnosis.roots[0].code}"
+    count = len(diagnosis.findings) - len(diagnosis.roots)
+    parts = ["the evidence", *([plural(count, "consequence")] if count else []), *(["each fix"] if has_others else [])]
+    return f"-o wide shows {join_words(parts)}."

@@ -6,24 +6,45 @@ import json
 from collections.abc import Sequence
 
 from bevel_tui.cli.output.text_stream import TextStream
-from bevel_tui.records.problem import Problem
+from bevel_tui.records.problem import Problem, Severity
 from bevel_tui.records.survey import Answer
 from bevel_tui.views.state_labels import glyph, join_words, plural, style, word
 
 
-def text(printer: TextStream, answers: Sequence[Answer]) -> None:
-    """Print the answers by topic, each with its remedy if it needs one."""
-    width = max((len(answer.subject) for answer in answers), default=0)
+def text(printer: TextStream, answers: Sequence[Answer], *, wide: bool = False) -> None:
+    """Print the conclusion, each problem with its fix, and the topics without one. `wide` lists every answer."""
+    state = next((state for state in ("failed", "warning") if any(one.status == state for one in answers)), "ok")
+    printer.line((f"{glyph(state, unicode=printer.unicode)} ", style(state)), (_conclusion(answers), "bold"))
+    if wide:
+        _print_all(printer, answers)
+        return
+    problems = [answer for answer in answers if answer.status in ("failed", "warning")]
+    for answer in sorted(problems, key=lambda answer: answer.status != "failed"):
+        severity: Severity = "error" if answer.status == "failed" else "warning"
+        subject = answer.topic if answer.subject == answer.topic else f"{answer.topic}, {answer.subject}"
+        printer.line("")
+        printer.problem(Problem(f"{subject}: {answer.summary}", answer.remedy or "", severity=severity))
+    printer.line("")
+    named_topics = {answer.topic for answer in problems}
+    for status, label in (("ok", "Fine       "), ("skipped", "Unchecked  ")):
+        topics = [
+            *dict.fromkeys(one.topic for one in answers if one.status == status and one.topic not in named_topics)
+        ]
+        named_topics.update(topics)
+        if topics:
+            printer.line((label, "dim"), ", ".join(topics), hang=len(label))
+    versions = [f"{one.subject} {one.summary}" for one in answers if one.subject in ("bevel-tui", "python")]
+    printer.line((f"{', '.join(versions)}; -o wide lists each check", "dim"))
+
+
+def _print_all(printer: TextStream, answers: Sequence[Answer]) -> None:
+    width = min(30, max((len(answer.subject) for answer in answers), default=0))
     for topic in dict.fromkeys(answer.topic for answer in answers):
         printer.line((topic, "bold"))
-        for answer in answers:
-            if answer.topic != topic:
-                continue
+        for answer in (answer for answer in answers if answer.topic == topic):
             sign = (f"{glyph(answer.status, unicode=printer.unicode)} {word(answer.status):<7}  ", style(answer.status))
-            sentence = f"{answer.subject:<{min(width, 30)}}  {answer.summary}"
+            sentence = f"{answer.subject:<{width}}  {answer.summary}"
             printer.problem(Problem(sentence, answer.remedy or ""), heading=sign, indent=2)
-    printer.line("")
-    printer.line(_conclusion(answers))
 
 
 def _conclusion(answers: Sequence[Answer]) -> str:
@@ -32,12 +53,10 @@ def _conclusion(answers: Sequence[Answer]) -> str:
     if bad:
         return f"{plural(bad, 'problem')} to fix before you deploy."
     warnings = [answer for answer in answers if answer.status == "warning"]
-    rehearsal = " To rehearse: bevel-tui deploy besu-haproxy --sandbox"
-    has_no_cluster = any(answer.subject == "contexts" for answer in warnings)
     if topics := [*dict.fromkeys(answer.topic for answer in warnings if answer.subject != "contexts")]:
-        return f"Before you deploy, read the warnings about {join_words(topics)}.{rehearsal if has_no_cluster else ''}"
-    if has_no_cluster:
-        return f"This machine is ready, but no cluster is configured.{rehearsal}"
+        return f"Before you deploy, read the warnings about {join_words(topics)}."
+    if warnings:
+        return "This machine is ready, but no cluster is configured."
     return "This machine is ready to deploy."
 
 

@@ -1,4 +1,4 @@
-"""The output of `bevel-tui status`: a table or JSON."""
+"""The output of `bevel-tui status` and the text of `diagnose`. Both begin with the answer, and end with the next action."""
 
 from __future__ import annotations
 
@@ -6,36 +6,91 @@ import dataclasses
 import json
 
 from bevel_tui.cli.output.checks import describe_ledgers, ledger_line
+from bevel_tui.cli.output.diagnosis import print_causes
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.diagnosis.relations.node_losses import list_node_losses
+from bevel_tui.network.fatal_losses import describe_losses
 from bevel_tui.platforms.common.versions.version_facts import describe_advisories, list_advisories
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.network import Network
-from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+from bevel_tui.records.text.shell import quoted
+from bevel_tui.views.causes import group_by_cause, name_places
+from bevel_tui.views.finding_subject import name_cause
+from bevel_tui.views.network_state import SHOW_CAUSE, NetworkState, NextAction, judge_networks
+from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
-from bevel_tui.views.state_labels import few, glyph, plural, style, word
+from bevel_tui.views.state_labels import few, glyph, join_words, plural, style, word
 
 JSON_VERSION = 1
 
+_PURGE = NextAction("Purge", "destroy", "To delete its data")
 
-def text(printer: TextStream, found: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> None:
-    """The verdict on each ledger, then a block for each cluster with a row for each organization. The last line counts the problems."""
-    works = list_ledger_lines(snapshot)
-    for name, platform in zip(found.networks, found.platforms, strict=True):
-        if name in found.stopped:
-            printer.line("Network ", (name, "bold"), f" ({platform}) is stopped, and its data is kept")
-            printer.line(f"  To resume it: bevel-tui deploy {name}")
-            printer.line(f"  To delete its data: bevel-tui destroy {name} --purge-data")
-            continue
-        printer.line("Network ", (name, "bold"), f" ({platform})")
-        ledger_line(printer, [result for result in works if result.target == name])
-        for network in snapshot.networks:
-            for loss in list_node_losses(snapshot, network) if network.name == name else ():
-                printer.line(("Risk", "bold"), "    ", str(loss), hang=8)
+
+def text(
+    printer: TextStream, found: Overview, diagnosis: Diagnosis, snapshot: Snapshot, *, kubeconfig: str | None = None
+) -> None:
+    """The state of each network, then a block for each cluster with a row for each organization, then the commands to run."""
+    states = judge_networks(snapshot, diagnosis)
+    for network in snapshot.networks:
+        _print_network(printer, *select_network(snapshot, diagnosis, network.name), states[network.name])
     if not found.networks:
         printer.line("No network was found. To deploy one: bevel-tui deploy --preset FILE")
+        _print_causes(printer, diagnosis)
+    if not states or any(state.has_nodes for state in states.values()):
+        _print_clusters(printer, found)
+    printer.line("")
+    for summary in _list_unchecked(snapshot):
+        printer.line(f"Not checked: {summary}.")
+    for advisories in filter(None, map(describe_advisories, _parse_networks(snapshot))):
+        printer.line(advisories)
+    for network_name, corrections in _list_corrections(snapshot).items():
+        names = [f"{name} (security)" if is_security else name for name, is_security in corrections.items()]
+        printer.line(
+            f"Corrections available: {few(names, 4)}. To apply them: bevel-tui deploy {network_name} --corrections"
+        )
+    for name, state in states.items():
+        has_causes = state.has_nodes and select_network(snapshot, diagnosis, name)[1].roots
+        for action in dict.fromkeys([*([SHOW_CAUSE] if has_causes else []), state.action]):
+            _print_action(printer, name, action, kubeconfig)
+        if state.name == "stopped":
+            _print_action(printer, name, _PURGE, kubeconfig, "--purge-data")
+
+
+def _print_network(printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis, state: NetworkState) -> None:
+    """`snapshot` and `diagnosis` have only this network."""
+    network = snapshot.networks[0]
+    is_well = state.name == "running" and not diagnosis.roots
+    _print_state(printer, network, state, "No problem found." if is_well else "")
+    if not state.has_nodes:
+        return
+    ledger_line(printer, list_ledger_lines(snapshot))
+    _print_causes(printer, diagnosis)
+    if losses := list_node_losses(snapshot, network):
+        printer.line(("Risk", "bold"), "    ", describe_losses(losses), hang=8)
+
+
+def _print_state(printer: TextStream, network: NetworkFacts, state: NetworkState, remark: str = "") -> None:
+    """The Ledger line that follows says the sentence of a state that rests on the ledger."""
+    is_readable = network.platform or network.steps
+    kind = network.platform if is_readable else "deployed with a newer version of bevel-tui: update your installation"
+    word = (f"{state.draw_sign(unicode=printer.unicode)} {state.word}.", state.style)
+    sentence = remark if state.is_about_ledger else f"{state.sentence}."
+    printer.line("Network ", (network.name, "bold"), f" ({kind})" if kind else "", "  ", word, f" {sentence}".rstrip())
+
+
+def _print_causes(printer: TextStream, diagnosis: Diagnosis) -> None:
+    """One line with the first cause, so that nothing is red without it."""
+    if groups := group_by_cause(diagnosis.roots):
+        first = groups[0][0]
+        sign = (f"{glyph(first.severity, unicode=printer.unicode)} ", style(first.severity))
+        more = f"; {plural(len(groups) - 1, 'more problem')}" if groups[1:] else ""
+        printer.line(("Cause", "bold"), "   ", sign, f"{name_cause(first)}: {name_places(groups[0])}{more}", hang=10)
+
+
+def _print_clusters(printer: TextStream, found: Overview) -> None:
     rows = [row for cluster in found.clusters for row in cluster.organizations]
     width = max((len(_organization_name(row)) for row in rows), default=0)
     for cluster in found.clusters:
@@ -45,33 +100,60 @@ def text(printer: TextStream, found: Overview, diagnosis: Diagnosis, snapshot: S
         )
         for row in cluster.organizations:
             cells = f"{_share_text(row.pods, 'pods')}  {_share_text(row.releases, 'releases')}"
-            line = f"  {cells}  {ledger(row)}".rstrip()
+            line = f"  {cells}  {row.ledger_text}".rstrip()
             printer.line(f"  {_organization_name(row):<{width}}  ", _state_span(printer, row.state, 9), line)
-    errors = sum(finding.severity == "error" for finding in diagnosis.roots)
-    warnings = sum(finding.severity == "warning" for finding in diagnosis.roots)
-    printer.line("")
-    for summary in list_unchecked(snapshot):
+
+
+def _print_action(printer: TextStream, network: str, action: NextAction, kubeconfig: str | None, *options: str) -> None:
+    """The command names the network as the user has named it."""
+    name = printer.preset_option or network + (f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else "")
+    printer.line(f"{action.purpose}: ", (" ".join(("bevel-tui", action.verb, name, *options)), "cyan"))
+
+
+def print_diagnosis(
+    printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis, *, kubeconfig: str | None = None, wide: bool = False
+) -> None:
+    """Whether each ledger works, the causes, and what was not examined."""
+    states = judge_networks(snapshot, diagnosis)
+    for network, line in zip(snapshot.networks, list_ledger_lines(snapshot), strict=True):
+        _print_state(printer, network, states[network.name])
+        if states[network.name].has_nodes:
+            ledger_line(printer, [line])
+    if diagnosis.findings:
+        print_causes(printer, diagnosis, wide=wide)
+    elif all(state.name == "running" for state in states.values()):
+        printer.line(("No problem found.", "green"))
+    elif any(state.is_about_ledger for state in states.values()):
+        printer.line("No cause was found in what could be examined.")
+    for name, context in snapshot.unseen.items():
+        printer.line(f"Not checked: cluster {name}, because the kubeconfig has no context {context}.")
+    for summary in _list_unchecked(snapshot):
         printer.line(f"Not checked: {summary}.")
-    for advisories in filter(None, map(describe_advisories, _parse_networks(snapshot))):
-        printer.line(advisories)
-    for network_name, corrections in _list_corrections(snapshot).items():
-        names = [f"{name} (security)" if is_security else name for name, is_security in corrections.items()]
-        printer.line(
-            f"Corrections available: {few(names, 4)}. To apply them: bevel-tui deploy {network_name} --corrections"
-        )
-    if errors or warnings:
-        printer.line(
-            f"{plural(errors, 'problem')}, {plural(warnings, 'warning')}. Causes and remedies: bevel-tui diagnose"
-        )
-    else:
-        printer.line("No problem found.")
+    if wide or not (states or diagnosis.findings):
+        printer.line(_describe_coverage(snapshot))
+    for name, state in states.items():
+        if not state.is_about_ledger:
+            _print_action(printer, name, state.action, kubeconfig)
+
+
+def _describe_coverage(snapshot: Snapshot) -> str:
+    """What was read, and what may be wrong although there is no finding."""
+    names = [f"{cluster.cluster}{' (simulated)' if cluster.simulated else ''}" for cluster in snapshot.clusters]
+    untested = "addresses and ledgers (no network was found)"
+    if snapshot.networks:
+        untested = "connections from inside the clusters (to test them, run bevel-tui check)"
+    return (
+        f"Read {join_words(names)}. Not examined: {untested}; application settings and cloud accounts; "
+        "custom resources of other programs."
+    )
 
 
 def to_json(found: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> str:
-    """One document: `version`, `state`, `networks`, `clusters` with `organizations`, `ledgers`, `fatal_losses`, `corrections`,
-    `advisories`, and the number of `problems`."""
+    """One document: `version`, `state`, `networks`, `network_states`, `clusters` with `organizations`, `ledgers`,
+    `fatal_losses`, `corrections`, `advisories`, and the number of `problems`."""
     problems = sum(finding.severity == "error" for finding in diagnosis.roots)
     document = {"version": JSON_VERSION, "state": found.state, **dataclasses.asdict(found), "problems": problems}
+    document["network_states"] = {name: state.name for name, state in judge_networks(snapshot, diagnosis).items()}
     document["ledgers"] = describe_ledgers(list_ledger_lines(snapshot))
     document["fatal_losses"] = [
         {
@@ -96,7 +178,7 @@ def to_json(found: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> str:
     return json.dumps(document, indent=2)
 
 
-def list_unchecked(snapshot: Snapshot) -> list[str]:
+def _list_unchecked(snapshot: Snapshot) -> list[str]:
     """A clause for each network whose refusals could not be decided, with the reason."""
     return [c.summary.rstrip(".") for c in snapshot.checks if (c.id, c.status) == ("ledger-organizations", "skipped")]
 
@@ -121,13 +203,6 @@ def _list_corrections(snapshot: Snapshot) -> dict[str, dict[str, bool]]:
         if missing:
             by_network[network.name] = {name: not is_ordinary for is_ordinary, name in sorted(missing)}
     return by_network
-
-
-def ledger(row: OrganizationRow) -> str:
-    """The state of the organization's ledger nodes: ``block 42, 4 peers``."""
-    height = f"block {row.height}" if row.height is not None else ""
-    peers = plural(row.peers, "peer") if row.peers is not None else ""
-    return ", ".join(part for part in (height, peers) if part)
 
 
 def _organization_name(row: OrganizationRow) -> str:

@@ -12,12 +12,15 @@ import os
 import re
 import shutil
 import sys
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
-from typing import ClassVar, TextIO
+from typing import TYPE_CHECKING, ClassVar, TextIO
 
 from bevel_tui.records.problem import Problem
 from bevel_tui.views.state_labels import Span, clean
+
+if TYPE_CHECKING:
+    from bevel_tui.views.problems import Paragraph
 
 
 def is_terminal(stream: TextIO) -> bool:
@@ -84,10 +87,18 @@ class TextStream:
             self.raw("".join(self._span(span) for span in piece))
 
     def problem(self, problem: Problem, *, evidence: bool = True, heading: Span | None = None, indent: int = 0) -> None:
-        """Write a problem. `heading` replaces its sign and its code."""
-        from bevel_tui.views.problems import list_paragraphs
+        """Write a problem. `heading` replaces its sign and its code, and gives it the plain labels."""
+        from bevel_tui.views.problems import PLAIN, list_paragraphs
 
-        for paragraph in list_paragraphs(problem, unicode=self.unicode, evidence=evidence, heading=heading):
+        if heading is None:
+            paragraphs = list_paragraphs(problem, unicode=self.unicode, evidence=evidence)
+        else:
+            paragraphs = list_paragraphs(problem, evidence=evidence, heading=heading, labels=PLAIN)
+        self.paragraphs(paragraphs, indent)
+
+    def paragraphs(self, paragraphs: Iterable[Paragraph], indent: int = 0) -> None:
+        """Write the parts of a problem."""
+        for paragraph in paragraphs:
             self.line(" " * indent, *paragraph.spans, hang=indent + paragraph.hang)
 
     def raw(self, text: str) -> None:

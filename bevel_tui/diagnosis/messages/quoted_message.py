@@ -44,8 +44,7 @@ class Complaint(NamedTuple):
         network = self.network
         if network:
             return Remedy(
-                "The value comes from the preset and the chart. bevel-tui plan --diff shows whether it has since been changed. "
-                "To restore the value, deploy again.",
+                "The value comes from the preset and the chart. If it was changed by hand, deploy again to restore it.",
                 bevel_tui_command(network, "plan --diff "),
             )
         return Remedy(

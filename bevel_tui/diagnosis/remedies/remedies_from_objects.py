@@ -87,10 +87,9 @@ def derive_remedies(cluster: ClusterSnapshot, findings: Iterable[Finding]) -> It
         is_open = finding.code in _CODES and not has_advice(get_advice(finding), KEEP_IDENTITY)
         remedy = _derive_remedy(cluster, finding) if is_open else None
         if remedy is not None:
-            again = " Then deploy again." if finding.code == "JOB-BACKOFF" else ""
             repairs = find_effect(finding.command) != "reads" and find_effect(remedy.command) == "reads"
             command = finding.command if repairs else remedy.command or finding.command
-            yield replace_remedy(finding, remedy.text + again, command)
+            yield replace_remedy(finding, remedy.text, command)
         elif has_advice(get_advice(finding), CHART_VALUES):
             yield _add_origin_of_values(cluster, finding)
         else:

@@ -125,7 +125,7 @@ def report_missing_releases(snapshot: Snapshot) -> Iterator[Finding]:
             ]
             remedy, command = "Deploy again to resume the deployment.", bevel_tui_command(network.name)
             has_stopped = stopped & {s.organization for s in missing}
-            was_removed = any(_has_claims(cluster, s) for s in missing)
+            was_removed = any(has_claims(cluster, s) for s in missing)
             if was_removed:
                 remedy = "Deploy again. The nodes continue with their volumes."
             if lost_here:  # the record that the command reads may be lost, too
@@ -151,7 +151,7 @@ def report_missing_releases(snapshot: Snapshot) -> Iterator[Finding]:
             )
 
 
-def _has_claims(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
+def has_claims(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
     """Whether a StatefulSet of a release has left volumes, which shows that its node has run."""
     endings = tuple(f"-{key.rpartition('/')[2]}-0" for key in step.renders if key.startswith("StatefulSet/"))
     claims = cluster.of("PersistentVolumeClaim")

@@ -5,13 +5,14 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, UNKNOWN_NODE, compose_advice, has_advice, load_advice
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain, find_meaning
 from bevel_tui.diagnosis.object_fields import age, containers, events_about, get_waiting_state, has_ended, quote
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import Object, find_condition, get_namespace, get_spec
 from bevel_tui.records.snapshot import ClusterSnapshot
 
@@ -120,7 +121,8 @@ def _pull_finding(
     reasons = [text.replace(image, "IMAGE") if image else text for text in (message, *reversed(texts))]
     latest_error = next(filter(_names_cause, reasons), reasons[0])
     telling_message = next((text for text in reasons if find_meaning("pull", text)), latest_error)
-    explanation = explain(
+    explain_pull = partial(
+        explain,
         "pull",
         telling_message,
         pod,
@@ -129,6 +131,9 @@ def _pull_finding(
         command="-n {ns} describe pod {pod}",
         registry=_registry_of(image),
     )
+    explanation = explain_pull()
+    # for a known message, people read the paraphrase, and find the registry's words in the evidence
+    paraphrase = explain_pull(quotes=False).cause if find_meaning("pull", telling_message) else ""
     pull_error = explanation.cause
     answer = _ANSWER.search(telling_message) if explanation.code == "POD-IMG-TIMEOUT" else None
     if answer is not None:
@@ -144,7 +149,7 @@ def _pull_finding(
     remedy, command = explanation.remedy, explanation.command
     needs_login = explanation.code == "POD-IMG-AUTH" and not has_advice(remedy, load_advice("unblock-node"), NO_REMEDY)
     if needs_login and (missing_secrets := _find_missing_pull_secrets(snapshot, pod)):
-        secrets = ", ".join(missing_secrets)
+        secrets, paraphrase = ", ".join(missing_secrets), ""
         pull_error = f"{pull_error}, and the pod's pull Secret {secrets} does not exist"
         remedy = f"Set `registry` in the preset and deploy again to create the Secret, or create {secrets} yourself."
         command = kubectl(get_namespace(pod), "get secrets --field-selector type=kubernetes.io/dockerconfigjson")
@@ -165,6 +170,7 @@ def _pull_finding(
         evidence=evidence,
         command=command or None,
         terminal=explanation.is_final and tries >= 2,
+        facts=Facts(problem=f"The image {quote(image)} cannot be pulled because {paraphrase}." if paraphrase else ""),
     )
 
 

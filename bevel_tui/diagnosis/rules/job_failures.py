@@ -46,7 +46,6 @@ def report_failed_jobs(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[
         remedy: str = find_remedy(last_error) or UNKNOWN
         if reason == "DeadlineExceeded" and not log:
             remedy = "Check the namespace's events to see whether the Job's pod started. If it only needed more time, raise activeDeadlineSeconds."
-        remedy += " Then deploy again."
         command = kubectl(get_namespace(job), f"logs job/{get_name(job)} --all-containers") if has_pod else None
         yield make_finding(
             "JOB-BACKOFF",

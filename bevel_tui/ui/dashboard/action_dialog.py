@@ -47,17 +47,18 @@ def _name_action(action: Action) -> str:
     return f"{'Deploy the network again' if is_whole_network else _NAMES[action.kind]}: {action.name}"
 
 
+def find_managed_verb(finding: Finding) -> str:
+    """The action of `NetworkActions` that ends a finding. Empty if there is none."""
+    verb = "renew" if finding.code in RENEWABLE else read_verb(finding.command)
+    return verb if verb in _MANAGED else ""
+
+
 def offer_actions(screen: Screen[None], source: SnapshotSource, about: Subject, retry: Retry | None) -> None:
     """Let the user choose and confirm an action for an object or a finding, then carry it out. Without possible actions,
     say so."""
-    if source.readonly:
-        screen.notify("The dashboard was started with --readonly and cannot make changes.", severity="warning")
+    if isinstance(about, Finding) and source.manage is not None and (verb := find_managed_verb(about)):
+        source.manage(verb, about.cluster, about.namespace)
         return
-    if isinstance(about, Finding) and source.manage is not None:
-        verb = "renew" if about.code in RENEWABLE else read_verb(about.command)
-        if verb in _MANAGED:
-            source.manage(verb, about.cluster, about.namespace)
-            return
     actions = source.actions(about)
     advice = "\n".join(map(clean, (source.advice(about) or "").splitlines()))
     if advice and not actions:
@@ -66,7 +67,7 @@ def offer_actions(screen: Screen[None], source: SnapshotSource, about: Subject, 
         )
         return
     if not actions:
-        screen.notify("No action is available for this object. Follow the remedy instead.")
+        screen.notify("bevel-tui has no action for this row.")
         return
     letters = iter("123456789")
     answers = tuple(
@@ -84,8 +85,10 @@ def offer_actions(screen: Screen[None], source: SnapshotSource, about: Subject, 
         else:
             _confirm_action(screen, source, action, retry)
 
-    explanation = "bevel-tui shows what the action does before it asks you to confirm."
-    screen.app.push_screen(Dialog("Choose an action", f"{advice}\n\n{explanation}".lstrip(), answers), chosen)
+    if len(actions) == 1 and not advice:
+        chosen("0")
+    else:
+        screen.app.push_screen(Dialog("Choose an action", advice or "You confirm in the next step.", answers), chosen)
 
 
 async def _preview_repair(

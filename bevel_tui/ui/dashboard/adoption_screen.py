@@ -125,9 +125,11 @@ class AdoptedScreen(BaseScreen):
 
     heading = "Adopted network"
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("s", "save", "Save", id="adopt.save", tooltip="Save the preset, then open the network's dashboard"),
         Binding(
-            "d",
+            "ctrl+s", "save", "Save", id="adopt.save", tooltip="Save the preset, then open the network's dashboard"
+        ),
+        Binding(
+            "w",
             "watch",
             "Dashboard",
             id="adopt.watch",
@@ -148,7 +150,7 @@ class AdoptedScreen(BaseScreen):
                 yield Static(_open_questions(self._adopted))
             with with_help(
                 VerticalScroll(id="preset", classes="panel"),
-                "This preset describes the network. Press s to save it.\n\n"
+                "This preset describes the network. Press Ctrl+S to save it.\n\n"
                 "`state: existing` keeps the current names, ports, certificates and values.",
             ):
                 yield Static(yaml_content(dump(self._adopted.network).partition("\n")[2]))
@@ -162,7 +164,9 @@ class AdoptedScreen(BaseScreen):
 
     def unsaved(self) -> str | None:
         """A sentence about the preset, until it is saved."""
-        return None if self._saved else "The preset for the adopted network has not been saved. Press s to save it."
+        return (
+            None if self._saved else "The preset for the adopted network has not been saved. Press Ctrl+S to save it."
+        )
 
     def action_save(self) -> None:
         """Ask for a file, write the preset, and watch the network."""

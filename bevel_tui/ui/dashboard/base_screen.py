@@ -12,13 +12,19 @@ from textual.binding import Binding, BindingType
 
 from bevel_tui.records.text.shell import kubectl
 from bevel_tui.ui.base import BaseScreen
-from bevel_tui.ui.dashboard.action_dialog import Retry, extend_run
+from bevel_tui.ui.dashboard.action_dialog import Retry, extend_run, offer_actions
 from bevel_tui.ui.dashboard.snapshot_source import REDRAW_PERIOD, SnapshotSource
+from bevel_tui.ui.help import Hint
 from bevel_tui.ui.palette import PaletteCommand
+from bevel_tui.ui.widgets.copy_dialog import CopyDialog
+from bevel_tui.ui.widgets.table import Table
 from bevel_tui.views.objects import ScreenSubject
+from bevel_tui.views.problems import format_problem, from_finding
 from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
+    from textual.widget import Widget
+
     from bevel_tui.records.findings import Finding
     from bevel_tui.records.snapshot import Snapshot
     from bevel_tui.ui.deployment.run_host import RunHost
@@ -28,10 +34,20 @@ Tab = Literal["yaml", "events", "logs"]
 
 #: for screens with a list of objects or findings
 INSPECT = (
-    Binding("y", "inspect('yaml')", "YAML", id="dashboard.yaml", tooltip="Show its YAML"),
-    Binding("d,e", "inspect('events')", "Describe", id="dashboard.events", tooltip="Show its state and events"),
+    Binding("a", "act", "Actions", id="dashboard.act", tooltip="Choose an action. It runs only after you confirm"),
     Binding("l", "inspect('logs')", "Logs", id="dashboard.logs", tooltip="Show its logs"),
+    Binding("d,e", "inspect('events')", "Describe", id="dashboard.events", tooltip="Show its state and events"),
+    Binding("Y", "inspect('yaml')", "YAML", id="dashboard.yaml", tooltip="Show its YAML"),
 )
+COPY = Binding("y", "copy", "Copy", id="dashboard.copy", tooltip="Copy its command or its address")
+#: for a table or a tree. Textual's own binding is not in the footer
+OPEN = Binding("enter", "select_cursor", "Details", id="dashboard.open", tooltip="Show its details")
+
+
+class RowTable(Table):
+    """A table whose rows Enter opens."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [OPEN]
 
 
 def subject_of(finding: Finding) -> ScreenSubject:
@@ -43,10 +59,12 @@ class SourceScreen(BaseScreen):
     """A screen over the source. Subclasses define `draw`, which gets the newest snapshot."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("r", "checks", "Check now", id="dashboard.checks", tooltip="Run the reachability checks again"),
-        Binding("exclamation_mark", "shell", "Shell", id="dashboard.shell", tooltip="Open a shell"),
+        Binding(
+            "r", "checks", "Check now", show=False, id="dashboard.checks", tooltip="Run the reachability checks again"
+        ),
+        Binding("exclamation_mark", "shell", "Shell", show=False, id="dashboard.shell", tooltip="Open a shell"),
         Binding("slash", "open_filter", "Filter", id="filter", tooltip="Filter the list, or search the text"),
-        Binding("colon", "go", "Go to", id="go", tooltip="Go to any object, cluster or page"),
+        Binding("colon", "go", "Go to", show=False, id="go", tooltip="Go to any object, cluster or page"),
         Binding("ctrl+o", "jump", "Jump", show=False, id="jump", tooltip="Jump to a panel by a letter"),
     ]
 
@@ -63,6 +81,10 @@ class SourceScreen(BaseScreen):
 
     def on_screen_resume(self) -> None:
         self.redraw()
+
+    def _show_hint(self, focused: Widget | None) -> None:
+        """The footer names the keys, so the help of a widget waits behind `?`."""
+        self.query_one(Hint).show("")
 
     def redraw(self) -> None:
         """Draw if the screen is visible and the source has changed."""
@@ -90,7 +112,7 @@ class SourceScreen(BaseScreen):
         return self.source.navigator.list_places(self) if self.source.navigator is not None else ()
 
     def selected_subject(self) -> ScreenSubject | None:
-        """The object of the selected row, for the keys y, d and l."""
+        """The object of the selected row, for the keys of `INSPECT`."""
         return None
 
     def action_inspect(self, tab: Tab) -> None:
@@ -100,6 +122,29 @@ class SourceScreen(BaseScreen):
             self.notify("Select an object first.")
         elif self.source.navigator is not None and not self.source.navigator.open_object(self, subject, tab):
             self.notify(f"A {clean(subject.kind)} has no YAML, events or logs of its own.")
+
+    def selected_finding(self) -> Finding | None:
+        """The finding of the selected row. Actions are about it rather than about the row's object."""
+        return None
+
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        """Offer no actions in a dashboard that must not change anything."""
+        return not self.source.readonly if action == "act" else super().check_action(action, parameters)
+
+    def action_act(self) -> None:
+        """Choose an action for the selected row."""
+        about = self.selected_finding() or self.selected_subject()
+        if about is None:
+            self.notify("Select an object first.")
+        else:
+            offer_actions(self, self.source, about, self.retry)
+
+    def action_copy(self) -> None:
+        """Copy the command of the selected finding, or all of it."""
+        if (finding := self.selected_finding()) is not None:
+            texts = [("Command", "", finding.command)] if finding.command else []
+            texts.append(("Finding", "", format_problem(from_finding(finding), evidence=True)))
+            self.app.push_screen(CopyDialog(texts))
 
     def commands(self) -> Iterable[PaletteCommand]:
         """Palette commands, in addition to the keys."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -13,7 +13,6 @@ if TYPE_CHECKING:
     from bevel_tui.network.model import Network
     from bevel_tui.operations.adopt.releases_to_networks import RunningNetwork
     from bevel_tui.records.checks import CheckResult
-    from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
     from bevel_tui.ui.wizard.session import Setup
 
 
@@ -25,7 +24,6 @@ class CliCallbacks:
       between the clusters. Raises BevelError.
     - `connect`: writes connection files of a network to a folder, and returns sentences about them. Raises BevelError.
     - `setup`: the state of the wizard, for the actions on a whole network.
-    - `follow`: `api.follow_ledger` without pods, for the recent blocks.
     """
 
     find: Callable[[], Awaitable[Sequence[RunningNetwork]]]
@@ -33,4 +31,3 @@ class CliCallbacks:
     test_paths: Callable[[Network], Awaitable[Sequence[CheckResult]]]
     connect: Callable[[Network, Path], Awaitable[Sequence[str]]]
     setup: Setup | None = None
-    follow: Callable[[Network, LedgerQuery], AsyncGenerator[NodeHeight | LedgerBlock]] | None = None

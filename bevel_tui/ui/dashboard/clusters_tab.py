@@ -1,23 +1,21 @@
-"""The dashboard's tabs about clusters: their organizations, and the connections between them."""
+"""The dashboard's tab Clusters: each cluster with its organizations."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 
-from rich.text import Text
 from textual.app import ComposeResult
 from textual.containers import Vertical
 from textual.content import Content
-from textual.widgets import DataTable, Static
+from textual.widgets import Static
 
-from bevel_tui.diagnosis.health.judge import judge_links
+from bevel_tui.ui.dashboard.base_screen import RowTable
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
-from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.facts import FactList
 from bevel_tui.ui.widgets.table import Row, Table, plain_cell, state_cell
-from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview, matrix
-from bevel_tui.views.state_labels import clean, glyph, plural, style
+from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
+from bevel_tui.views.state_labels import clean, plural
 
 
 class ClustersTab(Vertical):
@@ -29,7 +27,7 @@ class ClustersTab(Vertical):
 
     def compose(self) -> ComposeResult:
         yield with_help(
-            Table(id="place-table"),
+            RowTable(id="place-table"),
             "Enter shows the releases and objects of an organization.\n\n"
             "Each row shows the most severe state among its findings, pods and releases. "
             "The state is unknown if you do not have permission to read these resources.",
@@ -55,55 +53,6 @@ class ClustersTab(Vertical):
         self.query_one("#about-place", Static).update(
             FactList(Content(""), _list_facts(row) if row is not None else ())
         )
-
-
-class ConnectionsTab(Vertical):
-    """A cell for each direction between two clusters."""
-
-    def __init__(self, source: SnapshotSource) -> None:
-        super().__init__(id="matrix")
-        self._source = source
-
-    def compose(self) -> ComposeResult:
-        yield with_help(
-            Table(id="matrix-table", cursor="cell"),
-            "Each cell shows whether pods in the row's cluster reach the column's gateway.",
-        )
-        yield Static(id="matrix-note")
-
-    def draw(self) -> None:
-        """Show the results of pods, and else what the ledger's nodes report."""
-        snapshot = self._source.snapshot
-        if snapshot is None:
-            return
-        path_results = matrix(snapshot.checks)
-        states = judge_links(snapshot) | {pair: check.status for pair, check in path_results.items()}
-        names, table = [cluster.cluster for cluster in snapshot.clusters], self.query_one(Table)
-        table.set_columns(["From / to", *names])
-        rows: list[Row] = []
-        for name in names:
-            cells = (_draw_link(states.get((name, to)), is_own=to == name, is_brief=len(names) > 4) for to in names)
-            rows.append((name, (plain_cell(name, "bold"), *cells)))
-        table.fill(rows)
-        table.display = bool(states)
-        note = self.query_one("#matrix-note", Static)
-        note.display = not path_results
-        origin = "The ledger's nodes report these links." if states else "The links have not been tested yet."
-        note.update(Content(f"{origin}\nPress t to test them with a short-lived pod in each cluster."))
-
-    def on_data_table_cell_selected(self, event: DataTable.CellSelected) -> None:
-        """Open the check behind a cell."""
-        snapshot, (row, column) = self._source.snapshot, event.coordinate
-        if snapshot is not None and column:
-            names = [cluster.cluster for cluster in snapshot.clusters]
-            if (check := matrix(snapshot.checks).get((names[row], names[column - 1]))) is not None:
-                self.app.push_screen(CheckScreen(check))
-
-
-def _draw_link(state: str | None, *, is_own: bool, is_brief: bool) -> Text:
-    if state is None:
-        return plain_cell("-" if is_own else glyph("planned") if is_brief else "not tested", "dim")
-    return plain_cell(glyph(state), style(state)) if is_brief and state == "ok" else state_cell(state)
 
 
 def find_row(overview: Overview | None, key: str | None) -> ClusterRow | OrganizationRow | None:
@@ -146,7 +95,7 @@ def _place_rows(overview: Overview) -> list[Row]:
                         state_cell(org.state),
                         plain_cell(_format_share(org.pods)),
                         plain_cell(_format_share(org.releases)),
-                        plain_cell(_ledger_text(org)),
+                        plain_cell(org.ledger_text or "-"),
                     ),
                 )
             )
@@ -167,12 +116,6 @@ def _reachability_text(cluster: ClusterRow) -> str:
     check_counts = (cluster.dns, cluster.reach, cluster.matrix)
     failed = sum(pair[1] - pair[0] for pair in check_counts)
     return f"{plural(failed, 'check')} failed" if failed else "reachable" if cluster.reach[1] else ""
-
-
-def _ledger_text(row: OrganizationRow) -> str:
-    height = f"block {row.height}" if row.height is not None else ""
-    peers = plural(row.peers, "peer") if row.peers is not None else ""
-    return ", ".join(part for part in (height, peers) if part) or "-"
 
 
 def describe_place(row: ClusterRow | OrganizationRow) -> str:

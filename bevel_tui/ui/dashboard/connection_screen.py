@@ -34,7 +34,11 @@ class ConnectionScreen(BaseScreen):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("y", "copy", "Copy", id="connect.copy", tooltip="Copy addresses or example calls"),
         Binding(
-            "s", "save", "Save files", id="connect.save", tooltip="Save the files that applications need to connect"
+            "ctrl+s",
+            "save",
+            "Save files",
+            id="connect.save",
+            tooltip="Save the files that applications need to connect",
         ),
     ]
 
@@ -59,7 +63,7 @@ class ConnectionScreen(BaseScreen):
         lines = with_help(
             Lines(id="endpoints", classes="panel"),
             "Ledger addresses, with an example call for each type.\n\n"
-            "Press y to copy the addresses, or s to save the connection profiles, certificates and genesis. The files contain no private keys.",
+            "Press y to copy the addresses, or Ctrl+S to save the connection profiles, certificates and genesis. The files contain no private keys.",
         )
         lines.border_title = "Endpoints"
         yield lines

@@ -13,17 +13,16 @@ from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.ui.dashboard.action_dialog import Retry, offer_actions
-from bevel_tui.ui.dashboard.base_screen import INSPECT, SourceScreen, subject_of
+from bevel_tui.ui.dashboard.action_dialog import Retry
+from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, SourceScreen, subject_of
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
-from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.finding_subject import name_subject
+from bevel_tui.views.causes import describe_cause, group_by_cause, list_consequences, name_places
+from bevel_tui.views.finding_subject import name_cause, name_subject
 from bevel_tui.views.objects import ScreenSubject
-from bevel_tui.views.problems import draw_problem, from_finding
+from bevel_tui.views.problems import draw_problem
 from bevel_tui.views.state_labels import Line, clean, glyph, style
 from bevel_tui.views.text_width import Canvas, wrap
-from bevel_tui.views.verdict import name_cause
 
 
 class FindingScreen(SourceScreen):
@@ -31,9 +30,9 @@ class FindingScreen(SourceScreen):
 
     heading = "Finding"
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("a", "act", "Repair", id="dashboard.act", tooltip="Choose an action. It runs only after you confirm"),
-        Binding("o", "object", "Object", id="dashboard.object", tooltip="Show the object: YAML, events, logs"),
         *INSPECT,
+        COPY,
+        Binding("enter", "object", "Object", show=False, id="dashboard.object", tooltip="Show the object"),
         Binding("u", "root", "Root cause", id="dashboard.root", tooltip="Show the cause of this finding"),
     ]
 
@@ -46,7 +45,7 @@ class FindingScreen(SourceScreen):
         box = Lines(id="finding", classes="panel")
         box.border_title = Content(name_cause(self.finding))
         box.border_subtitle = Content(clean(self.finding.code))
-        yield with_help(box, "Press a to repair, o for the object, or u for the root cause.")
+        yield box
 
     def on_mount(self) -> None:
         super().on_mount()
@@ -69,10 +68,12 @@ class FindingScreen(SourceScreen):
         """Wrap the lines again for the new width."""
         self._show_finding()
 
-    def action_act(self) -> None:
-        """Choose an action for the finding."""
-        if self.source.snapshot is not None:
-            offer_actions(self, self.source, self.finding, self.retry)
+    def selected_finding(self) -> Finding:
+        return self.finding
+
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        """Offer the root cause only for a consequence."""
+        return self.finding.caused_by is not None if action == "root" else super().check_action(action, parameters)
 
     def selected_subject(self) -> ScreenSubject:
         """The object of the finding."""
@@ -85,10 +86,7 @@ class FindingScreen(SourceScreen):
     def action_root(self) -> None:
         """Open the root cause."""
         root = self.source.diagnosis.chain(self.finding)[-1]
-        if root.id == self.finding.id:
-            self.notify("This is the root cause.")
-        else:
-            self.app.push_screen(FindingScreen(self.source, root, retry=self.retry))
+        self.app.push_screen(FindingScreen(self.source, root, retry=self.retry))
 
     def where(self) -> tuple[str, str | None] | None:
         return self.finding.cluster, self.finding.namespace
@@ -96,7 +94,7 @@ class FindingScreen(SourceScreen):
 
 def _draw_finding(finding: Finding, diagnosis: Diagnosis, canvas: Canvas, *, resolved: bool = False) -> list[Line]:
     """The lines of a finding, wrapped to the canvas. `resolved`: the newest snapshot does not contain it any more."""
-    problem = from_finding(finding)
+    problem = describe_cause(diagnosis, [finding])
     lines: list[Line] = []
     if resolved:
         answer = (f"{glyph('ok')} resolved", style("ok"))
@@ -106,9 +104,10 @@ def _draw_finding(finding: Finding, diagnosis: Diagnosis, canvas: Canvas, *, res
     chain = diagnosis.chain(finding)[1:]
     if chain:
         lines += _draw_section(canvas, "Caused by", *map(_summarize_finding, chain))
-    below = diagnosis.consequences(finding)
-    if below:
-        lines += _draw_section(canvas, "Consequences", *(f"{name_subject(each)}: {name_cause(each)}" for each in below))
+    if below := group_by_cause(list(list_consequences(diagnosis, finding))):
+        lines += _draw_section(
+            canvas, "Consequences", *(f"{name_cause(each[0])}: {name_places(each)}" for each in below)
+        )
     entry = BY_CODE.get(finding.code)
     if entry is not None:
         lines += _draw_section(canvas, f"About {finding.code}", entry.text, kind="dim")

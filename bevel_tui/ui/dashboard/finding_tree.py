@@ -6,16 +6,18 @@ A row has three columns: the cause, where it is, and its code. The code is the f
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import ClassVar
 
 from rich.cells import cell_len
 from rich.text import Text
+from textual.binding import BindingType
 
 from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.ui.dashboard.base_screen import OPEN
 from bevel_tui.ui.widgets.outline import Outline, OutlineBranch
-from bevel_tui.views.finding_subject import is_lost_organization
-from bevel_tui.views.problems import from_finding, merge_equal
-from bevel_tui.views.state_labels import clean, few, glyph, plural, style
-from bevel_tui.views.verdict import name_cause
+from bevel_tui.views.causes import group_by_cause, name_places
+from bevel_tui.views.finding_subject import name_cause
+from bevel_tui.views.state_labels import glyph, style
 
 #: the most cells of the columns for the cause and the place
 _CAUSE_WIDTH, _PLACE_WIDTH = 60, 56
@@ -23,6 +25,8 @@ _CAUSE_WIDTH, _PLACE_WIDTH = 60, 56
 
 class Findings(Outline[Finding]):
     """The tree of findings. An update keeps the cursor and the open rows."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [OPEN]
 
     def __init__(self, *, id: str) -> None:
         super().__init__("findings", id=id)
@@ -44,7 +48,7 @@ class Findings(Outline[Finding]):
         groups = group_by_cause(roots)
         widths = (
             max((cell_len(name_cause(group[0])) for group in groups), default=0),
-            max((cell_len(_name_places(group)) for group in groups), default=0),
+            max((cell_len(name_places(group)) for group in groups), default=0),
         )
 
         def make_branch(group: Sequence[Finding], depth: int = 0) -> OutlineBranch[Finding]:
@@ -62,26 +66,6 @@ class Findings(Outline[Finding]):
         self.set_class(self.selected is not None and self.selected.severity == "error", "-on-failure")
 
 
-def group_by_cause(findings: Sequence[Finding]) -> list[list[Finding]]:
-    """The findings, with those together that have one cause."""
-    groups: list[list[Finding]] = []
-    for finding in findings:
-        if (group := next((each for each in groups if _has_same_cause(each[0], finding)), None)) is None:
-            groups.append([finding])
-        else:
-            group.append(finding)
-    return groups
-
-
-def _has_same_cause(one: Finding, other: Finding) -> bool:
-    """Warnings about whole clusters count as equal, although each sentence has the name and figures of its cluster."""
-    if one.code != other.code:
-        return False
-    if all(each.severity != "error" and each.name in (None, "", each.cluster) for each in (one, other)):
-        return True
-    return len(merge_equal([from_finding(one), from_finding(other)])) == 1
-
-
 def finding_label(group: Sequence[Finding], widths: tuple[int, int] = (0, 0), room: int = 200) -> Text:
     """The row of findings with one cause. `widths` align the cause and the place with those of other rows."""
     first = group[0]
@@ -89,7 +73,7 @@ def finding_label(group: Sequence[Finding], widths: tuple[int, int] = (0, 0), ro
     label = Text.assemble(
         (f"{glyph(first.severity)} ", style(first.severity)),
         (cause, "bold" if first.severity == "error" else ""),
-        f"  {_name_places(group).ljust(min(widths[1], _PLACE_WIDTH))}",
+        f"  {name_places(group).ljust(min(widths[1], _PLACE_WIDTH))}",
         no_wrap=True,
     )
     if label.cell_len + len(first.code) + 2 <= room:
@@ -97,13 +81,3 @@ def finding_label(group: Sequence[Finding], widths: tuple[int, int] = (0, 0), ro
     label.rstrip()
     label.truncate(room, overflow="ellipsis", pad=True)
     return label
-
-
-def _name_places(group: Sequence[Finding]) -> str:
-    first = group[0]
-    if len(group) > 1:
-        return clean(f"{plural(len(group), 'place')} in {few(list(dict.fromkeys(each.cluster for each in group)))}")
-    if first.kind == "Ledger":
-        return clean(f"network {first.name}")
-    name = first.namespace if is_lost_organization(first) else first.name
-    return clean(first.cluster if name in (None, "", first.cluster) else f"{name} in {first.cluster}")

@@ -11,9 +11,8 @@ from textual.widgets import DataTable
 from bevel_tui.records.objects import get_metadata, get_status
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard.action_dialog import Retry
-from bevel_tui.ui.dashboard.base_screen import INSPECT, SourceScreen
+from bevel_tui.ui.dashboard.base_screen import INSPECT, RowTable, SourceScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
-from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.table import Row, Table, plain_cell, state_cell
 from bevel_tui.views import object_health
 from bevel_tui.views.objects import ScreenSubject
@@ -31,9 +30,9 @@ class KindScreen(SourceScreen):
         self._subjects: dict[str, ScreenSubject] = {}
 
     def body(self) -> ComposeResult:
-        table = Table(id="kind", panel=True, sortable=True)
+        table = RowTable(id="kind", panel=True, sortable=True)
         table.add_columns("State", "Cluster", "Namespace", "Name", "Details")
-        yield with_help(table, "Press Enter to open an object, / to filter the list, or S to sort it.")
+        yield table
 
     def on_mount(self) -> None:
         super().on_mount()

@@ -65,13 +65,13 @@ class LedgerScreen(BaseScreen):
         Binding("y", "copy", "Copy", id="ledger.copy", tooltip="Copy the hash or the content of the selected entry"),
         Binding("slash", "open_filter", "Filter", id="filter", tooltip="Filter the list"),
         Binding(
-            "f",
+            "F",
             "find",
             "Find",
             id="ledger.find",
             tooltip="Open any block or transaction of the ledger by its number or hash",
         ),
-        Binding("e", "fold", "Empty blocks", id="ledger.fold", tooltip="List each empty block, or fold them"),
+        Binding("z", "fold", "Empty blocks", id="ledger.fold", tooltip="List each empty block, or fold them"),
     ]
 
     def __init__(
@@ -123,7 +123,7 @@ class LedgerScreen(BaseScreen):
         yield nodes
         blocks = with_help(
             Table(id="ledger-blocks", panel=True),
-            "Press Enter to open a block, or f to find any block or transaction.",
+            "Press Enter to open a block, or F to find any block or transaction.",
         )
         blocks.border_title = "Blocks"
         yield blocks

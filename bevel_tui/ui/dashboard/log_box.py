@@ -5,16 +5,22 @@ from __future__ import annotations
 import re
 from collections import deque
 from dataclasses import dataclass
+from datetime import datetime
 
 from rich.highlighter import RegexHighlighter
 from rich.text import Text
 from textual.widgets import Log
 
-from bevel_tui.views.state_labels import clean
+from bevel_tui.diagnosis.logs.log_lines import extract_message
+from bevel_tui.views.state_labels import Line, clean, glyph, style
 from bevel_tui.views.text_filter import is_match
+from bevel_tui.views.text_width import Canvas, wrap
+from bevel_tui.views.time_formats import time_of_day
 
 #: the most log lines that are kept
 LINES = 5_000
+#: characters of a line in which its message is searched
+_MESSAGE_LENGTH = 2_000
 #: the time that the API server puts before a line
 _TIME = re.compile(r"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(\.\d+)?(Z|[+-]\d\d:\d\d) ?")
 #: the level of a line in the formats of log4j, zap, geth, logfmt and JSON, and the first line of a crash
@@ -24,13 +30,31 @@ _ERROR = re.compile(
 _WARNING = re.compile(r"""\b(WARN|WARNING)\b|level"?[=:] ?"?warn|\b[Ww]arning: """)
 
 
+def _find_level(line: str) -> tuple[str, re.Match[str]] | None:
+    for pattern, colour in ((_ERROR, "red"), (_WARNING, "yellow")):
+        if level := pattern.search(line):
+            return colour, level
+    return None
+
+
 def mark_level(text: Text) -> None:
     """Colour a line with an error or a warning. Its level is also bold and underlined, for terminals without colour."""
-    for pattern, colour in ((_ERROR, "red"), (_WARNING, "yellow")):
-        if level := pattern.search(text.plain):
-            text.stylize(colour)
-            text.stylize("bold underline", *level.span())
-            return
+    if (level := _find_level(text.plain)) is not None:
+        text.stylize(level[0])
+        text.stylize("bold underline", *level[1].span())
+
+
+def draw_message(line: str, canvas: Canvas) -> list[Line]:
+    """A line of a log for a narrow pane: the time of the API server, a sign for its level, and only its message."""
+    stamp = _TIME.match(line)
+    text = line[stamp.end() :] if stamp else line
+    time = time_of_day(datetime.fromisoformat(stamp[1] + stamp[3]).timestamp(), None) if stamp else ""
+    level = _find_level(text)
+    state = "" if level is None else "failed" if level[0] == "red" else "warning"
+    message = (f"{glyph(state)} " if state else "") + extract_message(text[:_MESSAGE_LENGTH])
+    # the rest of a long message waits on the screen with the whole log
+    spans = Canvas(2 * canvas.width - 24).fit((f"{time} " if time else "", "dim"), (message, style(state)))
+    return wrap(canvas, *spans, hang=9 if time else 2)
 
 
 @dataclass(frozen=True, slots=True)

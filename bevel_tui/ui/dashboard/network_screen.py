@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from bevel_tui.api.evidence import read_secret_values
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError
@@ -10,12 +12,15 @@ from bevel_tui.ui.dashboard.action_dialog import Retry
 from bevel_tui.ui.dashboard.base_screen import SourceScreen
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
-from bevel_tui.ui.network_keys import VERBS
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
+from bevel_tui.views.checks import is_closable
 from bevel_tui.views.problems import format_problem, from_error
 from bevel_tui.views.report.assistant_text import write_prompt
 from bevel_tui.views.state_labels import clean
+
+if TYPE_CHECKING:
+    from bevel_tui.ui.wizard.network_actions import NetworkActions
 
 
 class NetworkScreen(SourceScreen):
@@ -32,15 +37,15 @@ class NetworkScreen(SourceScreen):
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Offer a key only if there is something to use it on."""
-        has_network = bool(self.source.overview and self.source.overview.networks)
         if action == "prompt":
             return bool(self.source.diagnosis.findings)
         if action == "ledger":
-            return has_network
+            return self.source.has_nodes
         if action in ("connect", "test_paths"):
-            return has_network and self._tools is not None
+            return self.source.has_nodes and self._tools is not None
         if action in ("menu", "manage"):
-            return has_network and self.source.manage is not None and not self.source.readonly
+            exists = any(state.has_nodes or state.name == "stopped" for state in self.source.states.values())
+            return exists and self.source.manage is not None and not self.source.readonly
         if action == "adopt":
             return self._tools is not None
         return super().check_action(action, parameters)
@@ -62,30 +67,22 @@ class NetworkScreen(SourceScreen):
 
     def action_menu(self) -> None:
         """List the actions on the selected network."""
-        overview = self.source.overview
-        answers = [
-            DialogButton(str(index), verb.tooltip, "+" if verb.key == "plus" else verb.key)
-            for index, verb in enumerate(VERBS)
-        ]
-
-        async def chosen(answer: str | None) -> None:
-            if answer is not None:
-                await self.run_action(VERBS[int(answer)].action)
-
-        if overview is not None and self.name_selected_network() in overview.stopped:
-            self.action_manage("offer_resumption")
-        elif overview is not None:
-            title = f"Network {clean(self.name_selected_network())}"
-            self.app.push_screen(Dialog(title, "These keys also work without this menu.", answers), chosen)
+        name, snapshot = self.name_selected_network(), self.source.snapshot
+        if snapshot is not None and (actions := self._make_actions(name)) is not None:
+            actions.offer_menu(self.source.states[name], can_close=is_closable(snapshot.checks))
 
     def action_manage(self, verb: str, name: str | None = None) -> None:
         """Begin an action on the selected network, or on the one of this name."""
+        if (actions := self._make_actions(name)) is not None:
+            getattr(actions, verb)()
+
+    def _make_actions(self, name: str | None) -> NetworkActions | None:
         from bevel_tui.ui.wizard.network_actions import NetworkActions
 
         overview, setup = self.source.overview, self._tools.setup if self._tools is not None else None
-        network = self._selected_network(name) if overview is not None else None
-        if overview is not None and setup is not None and network is not None:
-            getattr(NetworkActions(self.app, setup, network, simulated=overview.simulated), verb)()
+        if overview is None or setup is None or (network := self._selected_network(name)) is None:
+            return None
+        return NetworkActions(self.app, setup, network, simulated=overview.simulated)
 
     def _manage_place(self, verb: str, cluster: str, namespace: str | None) -> None:
         networks = self.source.snapshot.networks if self.source.snapshot is not None else ()

@@ -1,61 +1,63 @@
-"""The dashboard's tab Nodes: the table, the selected node in words, and the latest blocks."""
+"""The dashboard's tab Nodes: the table, the selected node in words, and on a wide terminal its log."""
 
 from __future__ import annotations
 
-from collections.abc import AsyncGenerator, Callable
-from contextlib import aclosing, suppress
+import asyncio
+from collections import deque
+from contextlib import aclosing
 
 from rich.text import Text
 from textual import work
 from textual.app import ComposeResult
 from textual.containers import Horizontal, Vertical
 
-from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
-from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
+from bevel_tui.ui.dashboard.base_screen import RowTable
+from bevel_tui.ui.dashboard.findings_tab import draw_cause
+from bevel_tui.ui.dashboard.log_box import draw_message
+from bevel_tui.ui.dashboard.snapshot_source import REDRAW_PERIOD, SnapshotSource
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.table import Table, plain_cell
-from bevel_tui.views.ledger_explorer import LedgerView
-from bevel_tui.views.network_list import draw_blocks
 from bevel_tui.views.node_rows import NodeRow, list_node_rows
-from bevel_tui.views.objects import list_events
 from bevel_tui.views.pod_usage import format_cpu, format_memory
-from bevel_tui.views.problems import draw_problem, from_finding
-from bevel_tui.views.state_labels import Line, glyph, plural, style
+from bevel_tui.views.state_labels import Line, glyph, style
 from bevel_tui.views.text_width import Canvas, wrap
 
-Follow = Callable[[Network, LedgerQuery], AsyncGenerator[NodeHeight | LedgerBlock]]
-
-_HELP = (
-    "Enter describes the pod of the selected node, and l shows its logs.\n\n"
-    "A node works if its program answers. CPU and memory appear if the cluster has a metrics API."
-)
-#: the blocks with which the list of recent blocks begins
-_RECENT = 20
+_HELP = "A node works if its program answers. CPU and memory appear if the cluster has a metrics API."
 _NAME = "  Node"
 #: columns that are left out if there is no room, in this order
-_DISPENSABLE = ("Version", "Connected", "Cluster", "Restarts", "CPU", "Memory", "Organization")
+_DISPENSABLE = ("Version", "Machine", "Peers", "Cluster", "Restarts", "CPU", "Memory", "Age", "Organization")
+#: cells of a terminal from which the log has room, and the share that it takes
+_LOG_FROM, _LOG_SHARE = 120, 0.42
+#: lines of the log that are kept; more than any terminal shows
+_LOG_LINES = 100
+#: seconds for which the cursor must rest on a node before its log is requested
+_REST = 0.2
 
 
-class NodesTab(Vertical):
-    """`follow` reads the blocks of a network; without it, no blocks are shown."""
+class NodesTab(Horizontal):
+    """The nodes of all networks, those with a problem first."""
 
-    def __init__(self, source: SnapshotSource, follow: Follow | None) -> None:
+    def __init__(self, source: SnapshotSource) -> None:
         super().__init__(id="nodes")
-        self._source, self._follow = source, follow
+        self._source = source
         self.rows: dict[str | None, NodeRow] = {}
-        #: the network whose blocks are followed, and its ledger
-        self._followed, self._ledger = "", LedgerView()
+        #: the pod whose log is followed, and its restarts. A restart ends the log
+        self._followed: tuple[object, ...] = ()
+        self._log: deque[str] = deque(maxlen=_LOG_LINES)
+        self._has_new_lines = False
 
     def compose(self) -> ComposeResult:
-        yield with_help(Table(id="node-table", sortable=True), _HELP)
-        with Horizontal(classes="words"):
-            for name in ("node", "blocks"):
-                lines = Lines(id=name)
-                lines.can_focus = False
-                yield lines
+        words, log = Lines(id="node", classes="words"), Lines(id="node-log")
+        words.can_focus = log.can_focus = False
+        with Vertical():
+            yield with_help(RowTable(id="node-table", sortable=True), _HELP)
+            yield words
+        yield log
+
+    def on_mount(self) -> None:
+        self.set_interval(REDRAW_PERIOD, self._show_new_lines)
 
     @property
     def selected(self) -> NodeRow | None:
@@ -67,16 +69,20 @@ class NodesTab(Vertical):
         source, table = self._source, self.query_one(Table)
         if source.snapshot is None or source.overview is None:
             return
-        self.rows = {row.key: row for row in list_node_rows(source.snapshot, source.overview, source.diagnosis)}
+        rows = list_node_rows(source.snapshot, source.overview, source.diagnosis)
+        self.rows = {row.key: row for row in rows if source.states[row.organization.place.network].has_nodes}
+        width, log = self.app.size.width - 2, self.query_one("#node-log")
+        log.display = self.app.size.width >= _LOG_FROM and any(row.pod for row in self.rows.values())
+        log.styles.width = log_width = int(width * _LOG_SHARE) if log.display else 0
         cells = {row.key: self._make_cells(row) for row in self.rows.values()}
-        columns = _choose_columns(list(cells.values()), self.app.size.width - 3)
+        columns = _choose_columns(list(cells.values()), width - log_width - 1)
         table.set_columns(columns)
         table.fill((key, tuple(row[name] for name in columns)) for key, row in cells.items())
         self._show_selected()
 
     def _make_cells(self, row: NodeRow) -> dict[str, Text]:
         place, (state, words, _) = row.organization.place, row.condition
-        usage = self._source.usage.find(place.cluster, row.workload.namespace or "", row.pod) if row.workload else None
+        cpu, memory = self._format_usage(row)
         name = plain_cell(f"{glyph(state)} {row.name}", "" if state == "ok" else "bold")
         name.stylize(style(state), 0, 1)
 
@@ -91,12 +97,20 @@ class NodesTab(Vertical):
             "Cluster": plain_cell(place.cluster, "dim"),
             "State": plain_cell(words, style(state)),
             "Block": figure(row.height, 5),
-            "Connected": figure(row.peers, 9),
-            "CPU": figure(format_cpu(usage.millicores) if usage else None, 10, "cyan"),
-            "Memory": figure(format_memory(usage.memory) if usage else None, 6),
-            "Restarts": figure(row.restarts, 8, "yellow" if row.restarts else "dim"),
+            "Peers": figure(row.peers, 5),
+            "Age": figure(row.age, 3, "dim"),
+            "CPU": figure(cpu, 10, "cyan"),
+            "Memory": figure(memory, 6),
+            "Restarts": figure(row.restarts or None, 8, "yellow"),
+            "Machine": figure(row.machine, 1, "dim"),
             "Version": figure(row.version, 1, "dim"),
         }
+
+    def _format_usage(self, row: NodeRow) -> tuple[str, str]:
+        """CPU and memory; empty if they are not known."""
+        workload = row.workload
+        usage = self._source.usage.find(workload.cluster, workload.namespace or "", row.pod) if workload else None
+        return (format_cpu(usage.millicores), format_memory(usage.memory)) if usage else ("", "")
 
     def on_data_table_row_highlighted(self) -> None:
         """Describe the node under the cursor."""
@@ -105,43 +119,60 @@ class NodesTab(Vertical):
     def on_lines_resized(self) -> None:
         """Wrap the lines for the new width."""
         self._show_selected()
-        self._show_blocks()
+        self._has_new_lines = True
 
     def _show_selected(self) -> None:
         box, row = self.query_one("#node", Lines), self.selected
-        canvas, snapshot = Canvas(box.room), self._source.snapshot
-        lines = _describe_node(row, canvas) if row is not None else []
-        room = box.content_region.height - len(lines) - 2
-        if room > 0 and snapshot is not None and row is not None and row.workload is not None:
-            events = list_events(snapshot, row.workload)[:room]
-            lines += [(), (("Recent events", "bold"),), *(canvas.fit(*event) for event in events)] if events else []
-        box.show(lines, row and row.key)
+        canvas = Canvas(box.room)
+        if row is None:
+            box.show([])
+        elif row.cause is not None and row.condition.state != "ok":
+            box.show(draw_cause(self._source, [row.cause], canvas), row.key)
+        else:
+            box.show(_describe_node(row, *self._format_usage(row), canvas), row.key)
+        self.follow_log()
 
-    # ------------------------------------------------------------ blocks
+    # ------------------------------------------------------------ the log
 
-    def follow_blocks(self, name: str) -> None:
-        """Read the blocks of the network of this name. The empty name stops that."""
-        if name == self._followed or self._follow is None:
+    def follow_log(self) -> None:
+        """Follow the log of the selected node while it is visible, and no other."""
+        is_visible = self.display and self.query_one("#node-log").display and self.screen.is_current
+        row = self.selected if is_visible else None
+        followed = (row.key, row.pod, row.restarts, row.condition.words) if row is not None else ()
+        if followed == self._followed:
             return
-        self._followed, self._ledger = name, LedgerView()
-        self.workers.cancel_group(self, "blocks")
-        self._show_blocks()
-        if (network := self._source.network(name)) is not None:
-            self._read_blocks(self._follow(network, LedgerQuery(blocks=_RECENT)))
+        self._followed, self._has_new_lines = followed, True
+        self._log.clear()
+        self.workers.cancel_group(self, "log")
+        if row is not None:
+            self._read_log(row)
 
-    @work(group="blocks")
-    async def _read_blocks(self, following: AsyncGenerator[NodeHeight | LedgerBlock]) -> None:
-        with suppress(BevelError):  # some ledgers can only be read by a pod, which the key b starts
-            async with aclosing(following) as entries:
-                async for entry in entries:
-                    is_block = isinstance(self._ledger.apply(entry), LedgerBlock)
-                    if (is_block or not self._ledger.blocks) and self.screen.is_current:
-                        self._show_blocks()
+    @work(group="log")
+    async def _read_log(self, row: NodeRow) -> None:
+        watch = self._source.watch
+        if watch is None or row.workload is None or not row.pod:
+            return
+        await asyncio.sleep(_REST)
+        place = (row.workload.cluster, row.workload.namespace or "", row.pod, row.container)
+        try:
+            async with aclosing(watch.follow(*place, tail=_LOG_LINES, timestamps=True)) as lines:
+                async for line in lines:
+                    self._log.append(line)
+                    self._has_new_lines = True
+        except BevelError as error:
+            self._log.append(error.message)
+            self._has_new_lines = True
 
-    def _show_blocks(self) -> None:
-        blocks = self.query_one("#blocks", Lines)
-        blocks.display = bool(self._ledger.blocks or self._ledger.heights) and self.app.size.width >= 100
-        blocks.show(draw_blocks(self._ledger, Canvas(blocks.room, blocks.content_region.height)))
+    def _show_new_lines(self) -> None:
+        """Draw at a steady pace, because a node may write thousands of lines in a second."""
+        if not self._has_new_lines:
+            return
+        self._has_new_lines = False
+        box, row = self.query_one("#node-log", Lines), self.selected
+        canvas, room = Canvas(box.room), max(1, box.content_region.height - 1)
+        title = canvas.fit((f"Log of {row.name}" if row is not None else "", "bold"))
+        lines = [line for entry in list(self._log)[-room:] for line in draw_message(entry, canvas)]
+        box.show([title, *lines[-room:]])
 
 
 def _choose_columns(rows: list[dict[str, Text]], room: int) -> list[str]:
@@ -157,26 +188,15 @@ def _choose_columns(rows: list[dict[str, Text]], room: int) -> list[str]:
     return list(widths)
 
 
-def _describe_node(row: NodeRow, canvas: Canvas) -> list[Line]:
-    place, (state, words, reason) = row.organization.place, row.condition
-    lines = wrap(
-        canvas,
-        (f"{row.name} of {place.organization}", "bold"),
-        f" in {place.cluster}: ",
-        (words, style(state)),
-        f"; {reason}" if reason and row.cause is None else "",
-        hang=0,
-    )
-    if row.cause is not None and state != "ok":
-        return [*lines, *draw_problem(from_finding(row.cause, ""), canvas, evidence=False)]
-    figures = (
-        f"block {row.height}" if row.height is not None else "",
-        plural(row.peers, "peer") if row.peers is not None else "",
-    )
+def _describe_node(row: NodeRow, cpu: str, memory: str, canvas: Canvas) -> list[Line]:
+    """What the table has no room for."""
+    state, words, reason = row.condition
+    lines = wrap(canvas, (words.capitalize(), style(state)), f": {reason}", hang=0) if reason else []
     facts = (
-        ("ledger", ", ".join(filter(None, figures))),
-        ("pod", f"{row.workload.namespace}/{row.pod}" if row.workload and row.pod else ""),
-        ("version", row.version),
-        ("address", ", ".join(row.addresses)),
+        ("Address", row.addresses[0] if row.addresses else ""),
+        ("Pod", f"{row.workload.namespace}/{row.pod}" if row.workload and row.pod else ""),
+        ("Machine", f"{row.machine} in {row.organization.place.cluster}" if row.machine else ""),
+        ("Version", row.version),
+        ("Usage", f"CPU {cpu}, memory {memory}" if cpu else ""),
     )
     return [*lines, *(canvas.fit((f"{label:<9}", "dim"), text) for label, text in facts if text)]

@@ -17,7 +17,7 @@ from bevel_tui.records.events import FindingRaised
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.objects import get_mutable
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.ui.dashboard.action_dialog import Retry, offer_actions
+from bevel_tui.ui.dashboard.action_dialog import Retry
 from bevel_tui.ui.dashboard.base_screen import SourceScreen, Tab
 from bevel_tui.ui.dashboard.log_box import LogBox
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
@@ -48,13 +48,13 @@ class ObjectScreen(SourceScreen):
 
     heading = "Object"
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("a", "act", "Action", id="dashboard.act", tooltip="Choose an action. It runs only after you confirm"),
-        Binding("y", "tab('yaml')", "YAML", id="dashboard.yaml"),
+        Binding("a", "act", "Actions", id="dashboard.act", tooltip="Choose an action. It runs only after you confirm"),
+        Binding("Y", "tab('yaml')", "YAML", id="dashboard.yaml"),
         Binding("d,e", "tab('events')", "Describe", id="dashboard.events", tooltip="Show state and events"),
         Binding("l", "tab('logs')", "Logs", id="dashboard.logs"),
-        Binding("p", "previous", "Previous run", id="dashboard.previous", tooltip="Logs from before the last restart"),
-        Binding("t", "stamps", "Times", id="logs.times", tooltip="Show or hide log timestamps"),
-        Binding("c", "container", "Container", id="logs.container", tooltip="Choose the container to show logs for"),
+        Binding("P", "previous", "Previous run", id="dashboard.previous", tooltip="Logs from before the last restart"),
+        Binding("T", "stamps", "Times", id="logs.times", tooltip="Show or hide log timestamps"),
+        Binding("K", "container", "Container", id="logs.container", tooltip="Choose the container to show logs for"),
     ]
 
     def __init__(
@@ -240,10 +240,8 @@ class ObjectScreen(SourceScreen):
         """A click on a tab."""
         self.action_tab(_TABS[event.index])
 
-    def action_act(self) -> None:
-        """Choose among the actions."""
-        if self.source.snapshot is not None:
-            offer_actions(self, self.source, self.subject, self.retry)
+    def selected_subject(self) -> ScreenSubject:
+        return self.subject
 
     def where(self) -> tuple[str, str | None] | None:
         return self.subject.cluster, self.subject.namespace

@@ -6,7 +6,7 @@ from typing import ClassVar
 
 from rich.text import Text
 from textual.app import ComposeResult
-from textual.binding import Binding, BindingType
+from textual.binding import BindingType
 from textual.widgets import Tree
 
 from bevel_tui.records.snapshot import Snapshot
@@ -30,10 +30,7 @@ class PlaceScreen(SourceScreen):
     """A tree of releases and objects. Enter opens an object."""
 
     heading = "Organization"
-    BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("a", "act", "Action", id="dashboard.act", tooltip="Choose an action. It runs only after you confirm"),
-        *INSPECT,
-    ]
+    BINDINGS: ClassVar[list[BindingType]] = [*INSPECT]
 
     def __init__(self, source: SnapshotSource, place: OverviewPlace, *, retry: Retry | None = None) -> None:
         super().__init__(source, retry=retry)
@@ -110,10 +107,11 @@ class PlaceScreen(SourceScreen):
         return next(iter([*workloads, *objects]), None)
 
     def action_act(self) -> None:
-        """Choose an action for the selected row."""
-        node = self.query_one("#releases", Tree).cursor_node
-        if self.source.snapshot is not None and node is not None and isinstance(node.data, ScreenSubject):
-            offer_actions(self, self.source, node.data, self.retry)
+        """Choose an action for the selected finding, object or release."""
+        findings, node = self.query_one(Findings), self.query_one("#releases", Tree).cursor_node
+        about = findings.selected if findings.has_focus else node.data if node is not None else None
+        if about is not None:
+            offer_actions(self, self.source, about, self.retry)
 
     def where(self) -> tuple[str, str | None] | None:
         return self.place.cluster, self.place.namespaces[0] if self.place.namespaces else None

@@ -1,4 +1,4 @@
-"""The first screen of the dashboard: whether the ledger works, the drawing, and one of six tabs.
+"""The first screen of the dashboard: whether the ledger works, the drawing, and one of the tabs.
 
 The screen lays out these parts, and sends each key to what is selected in them. The tabs are in `overview_tabs`.
 """
@@ -12,14 +12,14 @@ from typing import ClassVar
 
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.content import Content
-from textual.widgets import DataTable, Input, Static
+from textual.widgets import DataTable, Input
 
+from bevel_tui.key_bindings import NO_KEY
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard import jump_targets
 from bevel_tui.ui.dashboard.action_dialog import Retry, offer_actions
-from bevel_tui.ui.dashboard.base_screen import INSPECT, subject_of
+from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, subject_of
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.clusters_tab import ClustersTab, describe_place, find_row
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
@@ -30,16 +30,19 @@ from bevel_tui.ui.dashboard.nodes_tab import NodesTab
 from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
 from bevel_tui.ui.dashboard.overview_tabs import TABS, OverviewTabs
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
-from bevel_tui.ui.dashboard.verdict_lines import draw_verdicts
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
 from bevel_tui.ui.help import Hint
-from bevel_tui.ui.network_keys import VERBS
+from bevel_tui.ui.network_keys import MANAGE, VERBS
 from bevel_tui.ui.palette import PaletteCommand
+from bevel_tui.ui.widgets.copy_dialog import CopyDialog
+from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.node_rows import NodeRow
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
+from bevel_tui.views.state_lines import draw_states
+from bevel_tui.views.text_width import Canvas
 
 
 class DashboardScreen(NetworkScreen):
@@ -50,20 +53,20 @@ class DashboardScreen(NetworkScreen):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("1", "tab('findings')", "Findings", id="dashboard.findings", show=False, tooltip="Findings: causes and remedies"),
         Binding("2", "tab('checks')", "Checks", id="dashboard.tab-checks", show=False, tooltip="Checks: which host names answer"),
-        Binding("3", "tab('matrix')", "Links", id="dashboard.matrix", show=False, tooltip="Links between the clusters"),
+        Binding("3,6", "tab('nodes')", "Nodes", id="dashboard.nodes", show=False, tooltip="Nodes: state, block and log"),
         Binding("4", "tab('timeline')", "Changes", id="dashboard.timeline", show=False, tooltip="Changes since you opened this"),
         Binding("5", "tab('places')", "Clusters", id="dashboard.places", show=False, tooltip="Clusters, releases and objects"),
-        Binding("6", "tab('nodes')", "Nodes", id="dashboard.nodes", show=False, tooltip="Nodes: state, block and load"),
-        Binding("a", "act", "Repair", id="dashboard.act", tooltip="Choose a repair. It runs only after you confirm"),
-        *(replace(binding, show=binding.id == "dashboard.logs") for binding in INSPECT),
+        Binding(NO_KEY, "tab('checks')", id="dashboard.matrix", show=False),
+        *(replace(binding, show=binding.id in ("dashboard.act", "dashboard.logs")) for binding in INSPECT),
+        replace(COPY, show=False),
+        MANAGE,
         Binding("b", "ledger", "Blocks", id="dashboard.ledger", tooltip="Watch blocks and transactions"),
-        Binding("m", "menu", "Manage", id="dashboard.manage", tooltip="List the actions on the network"),
-        Binding("c", "connect", "Connect", id="dashboard.connect", tooltip="Show endpoints and files for applications"),
-        *(replace(binding, show=False) for binding in VERBS),
-        Binding("n", "adopt", "Adopt", id="dashboard.adopt", show=False, tooltip="Adopt a network that another tool deployed"),
+        Binding("o", "connect", "Connect", id="dashboard.connect", tooltip="Show endpoints and files for applications"),
+        *VERBS,
+        Binding("O", "adopt", "Adopt", id="dashboard.adopt", show=False, tooltip="Adopt a network that another tool deployed"),
         Binding("A", "prompt", "Copy a prompt", id="dashboard.prompt", show=False, tooltip="Copy the findings for your own assistant"),
-        Binding("f", "filter", "Problems only", id="dashboard.filter", show=False, tooltip="In Checks: show all names, or only problems"),
-        Binding("t", "test_paths", "Test connections", id="dashboard.test", show=False, tooltip="Test the connections from a pod in each cluster"),
+        Binding("u", "filter", "Problems only", id="dashboard.filter", show=False, tooltip="In Checks: show all names, or only problems"),
+        Binding("ctrl+t", "test_paths", "Test links", id="dashboard.test", tooltip="Test the connections from a pod in each cluster"),
     ]  # fmt: skip
 
     def __init__(
@@ -71,13 +74,15 @@ class DashboardScreen(NetworkScreen):
     ) -> None:
         super().__init__(source, retry=retry, tools=tools)
         source.navigator = jump_targets
-        #: whether there are findings and networks. The keys in the footer depend on that
-        self._offers = (False, False)
+        #: what the keys in the footer depend on
+        self._offers: object = None
 
     def body(self) -> ComposeResult:
-        yield Static(id="ledgers")
+        states = Lines(id="ledgers")
+        states.can_focus = False
+        yield states
         yield NetworkMap()
-        yield OverviewTabs(self.source, self._tools.follow if self._tools is not None else None)
+        yield OverviewTabs(self.source)
 
     @property
     def _tabs(self) -> OverviewTabs:
@@ -105,20 +110,19 @@ class DashboardScreen(NetworkScreen):
             return
         self._draw_network(snapshot, overview)
         self._tabs.draw(snapshot)
-        nodes = self.query_one(NodesTab)
-        self._show_verdicts(snapshot, overview, list(nodes.rows.values()))
-        nodes.follow_blocks("" if has_findings else self.name_selected_network())
-        if self._offers != (has_findings, bool(overview.networks)):
-            self._offers = (has_findings, bool(overview.networks))
+        nodes = list(self.query_one(NodesTab).rows.values())
+        self._show_states(snapshot, nodes)
+        if self._offers != (has_findings, self.source.states):
+            self._offers = (has_findings, self.source.states)
             self.refresh_bindings()
-        has_nodes = bool(nodes.rows) and overview.stopped != overview.networks
-        wanted = "nodes" if has_nodes and not has_findings else "findings"
+        wanted = "nodes" if nodes and not has_findings else "findings"
         self._tabs.propose_tab(wanted, takes_focus=not isinstance(self.focused, NetworkMap | Input))
 
     def _draw_network(self, snapshot: Snapshot, overview: Overview) -> None:
         height = self.app.size.height
         low_room = 3 if self.source.diagnosis.findings else 5  # cause and remedy come first
         drawing = describe_snapshot(snapshot, overview, self.source.diagnosis)
+        self.query_one(NetworkMap).display = self.source.has_nodes or not self.source.states
         self.query_one(NetworkMap).show_drawing(drawing, low_room if height < 30 else height * 3 // 10)
 
     def on_resize(self) -> None:
@@ -126,13 +130,20 @@ class DashboardScreen(NetworkScreen):
         if self.source.snapshot is not None:
             self.call_after_refresh(self.draw, self.source.snapshot)
 
-    def _show_verdicts(self, snapshot: Snapshot, overview: Overview, nodes: list[NodeRow]) -> None:
-        width, can_close = self.app.size.width - 2, self.source.manage is not None
-        lines = draw_verdicts(snapshot, overview, self.source.diagnosis, nodes, width=width, can_close=can_close)
-        box, text = self.query_one("#ledgers", Static), Content("\n").join(lines)
-        box.display = bool(lines)
-        if not (isinstance(box.content, Content) and text.is_same(box.content)):
-            box.update(text)
+    def _show_states(self, snapshot: Snapshot, nodes: list[NodeRow]) -> None:
+        canvas, box = Canvas(self.app.size.width - 2), self.query_one("#ledgers", Lines)
+        menu_key = self.app.get_key_display(MANAGE) if self.check_action("menu", ()) else ""
+        lines = draw_states(snapshot, self.source.states, nodes, canvas, menu_key=menu_key)
+        box.styles.height = min(len(lines), self.app.size.height // 3)
+        box.show(lines)
+
+    def on_screen_suspend(self) -> None:
+        """Stop following a log that nobody sees."""
+        for nodes in self.query(NodesTab):
+            nodes.follow_log()
+
+    def on_screen_resume(self) -> None:
+        self.on_screen_suspend()
 
     # ------------------------------------------------------------ tabs
 
@@ -149,7 +160,7 @@ class DashboardScreen(NetworkScreen):
     def action_test_paths(self) -> None:
         """Test the connections between the clusters, and show their tab."""
         super().action_test_paths()
-        self.action_tab("matrix")
+        self.action_tab("checks")
 
     # ------------------------------------------------------------ the selection
 
@@ -163,11 +174,16 @@ class DashboardScreen(NetworkScreen):
         key = f"{part.cluster}/{part.network}/{part.organization}" if part.organization else part.cluster
         return find_row(self.source.overview, key)
 
-    def _find_selected_finding(self) -> Finding | None:
-        node = self.query_one(NodesTab).selected if self._tabs.current == "nodes" else None
-        if node is not None and node.cause is not None:
-            return node.cause
-        return self.query_one(Findings).selected if self.source.diagnosis.findings else None
+    @property
+    def _selected_node(self) -> NodeRow | None:
+        return self.query_one(NodesTab).selected if self._tabs.current == "nodes" else None
+
+    def selected_finding(self) -> Finding | None:
+        """The selected finding, or the cause of the selected node's problem."""
+        if (node := self._selected_node) is not None:
+            return node.cause if node.condition.state != "ok" else None
+        has_findings = self._tabs.current == "findings" and self.source.diagnosis.findings
+        return self.query_one(Findings).selected if has_findings else None
 
     def name_selected_network(self) -> str:
         """The network of the selected row, else the first one."""
@@ -180,10 +196,10 @@ class DashboardScreen(NetworkScreen):
 
     def selected_subject(self) -> ScreenSubject | None:
         """The workload of the selected node, or the object of the selected finding."""
-        finding, node = self._find_selected_finding(), self.query_one(NodesTab).selected
-        if self._tabs.current != "nodes" and finding is not None:
-            return subject_of(finding)
-        return node.workload if node is not None else None
+        if (node := self._selected_node) is not None:
+            return node.workload
+        finding = self.selected_finding()
+        return subject_of(finding) if finding is not None else None
 
     def where(self) -> tuple[str, str | None] | None:
         row = self._find_selected_row()
@@ -207,9 +223,11 @@ class DashboardScreen(NetworkScreen):
             self.app.push_screen(PlaceScreen(self.source, row.place, retry=self.retry))
 
     def on_data_table_row_selected(self, event: DataTable.RowSelected) -> None:
-        """Open the selected cluster, organization or node."""
+        """Open the selected cluster, organization or node. For a broken node, open its cause."""
         if event.data_table.id == "place-table":
             self.on_network_map_opened()
+        elif (finding := self.selected_finding()) is not None:
+            self.app.push_screen(FindingScreen(self.source, finding, retry=self.retry))
         elif event.data_table.id == "node-table":
             self.action_inspect("events")
 
@@ -219,13 +237,32 @@ class DashboardScreen(NetworkScreen):
             self.app.push_screen(FindingScreen(self.source, event.node.data, retry=self.retry))
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Show the key for repairs only if there are findings."""
-        return bool(self.source.diagnosis.findings) if action == "act" else super().check_action(action, parameters)
+        """Offer the keys of a row only on a tab that has such rows."""
+        if action in ("act", "inspect", "copy"):
+            tab = self._tabs.current if self.is_mounted else ""
+            has_rows = self.source.has_nodes if tab == "nodes" else tab == "findings" and self.source.diagnosis.findings
+            if not has_rows:
+                return action == "act" and tab == "places" and self.check_action("menu", ())
+        return super().check_action(action, parameters)
 
     def action_act(self) -> None:
-        """Choose an action for the selected finding."""
-        if (finding := self._find_selected_finding()) is not None:
-            offer_actions(self, self.source, finding, self.retry)
+        """Choose an action for the selected finding, for the pod of a node, or for the network of a place."""
+        node = self._selected_node
+        if self._tabs.current == "places":
+            self.action_menu()
+        elif node is not None and node.workload is not None and node.pod and self.selected_finding() is None:
+            offer_actions(self, self.source, node.workload._replace(kind="Pod", name=node.pod), self.retry)
+        else:
+            super().action_act()
+
+    def action_copy(self) -> None:
+        """Copy the command of the selected finding, or the addresses of a node that works."""
+        node = self._selected_node
+        if node is None or self.selected_finding() is not None:
+            super().action_copy()
+        else:
+            names = [*node.addresses, node.pod or node.name]
+            self.app.push_screen(CopyDialog([(name, "", name) for name in names]))
 
     def places(self) -> Iterable[PaletteCommand]:
         """The tabs and pages of the dashboard, then its clusters, organizations, findings and objects."""

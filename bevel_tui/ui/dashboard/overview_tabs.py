@@ -1,4 +1,4 @@
-"""The six tabs of the dashboard's first screen, with the marks in their titles and the age of the checks below them.
+"""The tabs of the dashboard's first screen, with the marks in their titles and the age of the checks below them.
 
 Until the user chooses a tab, the screen proposes one: the findings if there are any, and else the nodes.
 """
@@ -9,19 +9,16 @@ from textual.app import ComposeResult
 from textual.widget import Widget
 from textual.widgets import ContentSwitcher
 
-from bevel_tui.diagnosis.certificate_list import expiry
-from bevel_tui.diagnosis.health.judge import judge_links
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.ui.dashboard.clusters_tab import ClustersTab, ConnectionsTab
-from bevel_tui.ui.dashboard.finding_tree import group_by_cause
+from bevel_tui.ui.dashboard.clusters_tab import ClustersTab
 from bevel_tui.ui.dashboard.findings_tab import FindingsTab
-from bevel_tui.ui.dashboard.nodes_tab import Follow, NodesTab
+from bevel_tui.ui.dashboard.nodes_tab import NodesTab
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.table import Table, plain_cell, state_cell
 from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
-from bevel_tui.views.certificates import remaining
+from bevel_tui.views.causes import group_by_cause
 from bevel_tui.views.state_labels import glyph
 from bevel_tui.views.time_formats import duration, time_of_day
 
@@ -29,36 +26,33 @@ from bevel_tui.views.time_formats import duration, time_of_day
 TABS = {
     "findings": "Findings",
     "checks": "Checks",
-    "matrix": "Links",
+    "nodes": "Nodes",
     "timeline": "Changes",
     "places": "Clusters",
-    "nodes": "Nodes",
 }
 
 
 class OverviewTabs(TabbedBox):
-    """`follow` reads the blocks of a network for the tab Nodes."""
+    """The panel below the drawing."""
 
-    def __init__(self, source: SnapshotSource, follow: Follow | None) -> None:
+    def __init__(self, source: SnapshotSource) -> None:
         super().__init__(id="below", classes="panel")
-        self._source, self._follow = source, follow
+        self._source = source
         #: the id of the visible tab
         self.current = "findings"
         self._is_chosen = False
         self._titles_by_tab = dict(TABS)
         self._usage_seen = 0
-        self._expiry = ""
 
     def compose(self) -> ComposeResult:
         with ContentSwitcher(id="tabs", initial=self.current):
             yield FindingsTab(self._source)
             yield ReachabilityPanel(id="checks")
-            yield ConnectionsTab(self._source)
             yield with_help(
                 Table(id="timeline", sortable=True), "Changes since you opened the dashboard, latest first."
             )
             yield ClustersTab(self._source)
-            yield NodesTab(self._source, self._follow)
+            yield NodesTab(self._source)
 
     def on_mount(self) -> None:
         self.query_one("#timeline", Table).set_columns(("Time", "Cluster", "State", "Change"))
@@ -67,7 +61,6 @@ class OverviewTabs(TabbedBox):
     def draw(self, snapshot: Snapshot) -> None:
         """Show the newest snapshot in all tabs."""
         self.query_one(FindingsTab).draw()
-        self.query_one(ConnectionsTab).draw()
         self.query_one(ClustersTab).draw()
         self.query_one(NodesTab).draw()
         self.query_one(ReachabilityPanel).show_checks(snapshot.checks)
@@ -77,9 +70,7 @@ class OverviewTabs(TabbedBox):
         titles = self._titles_by_tab = dict(TABS)
         titles["findings"] += f" ({causes})" if causes else ""
         titles["checks"] += f" {glyph('failed')}" if has_failed else ""
-        titles["matrix"] += f" {glyph('failed')}" if "failed" in judge_links(snapshot).values() else ""
         self._draw_titles()
-        self._expiry = "" if causes else _describe_expiry(snapshot)  # a certificate that expires soon is a finding
 
     def _draw_timeline(self) -> None:
         rows = []
@@ -101,9 +92,8 @@ class OverviewTabs(TabbedBox):
 
     def draw_footnote(self) -> None:
         """Show the age of the checks. It grows in steps, because each change paints the whole panel."""
-        age = self._source.age_of_checks
-        checked = "" if age is None else "checked just now" if age < 10 else f"checked {duration(age // 10 * 10)} ago"
-        text = " · ".join(filter(None, (checked, self._expiry)))
+        age = self._source.age_of_checks if self._source.has_nodes else None
+        text = "" if age is None else "checked just now" if age < 10 else f"checked {duration(age // 10 * 10)} ago"
         if (self.border_subtitle or "") != text:
             self.border_subtitle = text
 
@@ -121,6 +111,8 @@ class OverviewTabs(TabbedBox):
     def _open_tab(self, name: str, *, takes_focus: bool) -> None:
         self.current = self.query_one("#tabs", ContentSwitcher).current = name
         self._draw_titles()
+        self.query_one(NodesTab).follow_log()
+        self.screen.refresh_bindings()
         if takes_focus:
             widgets = self.query_one(f"#{name}").walk_children(Widget, with_self=True)
             self.screen.set_focus(next((widget for widget in widgets if widget.can_focus and widget.display), None))
@@ -128,11 +120,3 @@ class OverviewTabs(TabbedBox):
     def on_tab_chosen(self, event: TabChosen) -> None:
         """Show the clicked tab."""
         self.choose_tab(list(TABS)[event.index])
-
-
-def _describe_expiry(snapshot: Snapshot) -> str:
-    certificates = expiry(snapshot).certificates
-    if not certificates:
-        return ""
-    left = certificates[0].left
-    return f"first certificate expires in {remaining(left)}" if left > 0 else "a certificate has expired"

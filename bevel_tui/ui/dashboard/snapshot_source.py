@@ -30,6 +30,7 @@ from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.views import objects
 from bevel_tui.views.dashboard_changes import ChangeEntry, changes
 from bevel_tui.views.local_findings import adapt_findings
+from bevel_tui.views.network_state import NetworkState, judge_networks
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import Overview, overview
 from bevel_tui.views.own_preset import read_verb, use_own_preset
@@ -93,9 +94,11 @@ class SnapshotSource:
         readonly: bool = False,
         preset: str | None = None,
         network: str | None = None,
+        is_probing: bool = True,
         clock: Callable[[], float],
     ) -> None:
-        """`preset` is the file that the user has named; commands then use it. `network`: show only this one."""
+        """`preset` is the file that the user has named; commands then use it. `network`: show only this one.
+        `is_probing`: the watch asks the nodes by itself."""
         self._network = network
         self._preset = preset
         self._preset_option = f"--preset {quoted(preset)}" if preset else ""
@@ -111,6 +114,7 @@ class SnapshotSource:
         self.snapshot: Snapshot | None = None
         self.diagnosis = Diagnosis()
         self.overview: Overview | None = None
+        self.states: dict[str, NetworkState] = {}
         self.timeline: deque[ChangeEntry] = deque(maxlen=KEPT)
         self.usage = UsageHistory()
         self.revision = self.usage_revision = 0
@@ -119,6 +123,9 @@ class SnapshotSource:
         #: results of pods that the user has started
         self._pod_checks: tuple[CheckResult, ...] = ()
         self._checked_at: float | None = None
+        self._is_probing = is_probing
+        #: the networks that have been deployed since the dashboard was opened
+        self._seen: set[str] = set()
         self._has_snapshot = asyncio.Event()
         self._entering = watch
         self.kubeconfig = kubeconfig
@@ -186,8 +193,15 @@ class SnapshotSource:
             self._checked_at = self._clock()
         self.snapshot, self.diagnosis = snapshot, diagnosis
         self.overview = overview(snapshot, diagnosis)
+        self.states = judge_networks(snapshot, diagnosis, is_asking=self._is_probing, seen=self._seen)
+        self._seen.update(name for name, state in self.states.items() if state.name != "absent")
         self.revision += 1
         self._has_snapshot.set()
+
+    @property
+    def has_nodes(self) -> bool:
+        """Whether any network has nodes to show."""
+        return any(state.has_nodes for state in self.states.values())
 
     @property
     def age_of_checks(self) -> float | None:

@@ -57,6 +57,8 @@ class Table(DataTable[Text]):
         self._sorted_column: int | None = None
         self._inverted = False
         self._all_rows: tuple[Row, ...] | None = None
+        #: the number and the key of the selected row before `set_columns` has emptied the table
+        self._former_cursor: tuple[int, str | None] | None = None
 
     def render_line(self, y: int) -> Strip:
         """Draw a line. In the selected row no text is dim, because it would be hard to read."""
@@ -79,9 +81,9 @@ class Table(DataTable[Text]):
     # ------------------------------------------------------------ rows
 
     def set_columns(self, labels: Sequence[str]) -> None:
-        """Use these columns from the next `fill` on. With other columns than before, the order and the cursor start anew."""
+        """Use these columns from the next `fill` on. With other columns than before, the order starts anew."""
         if [column.label.plain.rstrip(" ↑↓") for column in self.ordered_columns] != list(labels):
-            self._sorted_column = None
+            self._sorted_column, self._former_cursor = None, (self.cursor_row, self.selected_key)
             self.clear(columns=True)
             self.add_columns(*map(plain_cell, labels))
 
@@ -114,7 +116,8 @@ class Table(DataTable[Text]):
                     if cell != old:
                         self.update_cell(key, column.key, cell)
             return
-        cursor_row, current = self.cursor_row, self.selected_key
+        cursor_row, current = self._former_cursor or (self.cursor_row, self.selected_key)
+        self._former_cursor = None
         place = self.scroll_offset
         self.clear()
         for key, cells in rows:

@@ -19,14 +19,17 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.deployment.session import Deployment
+from bevel_tui.ui.network_keys import MENU
 from bevel_tui.ui.widgets.choice import ChoiceList
 from bevel_tui.ui.widgets.dialog import Dialog, DialogButton, show_error
 from bevel_tui.ui.widgets.question_dialog import DialogQuestion, QuestionDialog, ask_consent
 from bevel_tui.ui.wizard.step import screen_of
 from bevel_tui.ui.wizard.task_screen import TaskScreen
 from bevel_tui.views.confirmation_text import targets
+from bevel_tui.views.effects import list_effect_lines
+from bevel_tui.views.network_state import RESUME, NetworkState
 from bevel_tui.views.renewal import describe_renewal, list_next_steps
-from bevel_tui.views.state_labels import few, plural
+from bevel_tui.views.state_labels import clean, few, plural
 
 if TYPE_CHECKING:
     from textual.app import App
@@ -338,34 +341,64 @@ class NetworkActions:
 
         self._app.push_screen(ask_consent(f"Destroy {name}", text, [name], verb="destroys"), start)
 
-    def offer_resumption(self) -> None:
-        """Ask whether a stopped network is resumed or purged."""
+    def purge(self) -> None:
+        """Delete the network with its data, after a confirmation."""
+        self._confirm_removal(purges=True)
 
-        def answered(answer: str | None) -> None:
-            if answer == "resume":
-                self._app.run_worker(self._resume(), name="resume", group="resume", exclusive=True)
-            elif answer == "purge":
-                self._confirm_removal(purges=True)
-
-        text = (
-            f"Its volumes and keys are in {self._describe_places()}.\n\n"
-            f"As commands:\n  {self._write_command('deploy')}\n  {self._write_command('destroy', '--purge-data')}"
-        )
-        answers = (
-            DialogButton("not", "Not now", "n"),
-            DialogButton("resume", "Resume: deploy its last preset, with its ledger", "r"),
-            DialogButton("purge", "Purge: delete its ledger data and keys", "p", danger=True),
-        )
-        self._app.push_screen(Dialog(f"{self._network.name} is stopped", text, answers), answered)
+    def resume(self) -> None:
+        """Deploy the preset that the clusters store. If that has effects on what runs, ask first."""
+        self._app.run_worker(self._resume(), name="resume", group="resume", exclusive=True)
 
     async def _resume(self) -> None:
-        deployed = await read_deployed(self._network, kubeconfig=self._setup.kubeconfig)
-        if deployed is None:
+        self._app.notify(f"Comparing {self._network.name} with its preset...", timeout=2)
+        try:
+            deployed = await read_deployed(self._network, kubeconfig=self._setup.kubeconfig)
+            preview = await api.preview(deployed, self._setup.make_options(journal=False)) if deployed else None
+        except BevelError as error:
+            show_error(self._app, error)
+            return
+        if deployed is None or preview is None:
             self._app.notify("The clusters store only the first preset. Add later changes to it.", severity="warning")
             self.edit()
             return
-        options = self._setup.make_options()
-        self._app.push_screen(DeployScreen(Deployment(network=deployed, options=options)))
+
+        def answered(answer: str | None) -> None:
+            if answer == "resume":
+                self._app.push_screen(DeployScreen(Deployment(network=deployed, options=self._setup.make_options())))
+
+        if not preview.effects:
+            answered("resume")
+            return
+        answers = (DialogButton("not", "Not now", "n"), DialogButton("resume", "Resume", "r", danger=True))
+        text = "\n".join(list_effect_lines(preview))
+        self._app.push_screen(Dialog(f"Resume {self._network.name}?", text, answers), answered)
+
+    # ------------------------------------------------------------ the menu
+
+    def offer_menu(
+        self, state: NetworkState, *, can_close: bool = False, watch: Callable[[], None] | None = None
+    ) -> None:
+        """List the actions that make sense in this state, the next one first. `watch` opens the dashboard."""
+        entries = {verb: entry for verb, entry in MENU.items() if verb != "close" or can_close}
+        text = f"{clean(state.text)}."
+        if state.action == RESUME:
+            entries = {"resume": ("r", "Resume: deploy its last preset"), "edit": MENU["edit"]}
+            if state.name == "stopped":
+                entries["purge"] = ("p", "Purge: delete its ledger data and keys")
+            else:
+                entries |= {verb: MENU[verb] for verb in ("back_up", "restore", "destroy")}
+            text += f"\n\nAs a command: {self._write_command('deploy')}"
+        if watch is not None and state.has_nodes:
+            entries["watch"] = ("w", "Watch it in the dashboard")
+
+        def chosen(verb: str | None) -> None:
+            if verb == "watch" and watch is not None:
+                watch()
+            elif verb is not None:
+                getattr(self, verb)()
+
+        answers = [DialogButton(verb, words, key, danger=verb == "purge") for verb, (key, words) in entries.items()]
+        self._app.push_screen(Dialog(f"{self._network.name}: {state.word}", text, answers), chosen)
 
 
 def is_same_network(preset: Network, deployed: Network) -> bool:

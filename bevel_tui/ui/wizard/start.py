@@ -25,19 +25,19 @@ from bevel_tui.network.wizard.choices import START_ENTRIES, StartEntry
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.base import BaseScreen
-from bevel_tui.ui.help import with_help
-from bevel_tui.ui.network_keys import VERBS
+from bevel_tui.ui.network_keys import MANAGE, VERBS
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.themes import theme_style
 from bevel_tui.ui.widgets.options import DescribedOptions
 from bevel_tui.ui.wizard.session import LOCAL_CONTEXTS, SANDBOX_CONTEXTS, Setup
-from bevel_tui.views.state_labels import clean, glyph, style
+from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
     from bevel_tui.operations.adopt.releases_to_networks import RunningNetwork
     from bevel_tui.ui.deployment.run_host import RunHost
     from bevel_tui.ui.widgets.lines import Lines
+    from bevel_tui.ui.wizard.network_actions import NetworkActions
     from bevel_tui.views.network_list import NetworkSummary
 
 _ADOPTION = (
@@ -78,6 +78,7 @@ class StartScreen(BaseScreen):
     heading = "Start"
     NEEDS_ALL_STYLES = False
     BINDINGS: ClassVar[list[BindingType]] = [
+        MANAGE,
         *VERBS,
         Binding("ctrl+o", "jump", "Jump", show=False, id="jump"),
     ]
@@ -97,8 +98,7 @@ class StartScreen(BaseScreen):
             yield Static(Content(_LOGO), id="logo")
         yield Static(Content(_WELCOME), id="welcome")
         with Horizontal(id="start"):
-            ways = StartList(*self._list_options(), id="ways")
-            yield with_help(ways, "Enter or a click opens the entry. Up and Down choose another one.")
+            yield StartList(*self._list_options(), id="ways")
 
     def _possible_ways(self) -> list[str]:
         hooks = self.setup.hooks
@@ -126,20 +126,19 @@ class StartScreen(BaseScreen):
         gap = " " * max(2, _TITLE_WIDTH - title.cell_length)
         return Content.assemble("  ", title, gap, (help_text, "$text-muted"))
 
+    def _draw_network(self, network: NetworkSummary) -> Content:
+        """A narrow terminal has no preview, so the remark is below the name, and the next action beside it."""
+        state, colour = network.state, theme_style(network.state.style)
+        name = clean(network.facts.name).ljust(max(len(each.facts.name) for each in self._networks))
+        line = Content.assemble("  ", (f"{state.draw_sign()} ", colour), (name, "bold"), "  ", (state.word, colour))
+        if self.app.size.width >= 100:
+            return line
+        action = f"  Enter {network.enter_label}".rjust(self.app.size.width - 6 - line.cell_length)
+        return Content.assemble(line, (f"{action}\n    {clean(network.remark)}", "$text-muted"))
+
     def _list_options(self) -> list[Option]:
         options = [_make_heading("Your networks", is_first=True)] if self._networks else []
-        name_width = max((len(network.facts.name) + 4 for network in self._networks), default=0)
-        for network in self._networks:
-            headline = network.headline
-            state_style = theme_style(style(headline.state))
-            title = Content.assemble((f"{glyph(headline.state)} ", state_style), (clean(network.facts.name), "bold"))
-            prompt = Content.assemble("  ", title, " " * (name_width - title.cell_length), (headline.word, state_style))
-            if self.app.size.width < 100:
-                below = (
-                    (clean(network.attention), state_style) if network.attention else (network.details, "$text-muted")
-                )
-                prompt = Content.assemble(prompt, f": {clean(headline.answer)}\n    ", below)
-            options.append(Option(prompt, id=f"network-{network.facts.name}"))
+        options += [Option(self._draw_network(one), id=f"network-{one.facts.name}") for one in self._networks]
         heading = ""
         for name in self._possible_ways():
             way = self._describe_way(name)
@@ -283,30 +282,41 @@ class StartScreen(BaseScreen):
             return None
 
     def _open_network(self, summary: NetworkSummary) -> None:
-        if summary.is_stopped:
-            self._manage_network(summary, "offer_resumption")
-            return
+        if summary.state.action.verb == "deploy":
+            self._offer_menu(summary)
+        else:
+            self._watch_network(summary)
+
+    def _watch_network(self, summary: NetworkSummary) -> None:
         network = self._parse_network(summary)
         if network is not None and self.setup.hooks.dashboard is not None:
             self.setup.hooks.dashboard(self.app, self.setup, network)
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Offer the actions on a network only while the cursor is on one."""
-        if action == "manage":
+        if action in ("menu", "manage"):
             return self._selected_network is not None
         return super().check_action(action, parameters)
 
+    def action_menu(self) -> None:
+        """List the actions on the selected network."""
+        if self._selected_network is not None:
+            self._offer_menu(self._selected_network)
+
+    def _offer_menu(self, summary: NetworkSummary) -> None:
+        if (actions := self._make_actions(summary)) is not None:
+            actions.offer_menu(summary.state, can_close=summary.can_close, watch=partial(self._watch_network, summary))
+
     def action_manage(self, verb: str) -> None:
         """Begin an action on the selected network."""
-        if self._selected_network is not None:
-            self._manage_network(self._selected_network, verb)
+        if self._selected_network is not None and (actions := self._make_actions(self._selected_network)) is not None:
+            getattr(actions, verb)()
 
-    def _manage_network(self, summary: NetworkSummary, verb: str) -> None:
+    def _make_actions(self, summary: NetworkSummary) -> NetworkActions | None:
         from bevel_tui.ui.wizard.network_actions import NetworkActions
 
         network = self._parse_network(summary)
-        if network is not None:
-            getattr(NetworkActions(self.app, self.setup, network, simulated=summary.simulated), verb)()
+        return None if network is None else NetworkActions(self.app, self.setup, network, simulated=summary.simulated)
 
     async def on_unmount(self) -> None:
         """Stop the simulated clusters."""

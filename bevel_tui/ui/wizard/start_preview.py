@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from bevel_tui.network.wizard.choices import START_ENTRIES, StartEntry
 from bevel_tui.views.drawing import ClusterBox, Drawing, DrawnNode, OrganizationBox, draw
-from bevel_tui.views.state_labels import Line, glyph, style
+from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas, wrap
 
 if TYPE_CHECKING:
@@ -61,10 +61,13 @@ def draw_network(network: NetworkSummary, canvas: Canvas) -> list[Line]:
     """Whether the ledger works, the most urgent problem, the drawing and the nodes."""
     from bevel_tui.views.network_list import draw_nodes
 
-    headline = network.headline
-    sign = (f"{glyph(headline.state)} {headline.word}", style(headline.state))
-    lines: list[Line] = [(), *wrap(canvas, sign, (f": {headline.answer}", "bold"))]
-    lines += wrap(canvas, "  ", network.attention or headline.reason) if network.attention or headline.reason else []
-    lines += [canvas.fit((f"  {network.details}", "dim")), ()]
+    state, badge = network.state, network.state.draw_badge()
+    lines: list[Line] = [(), *wrap(canvas, badge, (f"  {state.text}", "bold"), hang=len(badge[0]) + 2), ()]
+    lines += _draw_fact(canvas, "Problem", network.attention) if network.attention else []
+    lines += [
+        *_draw_fact(canvas, "Network", network.details),
+        *_draw_fact(canvas, "Enter", network.enter_label, "cyan"),
+        (),
+    ]
     lines += [*draw(network.drawing, Canvas(canvas.width, max(1, canvas.height * 2 // 5))).lines, ()]
     return [*lines, *draw_nodes(network.nodes, Canvas(canvas.width, canvas.height - len(lines)))]

@@ -152,6 +152,6 @@ def test_the_command(kubeconfig: Path) -> None:
         *("program", "helm", "kubeconfig", "terminal", "folders", "dns", "charts", "settings"),
     }
     text = subprocess.run(call, capture_output=True, text=True, check=False).stdout
-    assert "remedy: Get it from the vendor." in text
-    assert text.endswith("1 problem to fix before you deploy.\n")
+    assert "Fix      Get it from the vendor." in text
+    assert "1 problem to fix" in text.splitlines()[0]
     assert view.to_json(answers) == found.stdout.strip()

@@ -125,6 +125,34 @@ def job_failed(snapshot: Snapshot | None = None) -> Snapshot:
     return _with(snapshot, "east", objects={**east.objects, "Job": (*others, job), "Pod": tuple(pods)})
 
 
+def emptied(*clusters: str, records: tuple[str, ...] = ()) -> Snapshot:
+    """The network without anything installed in these clusters. `records` are the ConfigMaps of bevel-tui that stay there."""
+    snapshot = healthy()
+    for name in clusters:
+        kept = dict.fromkeys(snapshot.cluster(name).objects, ())
+        kept["Node"] = snapshot.cluster(name).of("Node")
+        kept["ConfigMap"] = tuple({"metadata": {"name": record, "namespace": "bevel-tui"}} for record in records)
+        snapshot = _with(snapshot, name, objects=kept, releases=(), certificates=())
+    checks = tuple(check for check in snapshot.checks if check.cluster not in clusters)
+    return replace(
+        snapshot, checks=checks, ledgers=tuple(one for one in snapshot.ledgers if one.cluster not in clusters)
+    )
+
+
+def unfinished() -> Snapshot:
+    """The first deployment has ended before its first release."""
+    return emptied("east", "west", records=("bevel-tui-besu-two-clusters",))
+
+
+def stopped() -> Snapshot:
+    return emptied("east", "west", records=("bevel-tui-besu-two-clusters.founding",))
+
+
+def unasked() -> Snapshot:
+    """What a watch has before its first question."""
+    return replace(healthy(), checks=(), ledgers=(), answers=())
+
+
 def cluster_dead(snapshot: Snapshot | None = None) -> Snapshot:
     """A cluster whose API server refuses connections."""
     access = Access(
@@ -175,6 +203,8 @@ class Played:
         self.refuse = refuse
         self.probed: list[str | None] = []
         self.stamped = False
+        #: the pod and the container of each log that was followed
+        self.followed: list[tuple[str, str]] = []
         self.pod_metrics: list[dict[str, Any]] = []
         self.lines = ("starting", "\x1b[31mred?\x1b[0m", "ready")
 
@@ -226,5 +256,6 @@ class Played:
     async def follow(
         self, cluster: str, namespace: str, pod: str, container: str, *, tail: int = 50, timestamps: bool = False
     ) -> AsyncGenerator[str, None]:
+        self.followed.append((pod, container))
         for line in self.lines:
             yield f"2026-11-27T05:00:00.123456789Z {line}" if self.stamped or timestamps else line

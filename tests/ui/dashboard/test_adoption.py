@@ -28,7 +28,7 @@ from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from tests.operations.adopt.test_fabric import node, playbooks
 from tests.stories import T0
 from tests.ui.dashboard.recorded import Played, checked, healthy
-from tests.ui.snapshot import SIZES, picture, running, settle
+from tests.ui.snapshot import SIZES, running, settle
 
 Compare = Callable[[Pilot[Any], str], None]
 ALL_SIZES = pytest.mark.parametrize("size", SIZES, ids=lambda size: f"{size[0]}x{size[1]}")
@@ -87,7 +87,7 @@ async def dashboard(clusters: Clusters, size: tuple[int, int] = (120, 40)) -> As
 
 async def listed(pilot: Pilot[Any]) -> None:
     """Open the list of networks."""
-    await pilot.press("n")
+    await pilot.press("O")
     while not isinstance(pilot.app.screen, AdoptionScreen) or not pilot.app.screen.query_one(DataTable).row_count:
         await pilot.pause(0.02)
     await settle(pilot)
@@ -120,7 +120,7 @@ async def test_a_saved_preset_leads_to_its_dashboard(tmp_path: Path, monkeypatch
     async with dashboard(clusters) as pilot:
         await described(pilot)
         assert pilot.app.screen.unsaved()  # type: ignore[attr-defined]
-        await pilot.press("s", "enter")
+        await pilot.press("ctrl+s", "enter")
         while not clusters.watched:
             await pilot.pause(0.02)
         await settle(pilot)
@@ -136,7 +136,7 @@ async def test_a_saved_preset_leads_to_its_dashboard(tmp_path: Path, monkeypatch
 async def test_a_refusal_is_told_and_can_be_repeated() -> None:
     refused = BevelError(Code.ACCESS_DENIED, "You may not read all namespaces.", remedy="Name them: -n NAMESPACE")
     async with dashboard(Clusters(refused)) as pilot:
-        await pilot.press("n")
+        await pilot.press("O")
         await settle(pilot)
         told = pilot.app.screen.query_one("#told", Static)
         while "You may not read" not in str(told.content):
@@ -163,11 +163,11 @@ async def test_connection_data_can_be_saved(
     monkeypatch.chdir(tmp_path)
     clusters = Clusters()
     async with dashboard(clusters, size) as pilot:
-        await pilot.press("c")
+        await pilot.press("o")
         await settle(pilot)
         assert isinstance(pilot.app.screen, ConnectionScreen)
         snapshot(pilot, "connection")
-        await pilot.press("s", "enter")
+        await pilot.press("ctrl+s", "enter")
         while not clusters.connected:
             await pilot.pause(0.02)
         assert clusters.connected == [("besu-two-clusters", Path("besu-two-clusters-connection"))]
@@ -176,10 +176,7 @@ async def test_connection_data_can_be_saved(
 async def test_connections_are_tested_after_a_question() -> None:
     clusters = Clusters()
     async with dashboard(clusters) as pilot:
-        await pilot.press("3")
-        await settle(pilot)
-        assert "Press t to test them" in picture(pilot.app)
-        await pilot.press("t")
+        await pilot.press("ctrl+t")
         await settle(pilot)
         assert clusters.tested == []
         await pilot.press("t")
@@ -187,4 +184,4 @@ async def test_connections_are_tested_after_a_question() -> None:
             await pilot.pause(0.02)
         await pilot.pause(0.3)
         await settle(pilot)
-        assert "Press t to test them" not in picture(pilot.app)
+        assert pilot.app.screen.query_one("#below").current == "checks"

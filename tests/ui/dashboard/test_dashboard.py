@@ -15,7 +15,6 @@ from textual.screen import Screen
 from textual.widgets import ContentSwitcher, Log, Static, Tree
 
 from bevel_tui import api
-from bevel_tui.cli.output import diagnosis
 from bevel_tui.records.actions import Action, ActionDone
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.findings import Diagnosis, Finding
@@ -24,7 +23,7 @@ from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.dashboard.action_dialog import offer_actions
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
-from bevel_tui.ui.dashboard.finding_tree import Findings, finding_label, group_by_cause
+from bevel_tui.ui.dashboard.finding_tree import Findings, finding_label
 from bevel_tui.ui.dashboard.log_box import mark_level
 from bevel_tui.ui.dashboard.nodes_tab import NodesTab
 from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen, ScreenSubject
@@ -36,12 +35,24 @@ from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.wizard.session import Setup
+from bevel_tui.views.causes import group_by_cause
 from bevel_tui.views.deployment.run_panels import problem
 from bevel_tui.views.text_width import Canvas
 from tests.stories import T0
 from tests.ui.contrast import legible
-from tests.ui.dashboard.recorded import POD, Played, argocd, checked, cluster_dead, healthy, image_gone, partitioned
-from tests.ui.dashboard.test_ledger_screen import play
+from tests.ui.dashboard.recorded import (
+    POD,
+    Played,
+    argocd,
+    checked,
+    cluster_dead,
+    emptied,
+    healthy,
+    image_gone,
+    partitioned,
+    unasked,
+    unfinished,
+)
 from tests.ui.snapshot import SIZES, picture, running, settle
 
 Compare = Callable[[Pilot[Any], str], None]
@@ -85,6 +96,9 @@ STATES: dict[str, Callable[[], Snapshot]] = {
 @pytest.mark.parametrize("name", STATES)
 async def test_the_first_screen(name: str, size: tuple[int, int], snapshot: Compare) -> None:
     async with dashboard(Played(STATES[name]()), size) as (pilot, _):
+        while size[0] >= 120 and name == "healthy" and "ready" not in text(pilot.app.screen, "node-log"):
+            await pilot.pause(0.05)
+        await settle(pilot)
         snapshot(pilot, f"dashboard-{name}")
 
 
@@ -95,7 +109,7 @@ async def test_from_a_finding_to_its_object_and_its_logs(size: tuple[int, int], 
         await settle(pilot)
         assert isinstance(pilot.app.screen, FindingScreen)
         snapshot(pilot, "dashboard-finding")
-        await pilot.press("o")
+        await pilot.press("enter")
         await settle(pilot)
         screen = pilot.app.screen
         assert isinstance(screen, ObjectScreen)
@@ -108,7 +122,7 @@ async def test_from_a_finding_to_its_object_and_its_logs(size: tuple[int, int], 
         assert "ready" in list(screen.query_one("#log", Log).lines)
         assert "\\x1b[31mred?\\x1b[0m" in list(screen.query_one("#log", Log).lines)
         snapshot(pilot, "dashboard-logs")
-        await pilot.press("p")
+        await pilot.press("P")
         await settle(pilot)
         assert screen.query_one("#log", Log).lines[0] == "the run before"
         await pilot.press("escape", "escape")
@@ -131,20 +145,12 @@ async def test_a_partition_shows_its_cause_and_both_clusters(snapshot: Compare) 
         snapshot(pilot, "dashboard-partition")
 
 
-async def test_a_check_and_the_matrix(snapshot: Compare) -> None:
+async def test_enter_opens_a_check(snapshot: Compare) -> None:
     async with dashboard(Played(checked())) as (pilot, _):
         await pilot.press("2", "enter")
         await settle(pilot)
         assert isinstance(pilot.app.screen, CheckScreen)
         snapshot(pilot, "dashboard-check")
-        await pilot.press("escape", "3")
-        await settle(pilot)
-        snapshot(pilot, "dashboard-matrix")
-        await pilot.press("right", "right", "enter")
-        await settle(pilot)
-        assert isinstance(pilot.app.screen, CheckScreen)
-        assert pilot.app.screen.checks[0].vantage == "east"
-        assert pilot.app.screen.checks[0].status == "failed"
 
 
 async def test_the_tab_of_checks_selects_the_first_failure() -> None:
@@ -153,7 +159,7 @@ async def test_the_tab_of_checks_selects_the_first_failure() -> None:
         await settle(pilot)
         panel = pilot.app.focused
         assert panel.selected.host == "member-carrier-1.west.example.test"
-        await pilot.press("f")
+        await pilot.press("u")
         await settle(pilot)
         assert panel.rows == [panel.selected]
 
@@ -162,9 +168,9 @@ async def test_a_click_on_a_tab_shows_it() -> None:
     async with dashboard(Played(checked())) as (pilot, _):
         panel = pilot.app.screen.query_one("#below")
         title = picture(pilot.app).splitlines()[panel.region.y]
-        await pilot.click(panel, offset=(title.index("Links"), 0))
+        await pilot.click(panel, offset=(title.index("Changes"), 0))
         await settle(pilot)
-        assert pilot.app.screen.query_one(ContentSwitcher).current == "matrix"
+        assert pilot.app.screen.query_one(ContentSwitcher).current == "timeline"
 
 
 async def test_every_screen_can_be_read_in_every_theme() -> None:
@@ -182,7 +188,7 @@ async def test_every_screen_can_be_read_in_every_theme() -> None:
             ("1 enter", FindingScreen),
             ("a", Dialog),
             ("1", Dialog),
-            ("n o", ObjectScreen),
+            ("n Y", ObjectScreen),
             ("e", ObjectScreen),
             ("l", ObjectScreen),
         ):
@@ -368,15 +374,43 @@ async def test_an_object_that_cannot_be_read() -> None:
         assert screen.query_one(ContentSwitcher).current == "yaml"
 
 
-async def test_a_healthy_network_shows_its_nodes_and_blocks(snapshot: Compare) -> None:
-    source = SnapshotSource(Played(healthy()), clock=lambda: T0)
-    unused: Any = None
-    tools = CliCallbacks(find=unused, watch=unused, test_paths=unused, connect=unused, setup=Setup(), follow=play)
-    async with running(BevelApp(DashboardScreen(source, tools=tools), clock=lambda: T0), (120, 40)) as pilot:
+async def test_a_wide_terminal_follows_the_selected_nodes_log() -> None:
+    played = Played(healthy())
+    async with dashboard(played, (140, 40)) as (pilot, _):
+        played.lines = ("2026-11-27 05:00:01.442+00:00 | main | INFO  | Besu | Imported a block",)
+        await pilot.press("j")
+        while "Imported a block" not in picture(pilot.app) or "validator-2" not in played.followed[-1][0]:
+            await pilot.pause(0.05)
+        assert played.followed[-1] == ("besu-node-validator-2-0", "validator-2-besu")
+
+
+async def test_a_healthy_node_can_be_restarted_and_copied() -> None:
+    async with dashboard(Played(healthy()), (80, 24)) as (pilot, _):
+        await pilot.press("y", "enter")
+        await settle(pilot)
+        assert pilot.app.clipboard.startswith("validator-1")
+        await pilot.press("a")
+        await settle(pilot)
+        assert "Restart the pod: besu-node-validator-1-0" in picture(pilot.app)
+
+
+async def test_the_badge_and_the_menu_follow_the_state() -> None:
+    played, unused = Played(unasked()), None
+    source = SnapshotSource(played, clock=lambda: T0)
+    tools = CliCallbacks(find=unused, watch=unused, test_paths=unused, connect=unused, setup=Setup())
+    async with running(BevelApp(DashboardScreen(source, tools=tools), clock=lambda: T0), (80, 24)) as pilot:
         await drawn(pilot, source, 1)
-        while "99-100" not in picture(pilot.app):
-            await settle(pilot)
-        snapshot(pilot, "dashboard-blocks")
+        assert "ASKING" in picture(pilot.app)
+        played.queue.put_nowait(unfinished())
+        await drawn(pilot, source, 2)
+        await pilot.press("m")
+        await settle(pilot)
+        assert pilot.app.focused.id == "answer-resume"
+        await pilot.press("escape")
+        played.queue.put_nowait(emptied("east", "west"))
+        await drawn(pilot, source, 3)
+        shown = picture(pilot.app)
+        assert "REMOVED" in shown and "validator" not in shown and "Manage" not in shown
 
 
 @pytest.mark.parametrize(
@@ -403,12 +437,14 @@ async def test_missing_release_is_repaired_by_a_deployment() -> None:
         finding = Finding(code="HELM-MISSING", cause="", remedy="", command="bevel-tui deploy net", **place)
         offer_actions(pilot.app.screen, source, finding, retried.append)
         await settle(pilot)
-        await pilot.press("1", "d")
+        await pilot.press("d")
         await settle(pilot)
     assert retried == ["besu-two-clusters"]
 
 
-@pytest.mark.parametrize(("state", "keys"), [(healthy, ("down", "l")), (image_gone, ("6", "down", "down", "enter"))])
+@pytest.mark.parametrize(
+    ("state", "keys"), [(healthy, ("j", "j", "k", "l")), (image_gone, ("3", "down", "down", "enter"))]
+)
 async def test_cursor_on_a_node_opens_its_workload(state, keys) -> None:
     async with dashboard(Played(state())) as (pilot, _):
         await pilot.press(*keys)
@@ -428,18 +464,27 @@ async def test_cursor_returns_to_the_nodes_after_a_recovery() -> None:
             assert pilot.app.focused is pilot.app.screen.query_one(focused)
 
 
+async def test_cursor_stays_on_its_node_when_columns_appear() -> None:
+    played = Played(unasked())
+    async with dashboard(played, (80, 24)) as (pilot, source):
+        await pilot.press("j", "j")
+        played.queue.put_nowait(healthy())
+        await drawn(pilot, source, 2)
+        assert pilot.app.screen.query_one(NodesTab).selected.name == "validator-3"
+
+
 async def test_all_tabs_stay_visible_after_a_resize() -> None:
     async with dashboard(Played(checked())) as (pilot, _):
         await pilot.resize_terminal(80, 24)
         await settle(pilot)
-        assert "6 Nodes" in picture(pilot.app)
+        assert "5 Clusters" in picture(pilot.app)
 
 
 def test_lost_organization_is_not_headed_by_a_release() -> None:
     place = {"cluster": "east", "namespace": "a-net", "kind": "Release", "name": "ledger-policies"}
     for verb, names_release in (("restore", False), ("deploy", True)):
         finding = Finding(code="HELM-MISSING", cause="", remedy="", command=f"bevel-tui {verb}", **place)
-        for heading in (finding_label([finding]), problem(finding, Canvas(80)), diagnosis.place(finding)):
+        for heading in (finding_label([finding]), problem(finding, Canvas(80))):
             assert ("ledger-policies" in str(heading)) == names_release
 
 
@@ -450,7 +495,7 @@ async def test_nodes_show_cpu_and_memory_only_with_metrics() -> None:
     played = Played(healthy())
     usages = [{"usage": {"cpu": "150000000n", "memory": "524288Ki"}}, {"usage": {"cpu": "25m", "memory": "1Gi"}}]
     played.pod_metrics = [{"metadata": {"name": POD}, "containers": usages}]
-    async with dashboard(played) as (pilot, source):
+    async with dashboard(played, (140, 40)) as (pilot, source):
         await drawn(pilot, source, 1)
         (line,) = [line for line in picture(pilot.app).splitlines() if "✓ member-supplychain-1" in line]
         assert {"175m", "1.5Gi"} <= set(line.split())

@@ -1,4 +1,4 @@
-"""Keys that users of k9s, lazygit and less press first: `/`, `?`, `:`, and y, d, l on the selected row."""
+"""Keys that users of k9s, lazygit and less press first: `/`, `?`, `:`, and Y, d, l on the selected row."""
 
 from __future__ import annotations
 
@@ -126,7 +126,7 @@ async def test_colon_goes_to_pages_and_quits():
         assert pilot.app.return_value == 0
 
 
-@pytest.mark.parametrize(("key", "tab"), [("y", "yaml"), ("d", "events"), ("l", "log")])
+@pytest.mark.parametrize(("key", "tab"), [("Y", "yaml"), ("d", "events"), ("l", "log")])
 async def test_row_keys_show_yaml_state_and_logs(key, tab):
     async with dashboard(Played(image_gone())) as (pilot, _):
         await press(pilot, "1", key)
@@ -145,9 +145,9 @@ async def test_logs_are_filtered_and_show_times_on_demand():
         await press(pilot, "1", "l")
         log = pilot.app.screen.query_one("#log", Log)
         assert list(log.lines) == ["starting", "\\x1b[31mred?\\x1b[0m", "ready"]
-        await press(pilot, "t")
+        await press(pilot, "T")
         assert log.lines[0] == "2026-11-27T05:00:00Z starting"
-        await press(pilot, "t", "slash", *"read", "enter")
+        await press(pilot, "T", "slash", *"read", "enter")
         assert list(log.lines) == ["ready"]
 
 
@@ -162,7 +162,7 @@ async def test_one_container_is_chosen():
             await settle(pilot)
         log = screen.query_one("#log", Log)
         assert len(log.lines) == 6
-        await press(pilot, "c")
+        await press(pilot, "K")
         await settle(pilot)
         await press(pilot, *"sidecar")
         await first_place(pilot, "sidecar")

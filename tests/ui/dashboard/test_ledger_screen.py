@@ -125,7 +125,7 @@ async def test_empty_blocks_are_folded_until_e_is_pressed() -> None:
     async with running(BevelApp(LedgerScreen(load("besu-haproxy"), follow=play), clock=lambda: T0), (80, 24)) as pilot:
         table = (await open_screen(pilot)).query_one("#ledger-blocks", Table)
         assert table.row_count == 11 + 20
-        await pilot.press("e")
+        await pilot.press("z")
         assert table.row_count == 100 + 10
 
 

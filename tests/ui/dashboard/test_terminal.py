@@ -38,12 +38,8 @@ async def test_a_broken_network_is_mended_from_the_dashboard(tmp_path: Path) -> 
         def mend() -> None:
             with terminal(tmp_path, "dashboard", "--kubeconfig", kubeconfig, size=(100, 30)) as person:
                 person.wait("JOB-BACKOFF", "simulated", "besu-one-cluster")
-                person.keys("1")
-                person.wait("Enter opens a finding")
-                person.keys("Enter")
-                person.wait(
-                    "Press a to repair, o for the object", "BackoffLimitExceeded"
-                )  # not the preview: the screen
+                person.keys("1", "Enter")
+                person.wait("About JOB-BACKOFF", "BackoffLimitExceeded")  # not the preview: the screen
                 person.keys("a")
                 person.wait("Choose an action", "Run the Job again")
                 person.keys("1")

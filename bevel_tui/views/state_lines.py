@@ -1,0 +1,38 @@
+"""The first lines of the dashboard: the state of each network, and what is worth knowing although it works."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.views.checks import list_exposures
+from bevel_tui.views.network_state import RESUME, NetworkState
+from bevel_tui.views.node_rows import NodeRow, count_nodes
+from bevel_tui.views.state_labels import Line, plural
+from bevel_tui.views.text_width import Canvas, measure, wrap
+
+
+def draw_states(
+    snapshot: Snapshot, states: Mapping[str, NetworkState], nodes: Sequence[NodeRow], canvas: Canvas, *, menu_key: str
+) -> list[Line]:
+    """`menu_key` opens the actions on a network; empty if there are none."""
+    lines: list[Line] = []
+    for name, state in states.items():
+        own_nodes = [node for node in nodes if node.organization.place.network == name]
+        note = f"{menu_key} {RESUME.label}" if menu_key and state.action == RESUME else count_nodes(own_nodes)
+        lines += _draw_state(state, f"{name}: " if len(states) > 1 else "", note, canvas)
+    if exposures := list_exposures(snapshot.checks):
+        warning = f"! {plural(len(exposures), 'insecure setting')}"
+        lines.append(canvas.fit((warning, "yellow"), (": see the tab Checks", "dim")))
+    return lines
+
+
+def _draw_state(state: NetworkState, name: str, note: str, canvas: Canvas) -> list[Line]:
+    """The note gives way to the sentence and its reason, which are never cut."""
+    badge = state.draw_badge()
+    line = (badge, (f"  {name}{state.sentence}", "bold"), (f": {state.reason}" if state.reason else "", ""))
+    room = canvas.width - measure(line)
+    if len(note) + 2 <= room:
+        line_with_note = (*line, (note.rjust(room), "cyan" if state.action == RESUME else "dim"))
+        return [canvas.fit(*line_with_note)]
+    return wrap(canvas, *line, hang=len(badge[0]) + 2)

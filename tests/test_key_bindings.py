@@ -1,0 +1,34 @@
+from bevel_tui.key_bindings import DEFAULTS, NO_KEY, complete_keymap
+
+DIALOGS = ("check.", "copy.", "help.")
+#: the bindings that may share a letter, because they mean the same
+MEANINGS = {
+    "d": {"dashboard.events", "panel.step"},
+    "e": {"dashboard.events", "panel.events"},
+    "l": {"dashboard.logs", "panel.logs"},
+    "c": {"run.cancel", "task.cancel"},
+    "i": {"run.send", "ledger.send"},
+    "j": {"down", "tree.down"},
+    "k": {"up", "tree.up"},
+    "o": {"dashboard.connect", "reach.connect"},
+    "r": {"run.reach", "reach.again", "dashboard.checks", "adopt.read"},
+    "u": {"panel.needs", "reach.problems", "dashboard.filter", "dashboard.root"},
+    "w": {"run.watch", "reach.watch", "adopt.watch"},
+    "y": {name for name in DEFAULTS if name.endswith(".copy")},
+    "E": {"network.edit", "review.editor"},
+}
+
+
+def test_a_letter_has_one_meaning_on_all_screens():
+    names_by_letter = {}
+    for name, keys in DEFAULTS.items():
+        for key in keys.split(","):
+            if len(key) == 1 and key.isalpha() and not name.startswith(DIALOGS):
+                names_by_letter.setdefault(key, set()).add(name)
+    assert {key: names for key, names in names_by_letter.items() if len(names) > 1} == MEANINGS
+
+
+def test_a_changed_default_gives_way_to_the_users_key():
+    keymap = complete_keymap({"dashboard.logs": "Y", "dashboard.matrix": "3"})
+    assert (keymap["dashboard.logs"], keymap["dashboard.yaml"]) == ("Y", NO_KEY)
+    assert (keymap["dashboard.matrix"], keymap["dashboard.nodes"]) == ("3", "6")

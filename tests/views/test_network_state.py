@@ -1,0 +1,66 @@
+from dataclasses import replace
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.records.events import RunFinished
+from bevel_tui.views.network_list import summarize_networks
+from bevel_tui.views.network_state import RESUME, judge_networks, judge_run
+from bevel_tui.views.state import RunView
+from tests.ui.dashboard import recorded
+from tests.ui.runs import recording
+
+NAME = "besu-two-clusters"
+
+
+def judge(snapshot, **options):
+    (state,) = judge_networks(snapshot, api.diagnose(snapshot), **options).values()
+    return state
+
+
+@pytest.mark.parametrize(
+    ("make", "name"),
+    [
+        (recorded.healthy, "running"),
+        (recorded.image_gone, "degraded"),
+        (recorded.partitioned, "down"),
+        (recorded.unfinished, "unfinished"),
+        (recorded.stopped, "stopped"),
+        (recorded.unasked, "asking"),
+    ],
+)
+def test_start_screen_and_dashboard_have_one_state(make, name):
+    snapshot = make()
+    (summary,) = summarize_networks(snapshot, api.diagnose(snapshot))
+    assert summary.state == judge(snapshot, is_asking=True)
+    assert summary.state.name == name
+
+
+def test_unasked_nodes_are_unknown_if_nobody_will_ask():
+    assert judge(recorded.unasked()).name == "unknown"
+
+
+def test_only_a_network_that_was_seen_is_removed():
+    snapshot = recorded.emptied("east", "west")
+    assert [judge(snapshot).name, judge(snapshot, seen={NAME}).name] == ["absent", "removed"]
+    assert summarize_networks(snapshot, api.diagnose(snapshot)) == []
+
+
+def test_an_interrupted_change_leaves_a_serving_network_deployed():
+    state = judge(recorded.emptied("west", records=(f"bevel-tui-{NAME}",)))
+    assert (state.name, state.action) == ("unfinished", RESUME)
+    assert state != judge(recorded.unfinished())
+
+
+def test_nodes_that_were_never_installed_are_not_starting():
+    snapshot = recorded.unfinished()
+    (summary,) = summarize_networks(snapshot, api.diagnose(snapshot))
+    assert {node.condition.state for node in summary.nodes} == {"absent"}
+
+
+def test_the_end_of_a_run_has_the_same_states():
+    view = RunView.of(recording("besu-haproxy"))
+    interrupted = RunFinished(time=0, outcome="interrupted", exit_code=130, duration=1, steps={"ok": 1})
+    assert judge_run(replace(view, finished=interrupted)) == judge(recorded.unfinished())
+    assert judge_run(replace(view, command="destroy")) == judge(recorded.stopped())
+    assert judge_run(replace(view, command="destroy"), purges=True).name == "removed"
