@@ -10,6 +10,12 @@ import sys
 import threading
 from collections.abc import Callable
 
+from textual.message import Message
+
+
+class TerminalClosed(Message):
+    """The input has ended. A terminal can close without a signal, for example below `sudo su`."""
+
 
 def listen(leave: Callable[[], None]) -> Callable[[], None]:
     """Call `leave` once when the terminal closes or SIGTERM arrives. The returned function ends that. Does nothing on
@@ -27,7 +33,7 @@ def listen(leave: Callable[[], None]) -> Callable[[], None]:
         if len(received_signals) > 1:  # both the kernel and the shell send the signal
             return
         if number == signal.SIGHUP:
-            _forget_terminal()
+            forget_terminal()
         leave()
 
     for number in numbers:
@@ -40,7 +46,7 @@ def listen(leave: Callable[[], None]) -> Callable[[], None]:
     return end
 
 
-def _forget_terminal() -> None:
+def forget_terminal() -> None:
     """Replace the terminal, so that code that still reads or writes gets no error."""
     null = os.open(os.devnull, os.O_RDWR)
     for stream in (sys.__stdin__, sys.__stdout__, sys.__stderr__):

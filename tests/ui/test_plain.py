@@ -38,7 +38,7 @@ class Person:
 
     def choice(self, question: str, choices: Sequence[plain.Choice], default: str) -> str:
         answer = self._answer(question, default)
-        possible = [value for value, _, reason in choices if reason is None]
+        possible = [value for value, _ in choices]
         assert answer in possible, (question, answer, choices)
         return str(answer)
 
@@ -174,7 +174,7 @@ def typed(
 
 def test_choices_have_numbers_and_answers_are_typed(monkeypatch, capsys) -> None:
     ask = typed(monkeypatch, capsys, "9\n2\n\n1, 3\n-\nmaybe\ny\n")
-    choices = [("a", "Alpha: " + "words " * 20, None), ("x", "Other: words", "no context"), ("b", "Beta", None)]
+    choices = [("a", "Alpha: " + "words " * 20), ("b", "Beta")]
     assert ask.choice("Which?", choices, "a") == "b"
     assert ask.choice("Which?", choices, "a") == "a"
     assert ask.several("Which ones?", [("a", "Alpha", True), ("b", "Beta", False), ("c", "Gamma", False)]) == ["a", "c"]
@@ -182,7 +182,6 @@ def test_choices_have_numbers_and_answers_are_typed(monkeypatch, capsys) -> None
     assert ask.confirm("Go on?", False)
     shown = capsys.readouterr().out
     assert "Type a number from 1 to 2." in shown
-    assert "not possible: Other, no context" in shown
     assert "\x1b" not in shown
     assert max(map(len, shown.partition("Numbers")[0].splitlines())) < 60
 

@@ -15,6 +15,7 @@ from textual.screen import ModalScreen
 from textual.widgets import Input, Static
 from textual.widgets.option_list import Option
 
+from bevel_tui.ui.typed_path import read_typed_path
 from bevel_tui.ui.widgets.key_links import link_keys
 from bevel_tui.ui.widgets.options import DescribedOptions, OptionEntry
 
@@ -86,7 +87,12 @@ class FileDialog(ModalScreen[Path | None]):
     def on_input_submitted(self, event: Input.Submitted) -> None:
         """Return the path, if it is valid."""
         text = event.value.strip()
-        path = Path(text).expanduser()
+        try:
+            self._submit(text, read_typed_path(text))
+        except OSError as error:
+            self._show_warning(f"This path cannot be used: {error.strerror}.")
+
+    def _submit(self, text: str, path: Path) -> None:
         if not text:
             self._show_warning("Type the path to a file.")
         elif path.is_dir():
@@ -105,7 +111,7 @@ class FileDialog(ModalScreen[Path | None]):
     def action_complete(self) -> None:
         """Complete the path as far as it is unambiguous."""
         entry = self.query_one(Input)
-        typed = Path(entry.value).expanduser()
+        typed = Path(os.path.expanduser(entry.value))  # noqa: PTH111 - pathlib raises an error for an unknown user
         folder, start = (typed, "") if entry.value.endswith(os.sep) else (typed.parent, typed.name)
         try:
             matching_paths = sorted(p for p in folder.iterdir() if p.name.startswith(start))

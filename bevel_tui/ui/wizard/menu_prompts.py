@@ -18,14 +18,10 @@ class MenuPrompts(TerminalPrompts):
     def choice(self, question: str, choices: Sequence[Choice], default: str) -> str:
         """Ask for one choice."""
         options = []
-        for value, text, reason in choices:
+        for value, text in choices:
             title, _, description = text.partition(": ") if len(text) > _LONGEST else (text, "", "")
-            options.append(
-                questionary.Choice(
-                    title, value, disabled=reason, description="\n".join(wrap_line(description, 2)) or None
-                )
-            )
-        first = next((option for option in options if option.value == default and not option.disabled), None)
+            options.append(questionary.Choice(title, value, description="\n".join(wrap_line(description, 2)) or None))
+        first = next((option for option in options if option.value == default), None)
         return str(questionary.select(question.strip(), options, default=first).unsafe_ask())
 
     def several(self, question: str, choices: Sequence[tuple[str, str, bool]]) -> list[str]:

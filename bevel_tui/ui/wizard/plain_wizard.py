@@ -28,12 +28,13 @@ from bevel_tui.network.wizard.summary import summarize_section
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import format_path
 from bevel_tui.records.survey import SurveyRow
+from bevel_tui.ui.typed_path import read_typed_path
 from bevel_tui.ui.wizard.session import LOCAL_CONTEXTS, SANDBOX_CONTEXTS, Setup
 from bevel_tui.views.problems import format_problem, from_error
 from bevel_tui.views.state_labels import clean, plural
 
-#: a choice: value, label, and the reason why it is not possible (None: it is)
-Choice = tuple[str, str, str | None]
+#: a value and its label
+Choice = tuple[str, str]
 Validate = Callable[[str], bool | str]
 WizardExit = Literal["deploy", "saved", "left"]
 
@@ -74,14 +75,10 @@ class TerminalPrompts:
 
     def choice(self, question: str, choices: Sequence[Choice], default: str) -> str:
         """Ask for one choice, by number or name."""
-        possible = [(value, title) for value, title, reason in choices if reason is None]
         self.write_line(question)
-        for number, (_, title) in enumerate(possible, start=1):
+        for number, (_, title) in enumerate(choices, start=1):
             self._write_item(number, title)
-        for _, title, reason in choices:
-            if reason is not None:
-                self.write_line(f"  not possible: {title.partition(':')[0]}, {reason}")
-        values = [value for value, _ in possible]
+        values = [value for value, _ in choices]
         proposed = str(values.index(default) + 1) if default in values else ""
         while True:
             answer = self._read_line("Number", proposed)
@@ -188,15 +185,12 @@ class PlainWizard:
         except BevelError as error:
             self.ask.write_line(f"Note: {error.message}")
             contexts = ()
-        ways = ["new", "open", *(["adopt"] if contexts else []), "import"]
-        if self._offer:
-            position = 1 if contexts else 0
-            ways[position:position] = ["sandbox", "local"]
-        choices: list[Choice] = [(way, f"{_name_way(way)}: {START_ENTRIES[way].help}", None) for way in ways]
+        ways = ["new", "sandbox", "local", "open", "adopt", "import"]
+        impossible = [*(() if contexts else ("new", "adopt")), *(() if self._offer else ("sandbox", "local"))]
+        choices = [(way, f"{_name_way(way)}: {START_ENTRIES[way].help}") for way in ways if way not in impossible]
         if not contexts:
-            new_index = ways.index("new")
-            choices[new_index] = ("new", _name_way("new"), "no kubeconfig contexts were found")
-        way = self.ask.choice("What do you want to do?", choices, next(v for v, _, reason in choices if reason is None))
+            self.ask.write_line("No kubeconfig contexts were found.")
+        way = self.ask.choice("What do you want to do?", choices, choices[0][0])
         if way == "open":
             self._open_preset()
         elif way == "adopt":
@@ -218,14 +212,13 @@ class PlainWizard:
     def _open_preset(self) -> None:
         def validate(text: str) -> bool | str:
             try:
-                api.load(text)
+                api.load(str(read_typed_path(text)))
             except BevelError as error:
                 return " ".join((error.message, *error.details[:2]))
             return True
 
-        name = self.ask.text("Preset: a file, or the name of an example", "", validate)
-        path = Path(name)
-        self.setup.begin(api.load(name), path if path.is_file() else None)
+        path = read_typed_path(self.ask.text("Preset: a file, or the name of an example", "", validate))
+        self.setup.begin(api.load(str(path)), path if path.is_file() else None)
         self._opened = True
 
     def _adopt_network(self) -> None:
@@ -233,7 +226,7 @@ class PlainWizard:
         self.ask.write_line("Reading your clusters. This takes a few seconds.")
         try:
             networks = asyncio.run(api.running_networks(kubeconfig=self.setup.kubeconfig))
-            choices: list[Choice] = [(str(i), network.label, None) for i, network in enumerate(networks)]
+            choices = [(str(i), network.label) for i, network in enumerate(networks)]
             chosen = int(self.ask.choice("Which network?", choices, "0")) if len(networks) > 1 else 0
             description = networks[chosen].describe()
         except BevelError as error:
@@ -248,13 +241,13 @@ class PlainWizard:
     def _import_network(self) -> None:
         def validate(text: str) -> bool | str:
             try:
-                api.import_network_yaml(Path(text.strip()).expanduser())
+                api.import_network_yaml(read_typed_path(text))
             except BevelError as error:
                 return " ".join((error.message, *error.details[:2]))
             return True
 
         name = self.ask.text("File with Bevel's network.yaml", "network.yaml", validate)
-        imported = api.import_network_yaml(Path(name.strip()).expanduser())
+        imported = api.import_network_yaml(read_typed_path(name))
         self.setup.begin(imported.network)
         self._opened = True
         for note in imported.notes:
@@ -315,8 +308,8 @@ class PlainWizard:
             draft.set(field.path, self.ask.confirm(f"{label}: {field.help}", current_answer == "yes"))
         elif field.kind == "choice":
             choices = self._field_choices(field)
-            if field.default is None and value is None and not any(v == current_answer for v, _, _ in choices):
-                choices = [("", "none", None), *choices]
+            if field.default is None and value is None and current_answer not in dict(choices):
+                choices = [("", "none"), *choices]
             draft.set(field.path, self.ask.choice(label, choices, current_answer) or None)
         else:
             hint = {"secret": " (env:NAME or file:/path)", "list": " (separated by commas)"}.get(field.kind, "")
@@ -346,17 +339,18 @@ class PlainWizard:
             from bevel_tui.platforms.registry import PLATFORMS
 
             return [
-                (name, f"{PLATFORMS[name].title} ({heading.lower()}): {PLATFORMS[name].sentence}", None)
+                (name, f"{PLATFORMS[name].title} ({heading.lower()}): {PLATFORMS[name].sentence}")
                 for heading, names in platforms.group_platforms().items()
                 for name in names
             ]
         if field.path == ("gateway", "type"):
             refused = platforms.refusals_by_gateway(draft.platform, len(draft.clusters))
             return [
-                (name, f"{platforms.GATEWAYS[name].title}: {platforms.GATEWAYS[name].sentence}", reason)
+                (name, f"{platforms.GATEWAYS[name].title}: {platforms.GATEWAYS[name].sentence}")
                 for name, reason in refused.items()
+                if reason is None
             ]
-        return [(name, ": ".join(filter(None, field.describe(name))), None) for name in field.choices]
+        return [(name, ": ".join(filter(None, field.describe(name)))) for name in field.choices]
 
     # ------------------------------------------------------------ clusters and organizations
 
@@ -410,11 +404,11 @@ class PlainWizard:
             self.ask.write_line(f"{severity}: {format_path(place(problem))}: {problem.message}")
         choices: list[Choice] = []
         if judgement.network is not None:
-            choices += [("deploy", "Save the preset and deploy", None), ("save", "Save the preset", None)]
+            choices += [("deploy", "Save the preset and deploy"), ("save", "Save the preset")]
         choices += [
-            (s.id, f"Change {s.title}: {summarize_section(setup.draft, s.id)}", None) for s in questions.SECTIONS[:-1]
+            (s.id, f"Change {s.title}: {summarize_section(setup.draft, s.id)}") for s in questions.SECTIONS[:-1]
         ]
-        choices.append(("leave", "Leave without saving", None))
+        choices.append(("leave", "Leave without saving"))
         way = self.ask.choice("What do you want to do next?", choices, choices[0][0])
         if way == "leave":
             return WizardOutcome("left")
@@ -436,14 +430,14 @@ class PlainWizard:
 
     def _save_preset(self) -> Path:
         def validate(text: str) -> bool | str:
-            path = Path(text.strip()).expanduser()
+            path = read_typed_path(text)
             if not text.strip() or path.is_dir():
                 return "type the path to a file"
             return True
 
         while True:
             default = str(self.setup.default_path())
-            path = Path(self.ask.text("Preset file", default, validate).strip()).expanduser()
+            path = read_typed_path(self.ask.text("Preset file", default, validate))
             is_other_file = path.exists() and path != self.setup.saved
             if is_other_file and not self.ask.confirm(f"{path} exists. Replace it?", False):
                 continue

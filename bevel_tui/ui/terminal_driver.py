@@ -1,0 +1,94 @@
+"""Textual's driver for terminals that send unexpected bytes or disappear.
+
+Textual ends the application at a byte that is not UTF-8, reads a closed terminal for ever, and blocks after a failed write.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import select
+from codecs import getincrementaldecoder
+from collections.abc import Iterable
+from contextlib import suppress
+from typing import TextIO, cast
+
+from textual._xterm_parser import XTermParser
+from textual.drivers.linux_driver import LinuxDriver
+from textual.message import Message
+
+from bevel_tui.ui.signals import TerminalClosed, forget_terminal
+
+#: a mouse report in the X10 form, which terminals send after a reattach. Its three bytes could pass for keys
+_OLD_MOUSE_REPORT = re.compile(rb"\x1b\[M...", re.DOTALL)
+_BEGINNING_OF_REPORT = re.compile(rb"(\x1b\[(M.{0,2})?)?\Z", re.DOTALL)
+
+
+class InputReader:
+    """Turns the bytes of a terminal into events, and drops what it does not understand."""
+
+    def __init__(self) -> None:
+        self._parser = XTermParser()
+        self._decoder = getincrementaldecoder("utf-8")("ignore")
+        self._unfinished = b""
+        self.has_old_mouse = False
+
+    def read(self, data: bytes) -> Iterable[Message]:
+        """The events of these bytes. No bytes mean a pause, after which a single Escape counts as a key."""
+        data, count = _OLD_MOUSE_REPORT.subn(b"", self._unfinished + data if data else b"")
+        self.has_old_mouse = count > 0
+        end = cast("re.Match[bytes]", _BEGINNING_OF_REPORT.search(data)).start()
+        text, self._unfinished = self._decoder.decode(data[:end]), data[end:]
+        try:
+            return [*(self._parser.feed(text) if text else ()), *self._parser.tick()]
+        except (ValueError, ArithmeticError, LookupError):  # such as a key code beyond Unicode
+            self._parser = XTermParser()
+            return ()
+
+
+class _LossyOutput:
+    """Drops what a closed terminal refuses."""
+
+    def __init__(self, stream: TextIO) -> None:
+        self._stream, self.fileno = stream, stream.fileno
+
+    def write(self, text: str) -> None:
+        with suppress(OSError):
+            self._stream.write(text)
+
+    def flush(self) -> None:
+        with suppress(OSError):
+            self._stream.flush()
+
+
+class TerminalDriver(LinuxDriver):
+    """Posts `TerminalClosed` when the input ends."""
+
+    def start_application_mode(self) -> None:
+        """Take over the terminal."""
+        if not isinstance(self._file, _LossyOutput):
+            self._file = cast("TextIO", _LossyOutput(cast("TextIO", self._file)))  # type: ignore[assignment]
+        super().start_application_mode()  # type: ignore[no-untyped-call]
+
+    def run_input_thread(self) -> None:
+        """Pass on events until the application or the terminal ends."""
+        reader = InputReader()
+        while not self.exit_event.is_set():
+            data = self._read_bytes()
+            if data is None:
+                forget_terminal()
+                self.send_message(TerminalClosed())
+                return
+            for event in reader.read(data):
+                self.process_message(event)
+            if reader.has_old_mouse:  # the terminal has forgotten which reports we asked for
+                self._enable_mouse_support()
+
+    def _read_bytes(self) -> bytes | None:
+        """What arrives within a tenth of a second. None if the input has ended."""
+        try:
+            return (os.read(self.fileno, 4096) or None) if select.select([self.fileno], [], [], 0.1)[0] else b""
+        except BlockingIOError:
+            return b""
+        except OSError:
+            return None
