@@ -34,6 +34,8 @@ from bevel_tui.records.text.shell import kubectl
 
 #: returns when an endpoint's component has started; None: when all components of the cluster have
 Ready = Callable[[Endpoint | None], Awaitable[None]]
+#: gets the result of an attempt that is not final, and the seconds for which the check is repeated
+ReportRetry = Callable[[CheckResult, float], None]
 
 #: checks of objects that the caller has read once, so a retry gives the same result
 _READ_ONCE = frozenset({"lb-address", "port-on-service"})
@@ -71,6 +73,7 @@ async def check_cluster(
     others: Mapping[str, str] | None = None,
     edge: ReadEdge | None = None,
     ready: Ready | None = None,
+    report_retry: ReportRetry | None = None,
 ) -> AsyncIterator[CheckResult]:
     """Run all checks of one cluster in parallel, and yield the results as they arrive.
 
@@ -103,6 +106,7 @@ async def check_cluster(
         retry=retry,
         deadline=asyncio.get_running_loop().time() + retry,
         ready=ready,
+        report_retry=report_retry,
         service=service,
         sockets=sockets or asyncio.Semaphore(SOCKETS),
         foreign=foreign,
@@ -145,6 +149,7 @@ class _ClusterChecks:
     exposure_probes: Mapping[str, Ask] = field(default_factory=dict)
     retry: float = 0.0
     ready: Ready | None = None
+    report_retry: ReportRetry | None = None
     objects: ObjectChecks = field(init=False)
     results: asyncio.Queue[CheckResult | None] = field(default_factory=asyncio.Queue)
     _edges: dict[tuple[str, str], asyncio.Task[CheckOutcome]] = field(default_factory=dict)
@@ -359,11 +364,15 @@ class _ClusterChecks:
                 verdict = await attempt()
                 verdict = replace(verdict, duration=time.perf_counter() - started)
             current_verdict = f"{verdict.code} {_NUMBERS.sub('', verdict.words)}"
-            last_verdict, since = current_verdict, since if current_verdict == last_verdict else loop.time()
+            is_news = current_verdict != last_verdict
+            last_verdict, since = current_verdict, loop.time() if is_news else since
             lasts = (verdict.code or "").endswith(_ANSWERED) and loop.time() - since >= _LASTING
             # Nodes reconnect to their peers within a minute after a gateway's restart.
             enough = (verdict.passed and verdict.code != "ledger-few-peers") or verdict.code == _OUTSIDE
-            if enough or check in _READ_ONCE or lasts or loop.time() + pause > self.deadline:
+            is_last = enough or check in _READ_ONCE or lasts or loop.time() + pause > self.deadline
+            if self.report_retry is not None and is_news and not (is_last and tries == 1):
+                self.report_retry(self._make_result(check, target, verdict), max(0.0, self.deadline - loop.time()))
+            if is_last:
                 break
             await asyncio.sleep(pause)
             pause = min(pause * 1.5, 2.0)
@@ -374,24 +383,24 @@ class _ClusterChecks:
         return verdict
 
     def _report_verdict(self, check: str, target: str, verdict: CheckOutcome) -> None:
-        if verdict.status == "ok" and not verdict.words:  # nothing to compare
-            return
-        self.results.put_nowait(
-            CheckResult(
-                id=check,
-                category=category_of(check),
-                cluster=self.cluster,
-                target=target,
-                status="warning" if self.foreign and verdict.status == "failed" else verdict.status,
-                summary=verdict.words,
-                evidence=verdict.evidence,
-                remedy=verdict.remedy,
-                code=verdict.code,
-                facts=_facts_of(verdict),
-                command=verdict.command,
-                duration=round(verdict.duration, 6),
-                phases={name: round(seconds, 6) for name, seconds in verdict.phases.items()},
-            )
+        if verdict.status != "ok" or verdict.words:  # otherwise there was nothing to compare
+            self.results.put_nowait(self._make_result(check, target, verdict))
+
+    def _make_result(self, check: str, target: str, verdict: CheckOutcome) -> CheckResult:
+        return CheckResult(
+            id=check,
+            category=category_of(check),
+            cluster=self.cluster,
+            target=target,
+            status="warning" if self.foreign and verdict.status == "failed" else verdict.status,
+            summary=verdict.words,
+            evidence=verdict.evidence,
+            remedy=verdict.remedy,
+            code=verdict.code,
+            facts=_facts_of(verdict),
+            command=verdict.command,
+            duration=round(verdict.duration, 6),
+            phases={name: round(seconds, 6) for name, seconds in verdict.phases.items()},
         )
 
     # ------------------------------------------------------------ single attempts

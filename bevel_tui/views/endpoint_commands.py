@@ -33,14 +33,17 @@ def find_loopbacks(
 
 
 def call(endpoint: EndpointSummary, platform: str, loopbacks: Mapping[str, str] | None = None) -> str:
-    """A command that shows whether the endpoint answers. It needs only common tools. `loopbacks` as from `find_loopbacks`."""
+    """A command that shows whether the endpoint answers. It needs only common tools. `loopbacks` as from `find_loopbacks`.
+
+    With a token, it reads the files that `bevel-tui connect` writes.
+    """
     command = _call_without_token(endpoint, platform, (loopbacks or {}).get(endpoint.url))
     if not endpoint.needs_token:
         return command
     # curl reads the header from a pipe, because other users of the machine can see arguments
     files = f"{endpoint.organization}-rpc"
     header = f"sed 's/^/Authorization: Bearer /' {files}.token"
-    return f": in the folder of bevel-tui connect; {header} | {command} -H @- --cacert {files}.pem"
+    return f"{header} | {command} -H @- --cacert {files}.pem"
 
 
 def _call_without_token(endpoint: EndpointSummary, platform: str, loopback: str | None) -> str:

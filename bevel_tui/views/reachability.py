@@ -57,6 +57,7 @@ def endpoints(
             lines += wrap(canvas, (f"  {name.ljust(width)}  ", "dim"), address, inside, hang=4)
             if endpoint.exposed and endpoint is ordered[0]:
                 text = call(endpoint, platform, loopbacks)
+                lines += [(("    With the files of bevel-tui connect:", "dim"),)] if endpoint.needs_token else []
                 has_room = max(map(len, text.split())) + 8 <= canvas.width
                 lines += (
                     command(canvas, text, indent=4)

@@ -17,6 +17,7 @@ from bevel_tui.records.events import (
     AnyEvent,
     BudgetExtended,
     CheckDone,
+    CheckRetried,
     DnsReady,
     DnsWaiting,
     EndpointSummary,
@@ -78,6 +79,7 @@ class RunView:
     #: the number of steps of a cluster with the same label, and the number of steps when it was counted
     _labels: Counter[tuple[str, str]] = field(default_factory=Counter, repr=False)
     _counted: int = 0
+    _retries: dict[tuple[str, ...], CheckRetried] = field(default_factory=dict, repr=False)
 
     @classmethod
     def of(cls, events: Iterable[AnyEvent]) -> RunView:
@@ -117,6 +119,9 @@ class RunView:
                 self._domain(event).ready = event.addresses
             case CheckDone():
                 self._cluster(event.result.cluster).take(event.result)
+                self._retries.pop(_identify_check(event.result), None)
+            case CheckRetried():
+                self._retries[_identify_check(event.result)] = event
             case FindingRaised():
                 self._finding(event)
             case Notice():
@@ -166,6 +171,16 @@ class RunView:
         missing = self.list_missing_domains()
         return [event for event in missing if event.step not in self.steps or self.steps[event.step].state == "running"]
 
+    def list_retries(self) -> list[CheckRetried]:
+        """The newest attempt of each check that has failed and is being repeated."""
+        if not any(step.kind == "check" and step.state == "running" for step in self.steps.values()):
+            return []
+        return [attempt for attempt in self._retries.values() if attempt.result.status == "failed"]
+
+    def list_failing_links(self) -> list[CheckRetried]:
+        """Like `list_retries`, without the ledger's checks. These fail in each deployment until the nodes have met."""
+        return [attempt for attempt in self.list_retries() if attempt.result.category != "ledger"]
+
     def estimate_time_left(self, now: float | None = None) -> float | None:
         """Seconds until the end. None if that depends on a person, or if a step takes far longer than expected."""
         if self.finished is not None or self.held or self.paused or self.interrupted or self.list_awaited_domains():
@@ -174,7 +189,7 @@ class RunView:
         for step in self.steps.values():
             # checks begin early, and wait for the nodes
             is_overdue = step.kind != "check" and step.elapsed(now) > 3 * step.estimate * pace + _PATIENCE
-            if step.state in BAD or (step.state == "running" and (step.findings or is_overdue)):
+            if step.state in BAD or (step.state == "running" and (step.findings or is_overdue or step.kind == "image")):
                 return None
         seconds, _ = self.remaining(now)
         return seconds if seconds >= 1 else None
@@ -348,3 +363,7 @@ class RunView:
     def _keep(kept: list[_T], item: _T) -> None:
         kept.append(item)
         del kept[:-KEPT]
+
+
+def _identify_check(result: CheckResult) -> tuple[str, ...]:
+    return result.cluster, result.id, result.target, result.vantage

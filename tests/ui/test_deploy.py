@@ -83,6 +83,45 @@ def paused() -> list[ev.AnyEvent]:
     return [*until(recording("besu-haproxy"), "release-applied", 6), ev.RunPaused()]
 
 
+BLOCKED = CheckResult(
+    id="cluster-path",
+    category="clusters",
+    cluster="east",
+    vantage="west",
+    target="west -> east",
+    status="failed",
+    code="path-inside",
+    summary="pods in west cannot reach east, but this machine can",
+    remedy="Allow TCP 443 from west.",
+)
+
+
+def retrying() -> list[ev.AnyEvent]:
+    events = until(recording("besu-haproxy"), "check-done", 120)
+    return [*events, ev.CheckRetried(time=events[-1].time, result=BLOCKED, seconds_left=40)]
+
+
+def blocked(result: CheckResult = BLOCKED) -> list[ev.AnyEvent]:
+    *events, end = recording("besu-haproxy")
+    failure = ev.StepFinished(time=end.time, step="west/matrix", kind="check", cluster="west", outcome="failed")
+    return [
+        *events,
+        ev.CheckDone(time=end.time, result=result),
+        failure,
+        ev.RunHeld(time=end.time, steps=(failure.step,)),
+    ]
+
+
+def building() -> list[ev.AnyEvent]:
+    events = until(recording("besu-haproxy"), "run-started")
+    there = {"time": events[-1].time, "step": "east/image of chaincode cars", "cluster": "east"}
+    return [
+        *events,
+        ev.StepStarted(kind="image", **there),
+        ev.StepWaiting(waiting_for=("[2/5] RUN go build",), **there),
+    ]
+
+
 #: what happened until now, by the name of its snapshot
 STATES: dict[str, Callable[[], list[ev.AnyEvent]]] = {
     "connecting": lambda: [ev.Notice(time=T0, text="bevel-tui uses placeholder charts.")],
@@ -92,6 +131,9 @@ STATES: dict[str, Callable[[], list[ev.AnyEvent]]] = {
     "problem": lambda: story("failing"),
     "several": several,
     "held": held,
+    "building": building,
+    "retrying": retrying,
+    "blocked": blocked,
     "failed": lambda: story("failed"),
     "rollback": rolling_back,
     "cancelled": cancelled,
@@ -292,6 +334,29 @@ async def test_records_are_copied_in_every_form(size, snapshot, tmp_path, monkey
         await shown.press("y", "down", "s")
         await shown.redraw()
         assert "203.0.113.10" in next(tmp_path.iterdir()).read_text()
+
+
+async def test_a_copy_has_the_records_of_every_cluster():
+    asked = next(event for event in story("healthy_start") if isinstance(event, ev.DnsWaiting))
+    record = ev.DnsRecord(name="*.west.example.org", type="A", value="198.51.100.4")
+    there = {"time": T0 + 45, "step": "west/dns", "cluster": "west"}
+    other = ev.DnsWaiting(domain="west.example.org", zone="example.org", records=(record,), **there)
+    async with Shown([*story("healthy_start"), ev.StepStarted(kind="dns", **there), other], (80, 24)) as shown:
+        await shown.press("y", "enter")
+        assert all(each.value in shown.app.clipboard for each in (record, *asked.records))
+
+
+async def test_a_retried_link_shows_until_it_passes():
+    async with Shown(retrying(), (80, 24)) as shown:
+        assert BLOCKED.summary in shown.text and "00:40" in shown.text
+        await shown.tell(ev.CheckRetried(result=BLOCKED.model_copy(update={"status": "ok"}), seconds_left=30))
+        assert BLOCKED.summary not in shown.text
+
+
+async def test_a_failed_ledger_alone_is_shown_as_the_cause():
+    line = CheckResult(id="ledger-works", cluster="east", target="n", status="failed", summary="makes no blocks")
+    async with Shown(blocked(line), (80, 24)) as shown:
+        assert line.summary in shown.text
 
 
 async def test_the_mouse_chooses_and_opens():

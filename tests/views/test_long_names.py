@@ -38,17 +38,19 @@ def draw_activity(*events):
 
 
 def test_a_queued_step_names_its_need_in_full():
-    assert draw_activity().endswith("ingress-controller")
+    assert draw_activity().endswith("  its namespace")
 
 
 @pytest.mark.parametrize(
-    ("reason", "shown"),
+    ("reason", "message", "shown"),
     [
-        ("Service haproxy-ingress: no address yet", "  no address yet"),
-        ("the pods of StatefulSet besu-node-validator-1", "  the pods of StatefulSet…"),
+        ("Service haproxy-ingress: no address yet", "no address yet", "  no address yet"),
+        ("the pods of StatefulSet besu-node-validator-1", "", "  the pods of StatefulSet…"),
+        ("the name of a server (ns1.example.org: no such name)", "", "  the name of a server…"),
     ],
 )
-def test_a_long_wait_loses_whole_words(reason, shown):
-    began = ev.StepStarted(time=0, step="gateway", kind="release", cluster="east")
-    waiting = ev.StepWaiting(time=0, step="gateway", cluster="east", waiting_for=(reason,))
-    assert draw_activity(began, waiting).endswith(shown)
+def test_a_long_wait_loses_whole_words(reason, message, shown):
+    there = {"time": 0, "step": "gateway", "cluster": "east"}
+    service = ev.ResourceChanged(kind="Service", name="haproxy-ingress", state="pending", message=message, **there)
+    events = ev.StepStarted(kind="release", **there), service, ev.StepWaiting(waiting_for=(reason,), **there)
+    assert draw_activity(*events).endswith(shown)

@@ -155,6 +155,7 @@ EVENTS = st.one_of(
     ),
     st.builds(ev.DnsReady, step=IDS, cluster=NAMES, domain=TEXTS, addresses=st.just(()), **COMMON),
     st.builds(ev.CheckDone, result=RESULTS, **COMMON),
+    st.builds(ev.CheckRetried, result=RESULTS, seconds_left=TIMES, **COMMON),
     st.builds(ev.FindingRaised, step=st.none() | IDS, finding=FINDINGS, **COMMON),
     st.builds(ev.LogLine, source=TEXTS, text=TEXTS, cluster=st.none() | NAMES, **COMMON),
     st.builds(ev.Notice, text=TEXTS, level=st.sampled_from(["info", "warning"]), **COMMON),

@@ -18,6 +18,7 @@ from bevel_tui.records.events import (
     AnyEvent,
     BudgetExtended,
     CheckDone,
+    CheckRetried,
     DnsReady,
     DnsWaiting,
     FindingRaised,
@@ -77,6 +78,7 @@ class LineRenderer(Renderer):
             DnsWaiting: self._dns_waiting,
             DnsReady: self._dns_ready,
             CheckDone: self._check,
+            CheckRetried: self._retry,
             FindingRaised: self._finding,
             LogLine: self._log,
             Notice: self._notice,
@@ -253,6 +255,14 @@ class LineRenderer(Renderer):
                 self._more(f"detail: {fact}", "dim")
         elif result.id == "protocol" and result.status == "ok":
             self._line(event.time, result.cluster, self._state("ok"), about(result))
+
+    def _retry(self, event: CheckRetried) -> None:
+        result = event.result
+        key = (result.cluster, f"retry {result.id}", result.code)
+        if key not in self._printed_warnings and event in self.view.list_failing_links():
+            self._printed_warnings.add(key)
+            text = f"check {result.id}, for another {duration(event.seconds_left)}: {about(result)}"
+            self._line(event.time, result.cluster, ("retrying", style("warning")), text)
 
     def _requeued(self, event: StepRequeued) -> None:
         """Forget earlier problems of a step that is retried, so that they are printed again."""

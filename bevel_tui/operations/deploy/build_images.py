@@ -12,8 +12,10 @@ import re
 import secrets
 import shutil
 import tempfile
+import time
 from collections import Counter
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 
@@ -28,7 +30,7 @@ from bevel_tui.plan.stated_variables import read_stated_variables
 from bevel_tui.platforms.common.image_build import ImageBuild
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.events import Notice
+from bevel_tui.records.events import Notice, StepFinished, StepOutcome, StepStarted, StepWaiting
 from bevel_tui.records.kubernetes.readiness import judge_readiness
 from bevel_tui.records.objects import get_labels, get_pod_spec
 from bevel_tui.records.preset_problem import printable
@@ -57,7 +59,6 @@ def read_versions(network: Network) -> Network:
 async def build_images(run: Run, running: Running) -> None:
     """Build and push each image that no cluster runs yet. Raises BevelError."""
     sources = platform(run.network.platform.type).sources()
-    environment = environment_without_secrets(run.plan.steps)
     for build in sources.list_builds(run.network) if sources else ():
         clusters = [run.clusters[name] for name in dict(build.deployments)]
         if all(access.simulation is not None for access in clusters):
@@ -66,17 +67,44 @@ async def build_images(run: Run, running: Running) -> None:
             )
             run.emit(Notice(text=text, code=CODE_NOT_RUN))
         elif not await evaluate(partial(_is_running, build), running, run.clusters):
-            # the local registry has no TLS, and a program named docker may be podman
-            local = find_by_context(clusters[0].context)
-            builder = local.engine if local else await choose_builder(build, environment)
-            architecture = await evaluate(partial(_find_architecture, build), running, run.clusters)
-            run.emit(Notice(text=f"Building {build.subject} for {architecture} with {builder}: {build.image}"))
-            await build_and_push(build, builder, architecture, environment, lambda text: run.emit(Notice(text=text)))
-            run.emit(Notice(text=f"Pushed {build.image}"))
-            # stated variables may be secrets, or name services that only the cluster has
-            has_variables = any(read_stated_variables(run.network, access.name, "chaincode") for access in clusters)
-            if build.trial_variables and not has_variables:
-                await try_image(build, builder, environment)
+            with _report_as_step(run, build) as report:
+                await _build_image(run, running, build, report)
+
+
+@contextmanager
+def _report_as_step(run: Run, build: ImageBuild) -> Iterator[Callable[[str], None]]:
+    """Show a build as a step of its first cluster. Yields the function that says what the step waits for."""
+    cluster, began = build.deployments[0][0], time.monotonic()
+    step = f"{cluster}/image of {build.subject}"
+    outcome: StepOutcome = "cancelled"
+    reason = None
+    run.emit(StepStarted(step=step, kind="image", cluster=cluster))
+    try:
+        yield lambda text: run.emit(StepWaiting(step=step, cluster=cluster, waiting_for=(text,)))
+        outcome = "ok"
+    except BevelError as error:
+        outcome, reason = "failed", error.message
+        raise
+    finally:
+        took = time.monotonic() - began
+        run.emit(StepFinished(step=step, kind="image", cluster=cluster, outcome=outcome, duration=took, reason=reason))
+
+
+async def _build_image(run: Run, running: Running, build: ImageBuild, report: Callable[[str], None]) -> None:
+    environment = environment_without_secrets(run.plan.steps)
+    clusters = [run.clusters[name] for name in dict(build.deployments)]
+    # the local registry has no TLS, and a program named docker may be podman
+    local = find_by_context(clusters[0].context)
+    builder = local.engine if local else await choose_builder(build, environment)
+    architecture = await evaluate(partial(_find_architecture, build), running, run.clusters)
+    report(f"{builder} to build it for {architecture}")
+    await build_and_push(build, builder, architecture, environment, report)
+    run.emit(Notice(text=f"Pushed {build.image}"))
+    # stated variables may be secrets, or name services that only the cluster has
+    has_variables = any(read_stated_variables(run.network, access.name, "chaincode") for access in clusters)
+    if build.trial_variables and not has_variables:
+        report("a trial start of the image")
+        await try_image(build, builder, environment)
 
 
 def _is_running(build: ImageBuild, running: Running) -> bool:
@@ -130,7 +158,7 @@ async def build_and_push(
     def report_step(line: str) -> None:
         if (match := _STEP.match(line)) and line not in reported_steps:  # BuildKit repeats steps that run side by side
             reported_steps.add(line)
-            report(f"Building {build.subject}: {printable((match[1] or match[2]).strip(), 100)}")
+            report(printable((match[1] or match[2]).strip(), 100))
 
     with tempfile.TemporaryDirectory(prefix="bevel-tui-build-") as folder:
         await asyncio.to_thread(build.write_context, Path(folder), architecture)
@@ -139,7 +167,7 @@ async def build_and_push(
         code, lines = await _run_builder([builder, "build", *options, folder], environment, on_line=report_step)
     if code:
         raise BevelError(Code.BUILD_FAILED, f"{builder} could not build {build.subject}.", details=tuple(lines))
-    report(f"Pushing {build.image}")
+    report(f"the push of {build.image}")
     is_local = any(build.image.startswith(f"{local.registry}/") for local in list_local_networks())
     options = ["--tls-verify=false"] if is_local and builder != "docker" else []  # docker does so for loopback
     code, lines = await _run_builder([builder, "push", *options, build.image], environment)

@@ -17,6 +17,7 @@ from textual.containers import Container, Vertical
 
 from bevel_tui.api.contracts import has_contracts
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.deployment.run_tree import RunTree
 from bevel_tui.ui.help import with_help
@@ -28,7 +29,7 @@ from bevel_tui.ui.widgets.tabs import TabbedLines, TabChosen
 from bevel_tui.views.deployment import run_panels
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_outline import list_activity
-from bevel_tui.views.deployment.run_problems import list_run_problems
+from bevel_tui.views.deployment.run_problems import list_failed_checks, list_record_texts, list_run_problems
 from bevel_tui.views.deployment.run_progress import draw_progress
 from bevel_tui.views.deployment.run_topics import name_place
 from bevel_tui.views.endpoint_commands import call
@@ -38,6 +39,8 @@ from bevel_tui.views.state_labels import Line, clean, join_words
 from bevel_tui.views.text_width import Canvas
 
 if TYPE_CHECKING:
+    from bevel_tui.records.events import DnsWaiting
+    from bevel_tui.records.problem import Problem
     from bevel_tui.ui.deployment.run_host import RunHost
     from bevel_tui.ui.deployment.session import Deployment, Session
 
@@ -45,11 +48,9 @@ if TYPE_CHECKING:
 REDRAW_EVERY = 0.1
 _TABS = ("step", "events", "logs")
 _NEEDS = (
-    "What the run needs from you, or its result. Press y to copy it.\n\n"
-    "DNS records can be copied in your provider's format, and the run continues when they exist. "
-    "After you fix a problem, press t to retry the failed steps."
+    "What the run needs from you, or its result. "
+    "DNS records can be copied in your provider's format, and the run continues when they exist."
 )
-_MAP = f"Choose a cluster with the arrow keys or the mouse. Enter shows its steps.\n\n{NetworkMap.help_text}"
 _DETAIL = "Details of the selected row: 1 state, 2 events, 3 logs.\n\nJob logs remain available after Kubernetes deletes the pods."
 
 
@@ -85,16 +86,10 @@ class DeployScreen(BaseScreen):
         Binding("ctrl+o", "jump", "Jump", show=False, id="jump", tooltip="Label each panel with a letter"),
         Binding("ctrl+q", "app.quit", "Quit", show=False, id="quit", priority=True),
         Binding("t", "retry", "Retry", id="run.retry", tooltip="Retry the failed steps"),
-        Binding("s", "steps", "Steps", id="run.steps", tooltip="Switch between the drawing and the list of all steps"),
+        Binding("w", "watch", "Dashboard", id="run.watch", tooltip="Watch the deployed network"),
         Binding("c", "cancel", "Cancel", id="run.cancel", tooltip="Stop the run. Keep or remove what it created"),
         Binding("y", "copy", "Copy", id="run.copy", tooltip="Copy DNS records, remedies or the example call"),
-        Binding("p", "pause", "Pause", id="run.pause", tooltip="Pause or resume the run"),
-        Binding("x", "extend", "More time", id="run.extend", tooltip="Extend the time limit for the step or the run"),
-        Binding(
-            "r", "reach", "Reachability", id="run.reach", tooltip="Show which names can be reached, and from where"
-        ),
         Binding("i", "send", "Send", id="run.send", tooltip="Send a transaction, and watch it arrive in each cluster"),
-        Binding("w", "watch", "Dashboard", id="run.watch", tooltip="Watch the deployed network"),
         Binding(
             "b",
             "practise",
@@ -102,6 +97,12 @@ class DeployScreen(BaseScreen):
             id="run.practise",
             tooltip="Break something in the simulated clusters, then repair it in the dashboard",
         ),
+        Binding("s", "steps", "Steps", id="run.steps", tooltip="Switch between the drawing and the list of all steps"),
+        Binding(
+            "r", "reach", "Reachability", id="run.reach", tooltip="Show which names can be reached, and from where"
+        ),
+        Binding("p", "pause", "Pause", id="run.pause", tooltip="Pause or resume the run"),
+        Binding("x", "extend", "More time", id="run.extend", tooltip="Extend the time limit for the step or the run"),
         Binding("escape", "back", "Back", id="back", tooltip="Go back. The run continues"),
         Binding("u", "tab('needs')", "Problems", show=False, id="panel.needs"),
         Binding("1,d", "tab('step')", "State", show=False, id="panel.step"),
@@ -132,15 +133,12 @@ class DeployScreen(BaseScreen):
 
     def body(self) -> ComposeResult:
         yield Lines(id="progress")
-        yield with_help(NetworkMap(), _MAP)
+        yield NetworkMap()
         with Container(id="panels"):
             yield RunTree(id="tree", classes="panel")
             with Vertical(id="side"):
-                yield with_help(Lines(id="needs"), _NEEDS)
-                yield with_help(
-                    Lines(id="activity"),
-                    "The steps that run now, then those that come next. Press s for all steps.",
-                )
+                yield with_help(Lines(id="needs"), f"\n\n{_NEEDS}")
+                yield with_help(Lines(id="activity"), "\n\nThe steps that run now, then those that come next.")
                 yield with_help(TabbedLines(id="detail", classes="panel"), _DETAIL)
 
     def on_mount(self) -> None:
@@ -204,7 +202,9 @@ class DeployScreen(BaseScreen):
         header = self.header
         header.network, header.simulated = self.session.network, bool(view.simulated)
         progress = self.query_one("#progress", Lines)
-        lines = draw_progress(view, current_time, Canvas(max(20, self.app.size.width - 2)), has_badge=True)
+        purges = self.session.deployment is not None and self.session.deployment.options.purge_data
+        canvas = Canvas(max(20, self.app.size.width - 2))
+        lines = draw_progress(view, current_time, canvas, has_badge=True, purges=purges)
         progress.styles.height = len(lines)
         progress.show(lines)
         needed_lines = self._draw_needs()
@@ -222,16 +222,15 @@ class DeployScreen(BaseScreen):
             self._update_hint()
 
     def _update_hint(self) -> None:
-        """While the run works, the hint explains the drawing. Afterwards it names the next key."""
-        offers = {
-            "retry": "After you have fixed the cause, press {} to retry.",
-            "watch": "Press {} to watch the network in the dashboard.",
-        }
-        finished = self.session.view.finished
-        if finished is not None and self.session.view.checks:
-            offers["reach"] = "Press {} to see which host names can be reached, and from where."
+        """The hint names the next key, if the run has one for the user."""
+        view = self.session.view
+        offers = {"retry": "After you have fixed the cause, press {} to retry."}
+        if view.list_awaited_domains():
+            offers["copy"] = "Press {} to copy the records, also in the format of your DNS provider."
+        if view.finished is not None and view.finished.outcome not in ("ok", "unreachable") and self._from_wizard:
+            offers["back"] = "To resume, press {} and deploy again."
         hints = [text.format(key) for action, text in offers.items() if (key := self._name_key(action))]
-        with_help(self.query_one(NetworkMap), "\n\n".join((*hints[:1], _MAP)))
+        with_help(self.query_one(NetworkMap), f"{''.join(hints[:1])}\n\n{NetworkMap.help_text}")
         self._show_hint(self.focused)
 
     def _draw_needs(self) -> int:
@@ -239,12 +238,9 @@ class DeployScreen(BaseScreen):
         view, needs = self.session.view, self.query_one("#needs", Lines)
         width = needs.room if needs.size.width else self.app.size.width - 2  # the box has no width before it is shown
         canvas = Canvas(width, 0 if self._shows_steps else self.app.size.height - 12)  # 0: without evidence
-        repair_keys = self._draw_keys({"retry": "Retry", "tab('logs')": "Logs", "copy": "Copy"})
-        problems = run_panels.draw_needs(
-            view, canvas, keys=repair_keys, dns_keys=self._draw_keys({"copy": "Copy the records"})
-        )
-        result = run_panels.draw_result(view, canvas, example=self._write_example_call(), keys=self._draw_next_keys())
-        is_deployed = view.finished is not None and view.finished.outcome in ("ok", "unreachable")
+        problems = run_panels.draw_needs(view, canvas)
+        result = run_panels.draw_result(view, canvas, example=self._write_example_call())
+        is_deployed = view.finished is not None and view.finished.outcome == "ok"
         lines = [*result, *problems] if is_deployed else [*problems, *result]
         self.set_class(bool(lines), "-needed")
         self.set_class(bool(lines) and (self._tab == "needs" or not self._chose_tab), "-needs-first")
@@ -261,20 +257,6 @@ class DeployScreen(BaseScreen):
         bindings = [active.binding for active in self.active_bindings.values() if active.binding.action == action]
         return self.app.get_key_display(bindings[-1]) if bindings else ""
 
-    def _draw_keys(self, offers: dict[str, str]) -> Line:
-        """The keys of those actions that are available, each with its words."""
-        keys = [(key, words) for action, words in offers.items() if (key := self._name_key(action))]
-        return tuple(span for key, words in keys for span in (("  ", ""), (key, "cyan"), (f" {words}", "")))[1:]
-
-    def _draw_next_keys(self) -> Line:
-        """After a deployment: the keys that lead on."""
-        view = self.session.view
-        if view.finished is None or view.command != "deploy":
-            return ()
-        offers = {"reach": "Reachability"} if view.checks else {}
-        offers |= {"send": "Send a transaction", "watch": "Dashboard", "practise": "Break something"}
-        return self._draw_keys(offers | ({"back": "Edit"} if self._from_wizard else {}))
-
     def _write_example_call(self) -> str:
         """A call of the first endpoint that this machine can reach; empty if there is none."""
         view, loopbacks = self.session.view, self.session.loopbacks
@@ -282,6 +264,12 @@ class DeployScreen(BaseScreen):
         endpoint = min(reachable, key=lambda each: not each.is_main, default=None)
         if view.finished is None or view.finished.exit_code != 0:
             return ""
+        if endpoint is not None and endpoint.needs_token:  # a call needs the files that this command writes
+            deployed = self.session.deployed
+            kubeconfig = (
+                f" --kubeconfig {quoted(deployed[1].kubeconfig)}" if deployed and deployed[1].kubeconfig else ""
+            )
+            return f"bevel-tui connect {view.network}{kubeconfig}"
         return call(endpoint, view.platform, loopbacks) if endpoint is not None else ""
 
     def _draw_network(self, used_lines: int) -> None:
@@ -395,7 +383,7 @@ class DeployScreen(BaseScreen):
             deployed = self.session.deployed if self.is_mounted else None
             return deployed is not None and has_contracts(deployed[0])
         if action == "reach":
-            return view is None or view.command != "destroy"
+            return view is None or (view.command != "destroy" and bool(view.steps))
         if action == "copy":
             return view is not None and self._may_copy()
         return super().check_action(action, parameters)
@@ -461,27 +449,25 @@ class DeployScreen(BaseScreen):
 
     # ------------------------------------------------------------ copying
 
-    def _may_copy(self) -> bool:
+    def _list_problems(self) -> list[Problem]:
         view = self.session.view
-        return bool(list_run_problems(view) or view.list_awaited_domains() or self._write_example_call())
+        return [*list_run_problems(view), *(problem for _, problem in list_failed_checks(view))]
+
+    def _may_copy(self) -> bool:
+        return bool(self._list_problems() or self._list_missing_domains() or self._write_example_call())
+
+    def _list_missing_domains(self) -> list[DnsWaiting]:
+        view = self.session.view
+        return view.list_awaited_domains() if view.finished is None else view.list_missing_domains()
 
     def _copyable_texts(self) -> list[tuple[str, str, str]]:
         """The texts that can be copied now, as (title, help, text)."""
-        from bevel_tui import api
-
-        texts = []
-        for event in self.session.view.list_awaited_domains():
-            for form in api.dns_forms():
-                try:
-                    text = api.dns_recipe(event, form)
-                except ValueError:  # this format cannot express these records
-                    continue
-                texts.append((f"{event.domain}: {form}", f"{len(event.records)} records", text))
-        if problems := list_run_problems(self.session.view):
-            texts.append(("Problems and remedies", "", "\n\n".join(format_problem(p, evidence=True) for p in problems)))
+        texts = list_record_texts(self._list_missing_domains())
         if example := self._write_example_call():
-            texts.append(("Example call", "", example))
-        return texts
+            texts.append(("Example call", example))
+        if problems := self._list_problems():
+            texts.append(("Problems and remedies", "\n\n".join(format_problem(p, evidence=True) for p in problems)))
+        return [(title, "", text) for title, text in texts]
 
     def action_copy(self) -> None:
         """Copy. If there are several texts, ask which one."""

@@ -190,7 +190,7 @@ class Session:
         if self.deployment is None:
             raise ValueError("the run has not reported what it deployed")
         network, options = self._used[-1] if self._used else (self.deployment.network, self.deployment.options)
-        options = dataclasses.replace(options, vantage="both")
+        options = dataclasses.replace(options, vantage="both", shown=None)
         repetition = dataclasses.replace(
             self.deployment,
             network=network,

@@ -93,11 +93,11 @@ def _describe_topic(
     if view.command == "destroy":
         return Phase(title, state, "removed" if state == "ok" else f"{done} of {len(steps)} removed", nodes)
     if title == CHECKS:
-        return _describe_checks(cluster, steps, state)
+        return _describe_checks(view, cluster.name, steps, state)
     if title == GATEWAY:
         is_waiting = any(step.kind == "address" and step.state == "running" for step in steps)
-        note = "waits for an address" if is_waiting else "installing" if state == "running" else ""
-        return Phase(title, state, ", ".join(filter(None, (" ".join(cluster.addresses), note))))
+        note = "waits for an address" if is_waiting else "installing"
+        return Phase(title, state, " ".join(cluster.addresses) or (note if state in ("running", "warning") else ""))
     if title == DNS:
         if state == "running" and any(domain.waiting and domain.ready is None for domain in cluster.domains.values()):
             return Phase(title, "warning", "needs records")
@@ -110,15 +110,20 @@ def _describe_topic(
     return Phase(title, state, note)
 
 
-def _describe_checks(cluster: ClusterProgress, steps: Sequence[StepView], state: str) -> Phase:
-    """Exposures and the Ledger line are no checks of the way to a cluster. They have their own lines."""
-    results = [
-        check for check in cluster.checks.values() if check.category != "exposure" and check.id != "ledger-works"
-    ]
-    failed = sum(check.status == "failed" for check in results)
-    passed = sum(check.status in ("ok", "warning") for check in results)
-    if failed:
+def _describe_checks(view: RunView, cluster: str, steps: Sequence[StepView], state: str) -> Phase:
+    """A check from a pod counts for the pod's cluster, as its step does. The Ledger line has a place of its own."""
+
+    def is_own(check: CheckResult) -> bool:
+        return (check.cluster if check.vantage == HERE else check.vantage) == cluster and check.id != "ledger-works"
+
+    results = list(filter(is_own, view.checks))
+    passed = sum(check.status in ("ok", "warning") and check.category != "exposure" for check in results)
+    if retried := sum(is_own(attempt.result) for attempt in view.list_failing_links()):
+        return Phase(CHECKS, "warning", f"retrying {retried}")
+    if failed := sum(check.status == "failed" for check in results):
         return Phase(CHECKS, "failed", f"{failed} failed, {passed} passed")
+    if state == "failed":
+        return Phase(CHECKS, state, "failed")
     if not passed and state == "running":  # the step begins by waiting for the nodes
         return Phase(CHECKS, PLANNED)
     is_pending = any(not step.ended for step in steps)

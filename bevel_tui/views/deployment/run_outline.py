@@ -140,18 +140,18 @@ def list_activity(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     if not steps:
         return []
     inner = Canvas(canvas.width - 4, unicode=canvas.unicode)
-    names = {step.id: name_place(step).removesuffix(f" in {step.cluster}") for step in steps}
+    names = {step.id: name_place(step) if step.organization else name_step(step) for step in steps}
     cluster_width = min(16, max(7, *(len(step.cluster) for step in steps)))
     name_width = max(12, min(canvas.width * 3 // 8, max(map(len, names.values()))))
     lines = [inner.fit((f"  {'Cluster':<{cluster_width}}  {'Step':<{name_width}}  {'Time':>5}  Waiting for", "dim"))]
     for step in steps:
         state = "warning" if step.state == "running" and step.findings else step.state.replace("skipped", "planned")
         # the cause of a problem appears once, above this table
-        detail = {"running": _describe_wait(step), "warning": "has a problem"}.get(state, name_state(step))
+        detail = {"running": _describe_wait(view, step), "warning": "has a problem"}.get(state, name_state(step))
         if state == "planned":
             needs = (view.steps[name] for name in step.needs if name in view.steps)
             detail = next((_name_need(need, step) for need in needs if need.state not in DONE), "its turn")
-        detail = _shorten(detail, inner.width - cluster_width - name_width - 13, canvas)
+        detail = _shorten(detail, step, inner.width - cluster_width - name_width - 13, canvas)
         place = f"{inner.column(step.cluster, cluster_width)}  {inner.column(names[step.id], name_width)}"
         lines.append(
             inner.fit(
@@ -165,25 +165,40 @@ def list_activity(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     return draw_frame(lines, canvas, [("Now and next", "bold")], note=f"{hidden} more" if hidden > 0 else "")
 
 
-def _describe_wait(step: StepView) -> str:
-    if not step.waiting_for:
-        return ""
+def _describe_wait(view: RunView, step: StepView) -> str:
     if step.kind == "check":
+        return _describe_check(view, step)
+    for event in view.list_awaited_domains() if step.kind == "dns" else ():
+        if event.step == step.id:
+            return f"the records for {event.domain}"
+    first, *others = step.waiting_for or ("",)
+    return first + (f" and {len(others)} more" if others else "")
+
+
+def _describe_check(view: RunView, step: StepView) -> str:
+    needs = [view.steps[name] for name in step.needs if name in view.steps]
+    if not all(need.ended for need in needs):
         return "the nodes to start"
-    first, *others = step.waiting_for
-    return first.removesuffix(": running") + (f" and {len(others)} more" if others else "")
+    for attempt in view.list_retries():
+        if step.cluster in (attempt.result.cluster, attempt.result.vantage):
+            return "another attempt" if attempt.result.category != "ledger" else "the nodes to agree"
+    is_current = all((need.finished or 0.0) < (step.waiting_since or 0.0) for need in needs)
+    return step.waiting_for[0] if step.waiting_for and is_current else "the answers"
 
 
 def _name_need(need: StepView, step: StepView) -> str:
     """The step that another one waits for. The row already names their common cluster or organization."""
+    if need.kind == "namespace":
+        return "its namespace"
     is_same_place = (need.cluster, need.organization) == (step.cluster, step.organization)
     return name_step(need) if is_same_place and need.kind != "cluster" else name_place(need)
 
 
-def _shorten(text: str, width: int, canvas: Canvas) -> str:
-    """Fit ``object: reason`` into a column. The object goes first, then the last words, so that no name is cut."""
-    if len(text) > width:
-        text = text.partition(": ")[2] or text.removeprefix("namespace ")
+def _shorten(text: str, step: StepView, width: int, canvas: Canvas) -> str:
+    """Fit a wait into a column. An object's own reason says more than the beginning of its name."""
+    if len(text) > width and step.state == "running":
+        reasons = (each.message for each in step.resources.values() if each.state in ("pending", "progressing"))
+        text = next(filter(None, reasons), text)
     if len(text) <= width:
         return text
     whole_words = text[:width].rpartition(" ")[0]
@@ -225,7 +240,7 @@ def _step_detail(step: StepView) -> Span:
         return (step.reason or "", "dim")
     if step.findings:
         return ("has a problem", style("warning"))
-    return (f"waiting for {wait}" if (wait := _describe_wait(step)) else "", "")
+    return (f"waiting for {step.waiting_for[0]}" if step.waiting_for and step.kind != "check" else "", "")
 
 
 def _measure_name(indent: int, canvas: Canvas) -> int:

@@ -11,9 +11,14 @@ from datetime import tzinfo
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.views.checks import choose_ledger_state, ledger
-from bevel_tui.views.deployment.run_problems import draw_records, list_run_problems, list_step_problems
+from bevel_tui.views.deployment.run_problems import (
+    draw_records,
+    list_failed_checks,
+    list_run_problems,
+    list_step_problems,
+)
 from bevel_tui.views.host_rows import list_rows_by_origin
-from bevel_tui.views.host_table import list_check_problems, state_answer
+from bevel_tui.views.host_table import state_answer
 from bevel_tui.views.problems import draw_problem, draw_problem_frame, from_finding
 from bevel_tui.views.run_parts import BAD, ClusterProgress, StepView, refused
 from bevel_tui.views.state import RunView
@@ -22,25 +27,18 @@ from bevel_tui.views.text_width import Canvas, command, draw_frame, wrap
 from bevel_tui.views.time_formats import clock, duration, time_of_day
 
 
-def draw_needs(view: RunView, canvas: Canvas, *, keys: Line = (), dns_keys: Line = ()) -> list[Line]:
-    """A frame for each problem and for the DNS records to create. Empty if the user has nothing to do.
-
-    `keys` and `dns_keys` stand in the lower edge of these frames.
-    """
-    problems = list_run_problems(view)
-    # the result has the Ledger line, which only sums up the other checks
-    checks = [check for check in view.checks if check.id != "ledger-works"] if view.finished is not None else []
-    failed_checks = list_check_problems(checks)[:3]
-    evidence = len(problems) + len(failed_checks) == 1 and canvas.height > 14
-    lines = [line for each in problems for line in draw_problem_frame(each, canvas, evidence=evidence, keys=keys)]
-    for check_problem in failed_checks:
-        title = "A check has failed" if check_problem.severity == "error" else "A check warns"
-        lines += draw_problem_frame(check_problem, canvas, evidence=evidence, title=title)
+def draw_needs(view: RunView, canvas: Canvas) -> list[Line]:
+    """A frame for each problem and for the DNS records to create. Empty if the user has nothing to do."""
+    titled = [*(("", problem) for problem in list_run_problems(view)), *list_failed_checks(view)[:3]]
+    evidence = len(titled) == 1 and canvas.height > 14
+    lines = [
+        line for title, each in titled for line in draw_problem_frame(each, canvas, evidence=evidence, title=title)
+    ]
     domains = view.list_awaited_domains() if view.finished is None else view.list_missing_domains()
-    return [*lines, *draw_records(view, domains, canvas, keys=dns_keys)]
+    return [*lines, *draw_records(view, domains, canvas)]
 
 
-def draw_result(view: RunView, canvas: Canvas, *, example: str = "", keys: Line = ()) -> list[Line]:
+def draw_result(view: RunView, canvas: Canvas, *, example: str = "") -> list[Line]:
     """What a run that has ended leaves behind: what was verified, and how to connect. `example` is a call to paste."""
     finished = view.finished
     if finished is None:
@@ -49,23 +47,17 @@ def draw_result(view: RunView, canvas: Canvas, *, example: str = "", keys: Line 
     if view.rolling_back:
         lines += wrap(canvas, "bevel-tui removed everything that this run had created, and changed nothing else.")
     elif finished.outcome == "interrupted" and not refused(finished):
-        lines += wrap(canvas, "Everything in the clusters is kept. The next run continues where this one stopped.")
+        lines += wrap(canvas, "Everything in the clusters is kept. The next run resumes from this point.")
     if view.command == "destroy":
         lines += [line for notice in view.notices if notice.step is None for line in wrap(canvas, notice.text)]
     inner = Canvas(canvas.width - 4, canvas.height)
     addresses = _list_addresses(view, inner, example) if finished.exit_code == 0 else []
     if verified := _list_verified(view, inner):
         note = "simulated: no containers were started" if view.simulated else ""
-        lines += draw_frame(
-            verified,
-            canvas,
-            [("Checks" if finished.exit_code else "Verified", "bold")],
-            note=note,
-            foot=() if addresses else keys,
-        )
+        lines += draw_frame(verified, canvas, [("Checks" if finished.exit_code else "Verified", "bold")], note=note)
     if addresses:
-        lines += draw_frame(addresses, canvas, [("Connect", "bold")], foot=keys)
-    return lines if verified or addresses or not keys else [*lines, keys]
+        lines += draw_frame(addresses, canvas, [("Connect", "bold")])
+    return lines
 
 
 def _list_verified(view: RunView, canvas: Canvas) -> list[Line]:

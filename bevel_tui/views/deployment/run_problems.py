@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import replace
 
 from bevel_tui.records.events import DnsWaiting
 from bevel_tui.records.problem import Problem
+from bevel_tui.views.checks import ledger
 from bevel_tui.views.deployment.run_topics import name_place
-from bevel_tui.views.problems import from_finding, from_run, merge_equal
-from bevel_tui.views.run_parts import BAD, StepView
+from bevel_tui.views.host_table import list_check_problems
+from bevel_tui.views.problems import from_check, from_finding, from_run, merge_equal
+from bevel_tui.views.run_parts import BAD, StepView, refused
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line, glyph, plural, style
 from bevel_tui.views.text_width import Canvas, draw_frame, wrap
@@ -29,27 +33,55 @@ def list_step_problems(step: StepView) -> list[Problem]:
 
 
 def list_run_problems(view: RunView) -> list[Problem]:
-    """The open problems of a run, errors first. Failed checks are not among them: the reachability table has those."""
+    """The open problems of a run, errors first. Failed checks are not among them: see `list_failed_checks`."""
     finished = view.finished
     if finished is not None and finished.exit_code == 0:
         return []
-    has_failed_checks = any(check.status == "failed" for check in view.checks)
     problems = [from_finding(finding) for step, finding in view.open_findings if step is None]
-    for step in view.steps.values():
+    has_failed_checks = any(check.status == "failed" for check in view.checks)
+    # the error of a refusal has the details, such as the output of a build
+    for step in view.steps.values() if finished is None or not refused(finished) else ():
         is_explained = step.kind == "check" and has_failed_checks and not step.findings
         if (step.state == "running" or step.state in BAD) and not is_explained:
             problems += list_step_problems(step)
-    if (
-        finished is not None
-        and finished.error
-        and not problems
-        and finished.outcome not in ("interrupted", "unreachable")
-    ):
-        problems.append(from_run(finished))
+    if finished is not None and finished.error and finished.outcome not in ("interrupted", "unreachable"):
+        problems = problems or [from_run(finished)]
     return sorted(merge_equal(problems), key=lambda problem: problem.severity != "error")
 
 
-def draw_records(view: RunView, domains: Sequence[DnsWaiting], canvas: Canvas, *, keys: Line = ()) -> list[Line]:
+def list_failed_checks(view: RunView) -> list[tuple[str, Problem]]:
+    """A title and a problem for each cause of failed checks, also while they are repeated. Warnings wait for the end."""
+    retried = list_check_problems(attempt.result for attempt in view.list_failing_links())
+    if retried:
+        return [("A check fails, and is repeated", replace(problem, severity="warning")) for problem in retried]
+    checks = [check for check in view.checks if view.finished is not None or check.status == "failed"]
+    problems = list_check_problems(check for check in checks if check.id != "ledger-works")
+    line = ledger(checks)
+    if line is not None and line.status == "failed" and all(each.severity != "error" for each in problems):
+        problems.insert(0, replace(from_check(line), cause=f"Ledger {line.summary}", places=()))
+    return [("A check has failed" if each.severity == "error" else "A check warns", each) for each in problems]
+
+
+def list_record_texts(domains: Sequence[DnsWaiting]) -> list[tuple[str, str]]:
+    """The records of all these domains in each format, as (title, text). A format for one zone has a text for each."""
+    from bevel_tui.reachability.dns import record_formats
+
+    changes = [change for domain in domains for change in record_formats.get_changes(domain)]
+    zones = {change.zone: [each for each in changes if each.zone == change.zone] for change in changes}
+    texts = []
+    for form in record_formats.FORMS if changes else ():
+        title = f"DNS records: {form}"
+        with suppress(ValueError):  # this format cannot express these records
+            if form == "external-dns":
+                texts.append((title, "\n".join(record_formats.render_domain(domain, form) for domain in domains)))
+            elif form in record_formats.SINGLE_ZONE_FORMS and len(zones) > 1:
+                texts += [(f"{title}, {zone}", record_formats.render_changes(own, form)) for zone, own in zones.items()]
+            else:
+                texts.append((title, record_formats.render_changes(changes, form)))
+    return texts
+
+
+def draw_records(view: RunView, domains: Sequence[DnsWaiting], canvas: Canvas) -> list[Line]:
     """The records that a run waits for, in one frame for each party that creates them, and the answers so far."""
     by_actor: dict[str, list[DnsWaiting]] = {}
     for event in domains:
@@ -65,11 +97,13 @@ def draw_records(view: RunView, domains: Sequence[DnsWaiting], canvas: Canvas, *
             lines += wrap(inner, (name, "bold"), (rest, "dim"), (record.value, "bold"), hang=4)
         for server, answer in dict.fromkeys(pair for event in events for pair in event.servers.items()):
             lines += wrap(inner, (f"Name server {server} answers: {answer}", "dim"))
-        if view.finished is None:
-            lines += wrap(inner, "The deployment resumes by itself when the records exist.")
+        for step in (view.steps[event.step] for event in events if event.step in view.steps):
+            lines += [line for obstacle in step.waiting_for[1:] for line in wrap(inner, (obstacle, style("warning")))]
         state = "running" if actor in _CREATORS else "warning"
         title = f"{glyph(state, unicode=canvas.unicode)} {_CREATORS.get(actor, 'Create')} {plural(len(records), 'DNS record')}"
+        if view.finished is not None:
+            state, title = "warning", f"! Still missing: {plural(len(records), 'DNS record')}"
         budget = min((s.budget for e in events if (s := view.steps.get(e.step)) and s.budget), default=0)
         note = f"time limit: {duration(budget)}" if budget and view.finished is None else ""
-        frames += draw_frame(lines, canvas, [(title, style(state))], edge=style(state), note=note, foot=keys)
+        frames += draw_frame(lines, canvas, [(title, style(state))], edge=style(state), note=note)
     return frames

@@ -8,37 +8,51 @@ from rich.cells import cell_len
 
 from bevel_tui.records.effects import OTHERS_STAY
 from bevel_tui.records.events import RunFinished
-from bevel_tui.views.deployment.run_topics import CHECKS, CLUSTER, DNS, GATEWAY, SETUP, assign_topics, order_titles
+from bevel_tui.views.deployment.run_topics import (
+    CHECKS,
+    CLUSTER,
+    DNS,
+    GATEWAY,
+    IMAGES,
+    SETUP,
+    assign_topics,
+    order_titles,
+)
 from bevel_tui.views.run_parts import BAD, DONE, StepView, refused
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Line, Span, join_words, plural, style, word
-from bevel_tui.views.text_width import Canvas, draw_headline, measure
+from bevel_tui.views.state_labels import Line, Span, glyph, join_words, plural, style, word
+from bevel_tui.views.text_width import Canvas, draw_headline, measure, wrap
 from bevel_tui.views.time_formats import clock, duration
 
 _DONE = {"deploy": "deployed", "destroy": "removed", "check": "checked"}
 _NOUNS = {"deploy": "Deployment", "destroy": "Removal", "check": "Check"}
+_REASONS = {"failed": "the run failed", "timed-out": "the time limit was reached", "interrupted": "interrupted"}
 _IN_A_SENTENCE = {GATEWAY: "gateways", DNS: "DNS", SETUP: "the setup", "CAs": "CAs", "Genesis": "the genesis"}
 
 
-def state_run(view: RunView) -> tuple[str, str]:
-    """The state of the run, and a sentence about it. The view names the network elsewhere."""
+def _state_run(view: RunView) -> tuple[str, str, str]:
+    """The state of a run, a sentence about it, and the word of its badge. Without a word, the network's state is the badge."""
     noun = _NOUNS.get(view.command, "Run")
     if view.finished is not None:
-        return state_result(view, view.finished, names_network=False)
+        return *state_result(view, view.finished, names_network=False), ""
     if view.rolling_back:
-        return "cancelled", "Rolling back what this run has created"
+        return "cancelled", "Rolling back what this run has created", "Stopping"
     if view.interrupted:
-        return "cancelled", "Stopping after the running steps" if view.interrupted == 1 else "Stopping now"
+        return "cancelled", "The running steps finish first" if view.interrupted == 1 else "Stopping now", "Stopping"
     if view.held:
-        return "failed", f"{noun} stopped: fix the cause, then retry"
+        return "failed", f"{noun} stopped: fix the cause below, then retry", "Action needed"
     if view.paused:
-        return "waiting", f"{noun} paused: no new step starts"
-    if view.list_awaited_domains():
-        domains = view.list_awaited_domains()
-        if any(event.mode == "manual" and event.cluster not in view.simulated for event in domains):
-            return "warning", f"{noun} is waiting for DNS records: create them"
-        return "running", f"{noun} is waiting for DNS records"
-    return "running", _describe_work(view)
+        return "waiting", f"{noun} paused: no new step starts", "Paused"
+    if view.list_failing_links():
+        return "warning", "A check fails. The deployment goes on if it passes", "Retrying"
+    if any(step.state in BAD for step in view.steps.values()):
+        return "failed", "A step has failed. The other steps go on", "Action needed"
+    if domains := view.list_awaited_domains():
+        is_manual = any(event.mode == "manual" and event.cluster not in view.simulated for event in domains)
+        if is_manual:
+            return "warning", "Create the DNS records. The deployment then goes on", ""
+        return "running", f"{noun} is waiting for DNS records", ""
+    return "running", _describe_work(view), ""
 
 
 def _describe_work(view: RunView) -> str:
@@ -48,6 +62,10 @@ def _describe_work(view: RunView) -> str:
         return "Starting the clusters on this machine"
     if view.started is None:
         return "Connecting to the clusters"
+    if IMAGES in running:
+        return "Building the image of your code"
+    if all(step.started is None for step in view.steps.values()):
+        return "Reading the clusters and the charts"
     if running == {CHECKS} or view.command == "check":
         return "Checking whether the network can be reached"
     titles = [title for title in order_titles(view, topics) if title in running and title != CHECKS]
@@ -79,11 +97,16 @@ def state_result(view: RunView, finished: RunFinished, *, names_network: bool = 
     if finished.outcome == "unreachable":
         failed = sum(check.status == "failed" and check.id != "ledger-works" for check in view.checks)
         return state, f"{subject} is {done}, but {plural(max(1, failed), 'check')} failed."
-    reasons = {"failed": "the run failed", "timed-out": "the time limit was reached", "interrupted": "interrupted"}
-    if finished.outcome not in reasons:
+    if finished.outcome not in _REASONS:
         return state, f"{subject} is not {done}."
-    result = "was not fully updated, but it is still deployed" if finished.was_deployed else f"is not {done}"
-    return state, f"{subject} {result}: {reasons[finished.outcome]} after {took}."
+    result = (
+        f"is not fully {done}"
+        if any(step.existed and step.is_node for step in view.steps.values())
+        else f"is not {done}"
+    )
+    if finished.was_deployed:
+        result = "was not fully updated, but it is still deployed"
+    return state, f"{subject} {result}: {_REASONS[finished.outcome]} after {took}."
 
 
 def name_state(step: StepView) -> str:
@@ -106,14 +129,20 @@ def count_steps(steps: Iterable[StepView], *, has_ended: bool = False) -> list[S
     return spans
 
 
-def draw_progress(view: RunView, now: float, canvas: Canvas, *, has_badge: bool = False) -> list[Line]:
-    """The sentence about the run. Below it are a bar, the counts and the time, unless the run has succeeded."""
-    state, sentence = state_run(view)
-    lines = draw_headline(canvas, state, sentence, badge=_name_badge(view, state) if has_badge else "")
+def draw_progress(
+    view: RunView, now: float, canvas: Canvas, *, has_badge: bool = False, purges: bool = False
+) -> list[Line]:
+    """The sentence about the run. Below it are a bar, the counts and the time, unless the run has succeeded.
+
+    `purges`: a removal deletes the data, too.
+    """
+    lines = _draw_with_badge(view, canvas, purges=purges) if has_badge else draw_headline(canvas, *_state_run(view)[:2])
     if view.finished is not None and (view.finished.exit_code == 0 or not view.steps):
         return lines
     seconds_left = view.estimate_time_left(now)
     time = f"{clock(view.elapsed(now))} elapsed" + (f", about {clock(seconds_left)} left" if seconds_left else "")
+    if retries := view.list_failing_links():
+        time = f"retrying for {clock(max(0.0, *(each.time + each.seconds_left - now for each in retries)))} more"
     if view.started is None:  # the plan is not known yet, so a bar would say nothing
         note = "  Then the gateways, the nodes and the checks follow." if view.steps else ""
         return [*lines, canvas.fit((note.ljust(canvas.width - len(time)) + time, "dim"))]
@@ -128,10 +157,17 @@ def draw_progress(view: RunView, now: float, canvas: Canvas, *, has_badge: bool 
     return [*lines, canvas.fit(*left, " " * max(2, canvas.width - used - len(time)), (time, "dim"))]
 
 
-def _name_badge(view: RunView, state: str) -> str:
-    if view.finished is None and state in ("failed", "warning"):
-        return "Action needed"
-    return {"ok": "Done", "warning": "Partly done", "waiting": "Paused"}.get(state, word(state))
+def _draw_with_badge(view: RunView, canvas: Canvas, *, purges: bool) -> list[Line]:
+    from bevel_tui.views.network_state import RESUME, judge_run  # only screens have a badge, and this loads slowly
+
+    state, sentence, own_word = _state_run(view)
+    text = own_word or {"warning": "Partly done"}.get(state, word(state))
+    badge = f" {glyph(state)} {text.upper()} ", f"reverse {style(state)}"
+    if not own_word and (network := judge_run(view, purges=purges)) is not None:
+        badge = network.draw_badge()
+        if view.finished is not None and view.finished.outcome in _REASONS and network.action == RESUME:
+            sentence = f"{network.sentence}: {_REASONS[view.finished.outcome]}"
+    return wrap(canvas, badge, (f"  {sentence}", "bold"), hang=len(badge[0]) + 2)
 
 
 def _draw_bar(view: RunView, cells: int, canvas: Canvas) -> list[Span]:

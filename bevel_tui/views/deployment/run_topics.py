@@ -15,10 +15,10 @@ from bevel_tui.views.drawing import name_role
 from bevel_tui.views.run_parts import StepView
 from bevel_tui.views.state import RunView
 
-CLUSTER, GATEWAY, DNS, SETUP, CHECKS = "Cluster", "Gateway", "DNS", "Setup", "Checks"
-_BY_KIND = {"cluster": CLUSTER, "address": GATEWAY, "dns": DNS, "check": CHECKS}
+CLUSTER, IMAGES, GATEWAY, DNS, SETUP, CHECKS = "Cluster", "Images", "Gateway", "DNS", "Setup", "Checks"
+_BY_KIND = {"cluster": CLUSTER, "image": IMAGES, "address": GATEWAY, "dns": DNS, "check": CHECKS}
 _BY_CHART_WORD = {"chaincode": "Chaincode", "channel": "Channels", "genesis": "Genesis", "keys": "Keys", "key": "Keys"}
-_FIRST = (CLUSTER, GATEWAY, DNS)
+_FIRST = (CLUSTER, IMAGES, GATEWAY, DNS)
 
 
 class RunTopic(NamedTuple):
@@ -66,7 +66,7 @@ def _find_title(step: StepView, *, has_gateway: bool) -> str:
 def order_titles(view: RunView, topics: Mapping[str, RunTopic]) -> tuple[str, ...]:
     """The titles in the order in which the plan begins them."""
     titles = dict.fromkeys(topics[name].title for name in view.steps if topics[name].is_counted)
-    return tuple(sorted(titles, key=lambda title: _FIRST.index(title) if title in _FIRST else 3 + (title == CHECKS)))
+    return tuple(sorted(titles, key=lambda title: _FIRST.index(title) if title in _FIRST else 4 + (title == CHECKS)))
 
 
 def name_step(step: StepView) -> str:
@@ -87,7 +87,9 @@ def name_place(step: StepView) -> str:
     """A step with its owner, such as ``peer0 of carrier`` or ``haproxy in east``."""
     if step.kind == "cluster":
         return f"kind cluster in {step.cluster}"
-    if step.kind == "handoff" or (step.organization is not None and step.organization in step.label.split("-")):
+    if step.kind in ("handoff", "image") or (
+        step.organization is not None and step.organization in step.label.split("-")
+    ):
         return name_step(step)
     if step.organization is None:
         return f"{name_step(step)} in {step.cluster}"

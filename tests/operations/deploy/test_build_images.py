@@ -206,7 +206,7 @@ async def test_each_step_is_reported_while_the_builder_runs(tmp_path: Path, envi
     reports = []
 
     def report(text: str) -> None:
-        reports.append(text.partition(": ")[2])
+        reports.append(text)
         (tmp_path / "seen").touch()
 
     await build_images.build_and_push(find_build(write_preset(tmp_path, GO)), "docker", "amd64", environment, report)

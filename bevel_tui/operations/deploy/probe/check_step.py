@@ -28,7 +28,7 @@ from bevel_tui.plan.graph import Plan
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.checks import Ready
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.events import CheckDone, StepWaiting
+from bevel_tui.records.events import CheckDone, CheckRetried, StepWaiting
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import CheckStep, Endpoint, ReleaseStep
 
@@ -70,6 +70,7 @@ async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunConte
 
     `answered` is called when no check has failed, perhaps before the last releases have ended. Raises ApiError.
     """
+    ctx.tools.reach.report_retry = lambda result, seconds: ctx.emit(CheckRetried(result=result, seconds_left=seconds))
     needs = ctx.progress.needs.get(step.id, ())
     releases = [each for each in ctx.plan.steps if isinstance(each, ReleaseStep) and each.id in needs]
 

@@ -22,7 +22,7 @@ from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
 from bevel_tui.platforms.common.checks import BetweenNodes, ReachedNode
 from bevel_tui.platforms.common.pod_commands import nothing_sent
 from bevel_tui.platforms.registry import platform
-from bevel_tui.reachability.checks import SOCKETS, Ready, check_cluster
+from bevel_tui.reachability.checks import SOCKETS, Ready, ReportRetry, check_cluster
 from bevel_tui.reachability.connection_probes import CONNECTIONS
 from bevel_tui.reachability.dns.private_zones import PROBE_LABEL, PodNames
 from bevel_tui.reachability.dns.resolver import Resolver
@@ -56,6 +56,7 @@ class LiveReachability:
     their names and ports."""
 
     def __init__(self, network: Network, options: RunOptions) -> None:
+        self.report_retry: ReportRetry | None = None
         self._network = network
         self._options = options
         self._platform = platform(network.platform.type)
@@ -289,6 +290,7 @@ class LiveReachability:
             edge=Routes(access, self._network, step, gateway).read if gateway is not None else None,
             others=self._gateways,
             ready=started if ready is not None else None,
+            report_retry=self.report_retry,
         )
         try:
             async for result in results:
@@ -400,20 +402,26 @@ class LiveReachability:
         everything = [question for questions in questions_by_cluster.values() for question in questions]
         everything += [*(health.questions(own_endpoints) if health else ()), *services.questions(own_endpoints, probes)]
         loop = asyncio.get_running_loop()
-        deadline = loop.time() + retry
+        deadline, is_repeated = loop.time() + retry, False
         while True:
             own_report = await self._run_probe(access, everything)
+            own_results = [
+                *services.judge(own_report, own_endpoints, probes),
+                *(health.judge(own_report, own_endpoints, other_node_count) if health else ()),
+            ]
             heals = cluster_paths.may_heal(own_report, questions_by_cluster, earlier_results) or services.may_heal(
                 own_report, own_endpoints, probes
             )
             heals = heals or (health is not None and health.may_heal(own_report, own_endpoints, other_node_count))
-            if not heals or loop.time() + _AGAIN > deadline:
+            is_last = not heals or loop.time() + _AGAIN > deadline
+            is_repeated |= not is_last
+            if is_repeated and self.report_retry is not None:
+                for result in (*own_results, *cluster_paths.judge([own_report], questions_by_cluster, earlier_results)):
+                    self.report_retry(result, max(0.0, deadline - loop.time()))
+            if is_last:
                 break
             await asyncio.sleep(_AGAIN)
-        for result in (
-            *services.judge(own_report, own_endpoints, probes),
-            *(health.judge(own_report, own_endpoints, other_node_count) if health else ()),
-        ):
+        for result in own_results:
             yield result
         rounds.reports[access.name] = own_report
         rounds.inside.leave(step)

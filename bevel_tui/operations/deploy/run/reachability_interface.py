@@ -12,7 +12,7 @@ from bevel_tui.records.events import DnsRecord
 from bevel_tui.records.steps import AddressStep, CheckStep, DnsStep, Endpoint
 
 if TYPE_CHECKING:
-    from bevel_tui.reachability.checks import Ready
+    from bevel_tui.reachability.checks import Ready, ReportRetry
     from bevel_tui.reachability.dns.updates import UpdateResult
     from bevel_tui.reachability.dns.wait import GateState
     from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
@@ -20,6 +20,9 @@ if TYPE_CHECKING:
 
 class Reachability(Protocol):
     """DNS records and checks of the endpoints."""
+
+    #: a run sets it, to show a failure while its check is repeated
+    report_retry: ReportRetry | None
 
     def gate(
         self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], *, patience: float | None = None
