@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import gc
+import io
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -51,7 +52,10 @@ def command(ctx: click.Context, /, plain: bool, output: Path | None, kubeconfig:
 
 
 def run_wizard(*, kubeconfig: str | None = None, output: Path | None = None, speed: float = 1.0) -> int:
-    """Run the wizard on a screen. Raises BevelError(usage) without a terminal."""
+    """Run the wizard on a screen, or line by line if the terminal lacks UTF-8. Raises BevelError(usage) without a terminal."""
+    if options.has_terminal() and not shows_screens():
+        click.echo("The screens need a UTF-8 locale, such as LANG=C.UTF-8. The wizard asks line by line instead.")
+        return ask_questions(kubeconfig=kubeconfig, output=output, speed=speed)
     if not shows_screens():
         raise BevelError(Code.USAGE, "The wizard needs a terminal.", remedy="bevel-tui setup --plain")
     from bevel_tui import api
@@ -175,7 +179,7 @@ def build_hooks(speed: float) -> Hooks:
         run = Deployment(
             start_clusters=start_local if setup.is_local else None,
             network=setup.aim(network),
-            options=setup.make_options(allow_destructive=setup.consent),
+            options=setup.make_confirmed_options(),
             preset=str(setup.saved) if setup.saved is not None else None,
             rehearsal=rehearsal,
             practise=practise if rehearsal else None,
@@ -221,6 +225,9 @@ def ask_questions(*, kubeconfig: str | None = None, output: Path | None = None, 
     from bevel_tui.ui.wizard.session import Setup
 
     setup: Setup = Setup(kubeconfig=kubeconfig, output=output, recent=RecentPresets(), run_settings=read_run_settings())
+    for stream in (sys.stdin, sys.stdout):
+        if isinstance(stream, io.TextIOWrapper):
+            stream.reconfigure(errors="replace")
     prompts = TerminalPrompts()
     if shows_screens():
         from bevel_tui.ui.wizard.menu_prompts import MenuPrompts

@@ -16,8 +16,10 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, ClassVar
 
+from textual import constants
 from textual.app import App, SystemCommand
 from textual.binding import Binding, BindingType
+from textual.driver import Driver
 from textual.filter import LineFilter
 from textual.screen import Screen
 
@@ -34,6 +36,7 @@ if TYPE_CHECKING:
     from rich.terminal_theme import TerminalTheme
 
     from bevel_tui.ui.deployment.session import Deployment, Session
+    from bevel_tui.ui.wizard.session import Setup
 
 #: the styles that the start screen does not need. Parsing them takes about 10 ms
 _OTHER_STYLES = ("styles.tcss", "wizard/wizard.tcss", "dashboard/dashboard.tcss")
@@ -63,6 +66,25 @@ class BevelApp(OrderedKeys[int]):
 
     _harmless: ControlCharacterFilter
     _filtered_for: object = None
+
+    def get_driver_class(self) -> type[Driver]:
+        """Our driver, unless the environment names another one, as `textual serve` does."""
+        if constants.DRIVER is not None:
+            return super().get_driver_class()
+        from bevel_tui.ui.terminal_driver import TerminalDriver
+
+        return TerminalDriver
+
+    async def run_async(self, **options: Any) -> int | None:
+        """Run until the user leaves. After a crash, the exit code says that the program has failed."""
+        code = await super().run_async(**options)
+        return int(ExitCode.FAILED) if self.return_code else code
+
+    def _fatal_error(self) -> None:
+        """End with a traceback. Textual's own one shows local variables, which may hold a passphrase."""
+        from rich.traceback import Traceback
+
+        self.panic(Traceback())
 
     def get_line_filters(self) -> Sequence[LineFilter]:
         """Textual's filters, then the filter that removes control characters."""
@@ -179,6 +201,10 @@ class BevelApp(OrderedKeys[int]):
         for complaint in self._complaints:
             self.notify(complaint, severity="warning")
 
+    def notify(self, message: str, **options: Any) -> None:
+        """Show a message. It may quote what the user has typed, so brackets are no markup."""
+        super().notify(message, **{**options, "markup": False})
+
     def get_system_commands(self, screen: Screen[Any]) -> Iterable[SystemCommand]:
         """The palette's commands that work on every screen."""
         yield SystemCommand("Theme", "Choose the colours. The choice is kept", self.action_change_theme)
@@ -262,6 +288,10 @@ class BevelApp(OrderedKeys[int]):
         """Exit as interrupted, without questions. Runs stop within two seconds."""
         self.exit(int(ExitCode.INTERRUPTED))
 
+    def on_terminal_closed(self) -> None:
+        """End as after a hangup."""
+        self._end()
+
     async def on_unmount(self) -> None:
         """End every run and every simulated cluster."""
         self._deaf()
@@ -331,12 +361,20 @@ class BevelApp(OrderedKeys[int]):
 
     def _ask_about_answers(self, lost: list[str]) -> None:
         from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
+        from bevel_tui.ui.wizard.saving import PresetSaver
+
+        setups: list[Setup | None] = [getattr(screen, "setup", None) for screen in self.screen_stack]
+        setup = next((each for each in setups if each and each.dirty and each.draft.judge().network), None)
 
         def answered(answer: str | None) -> None:
-            if answer == "leave":
+            if answer == "save" and setup is not None:
+                PresetSaver(self, setup, self._exit_with_run_code).save()
+            elif answer == "leave":
                 self._exit_with_run_code()
 
-        answers = (DialogButton("stay", "Stay", "s"), DialogButton("leave", "Quit", "q", danger=True))
+        answers = [DialogButton("back", "Back", "b"), DialogButton("leave", "Quit", "q", danger=True)]
+        if setup is not None:
+            answers[0] = DialogButton("save", "Save and quit", "s")
         self._quit_dialog = Dialog("Quit?", "\n".join(lost), answers)
         self.push_screen(self._quit_dialog, answered)
 

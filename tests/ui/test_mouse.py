@@ -48,7 +48,6 @@ async def test_arrows_pass_through_choices_without_choosing(monkeypatch, tmp_pat
     app, setup = wizard(monkeypatch, tmp_path, [ready("oslo")])
     async with running(app, (80, 24)) as pilot:
         await click(pilot, "In your clusters ")
-        await click(pilot, "[ ]  oslo")
         await click(pilot, "Options")
         before = setup.draft.document()
         await pilot.press("down", "down", "down")

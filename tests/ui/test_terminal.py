@@ -144,7 +144,7 @@ def test_the_same_with_typed_answers_on_a_dumb_terminal(tmp_path: Path) -> None:
 def test_plain_questions_are_menus_on_a_capable_terminal(tmp_path: Path) -> None:
     with pseudo(tmp_path, "setup", "--plain", TERM="xterm") as person:
         person.wait("What do you want to do?", "Use arrow keys")
-        person.keys("Down", "Down", "Enter")  # the third entry, a new network, needs a kubeconfig and is skipped
+        person.keys("Down", "Down", "Enter")
         person.wait("Preset: a file")
         person.text("besu-one-cluster\r")
         person.wait("What do you want to do next?")

@@ -98,7 +98,7 @@ async def test_every_screen_at_every_size(
         await seen("clusters")
         await press(pilot, "ctrl+n")
         await seen("platform")
-        await press(pilot, "down", "ctrl+n")
+        await press(pilot, "down", "space", "ctrl+n")
         await press(pilot, "ctrl+n")
         await seen("gateway-wrong")
         await type_text(pilot, "east.acme.org")
@@ -169,7 +169,7 @@ async def test_back_loses_nothing(monkeypatch: pytest.MonkeyPatch, tmp_path: Pat
     async with running(app, (80, 24)) as pilot:
         await two_clusters(pilot)
         setup.draft.set(("clusters", 1, "domain"), "b.acme.org")
-        await press(pilot, "ctrl+n", "down", "ctrl+n", "ctrl+n")
+        await press(pilot, "ctrl+n", "down", "space", "ctrl+n", "ctrl+n")
         assert here(pilot) == "organizations"
         before = setup.draft.document()
         for section in ("gateway", "platform", "clusters"):
@@ -297,7 +297,8 @@ async def test_organizations_are_a_table(monkeypatch: pytest.MonkeyPatch, tmp_pa
         table.focus()
         await press(pilot, "shift+up", "shift+up")
         shows(pilot, "bank (founder)")
-        assert setup.draft.get(("organizations", 0, "besu", "validators")) == 2
+        # the newcomer has changed no nodes of the others
+        assert [setup.draft.get(("organizations", i, "besu", "validators")) for i in (1, 2)] == [2, 2]
         await press(pilot, "down", "d")
         assert [setup.draft.get(("organizations", i, "name")) for i in range(2)] == ["bank", "carrier"]
         await press(pilot, "up", "d", "d")
@@ -309,10 +310,10 @@ async def test_two_contexts_of_one_cluster_are_one(monkeypatch: pytest.MonkeyPat
     app, setup = wizard(monkeypatch, tmp_path)
     async with running(app, (120, 40)) as pilot:
         await two_clusters(pilot)
-        await press(pilot, "down", "down", "down", "space")
+        await press(pilot, "down", "down", "space")
         shows(pilot, "west-reader and west-admin are the same cluster")
         assert len(setup.draft.clusters) == 2
-        await press(pilot, "up", "up", "space")
+        await press(pilot, "end", "space")  # contexts that do not answer come last
         shows(pilot, "Connection refused")
         assert setup.draft.contexts[2] == "old-lab"
         await press(pilot, "space")
@@ -331,7 +332,7 @@ async def test_login_key_appears_only_if_a_login_is_needed(monkeypatch: pytest.M
         await two_clusters(pilot)
         await press(pilot, "l")
         assert logged == []
-        await press(pilot, "down", "down", "l")
+        await press(pilot, "down", "l")
         assert logged == []
         shows(pilot, "cannot be used to log in")
         monkeypatch.setattr(app, "suspend", contextlib.nullcontext)
@@ -345,7 +346,7 @@ async def test_secrets_and_charts_are_tried(monkeypatch: pytest.MonkeyPatch, tmp
     monkeypatch.setenv("REGISTRY_USER", "someone")
     async with running(app, (110, 70)) as pilot:
         await ready_now(pilot)
-        await press(pilot, "enter", "space", "ctrl+n", "ctrl+n", "ctrl+n", "ctrl+n")
+        await press(pilot, "enter", "ctrl+n", "ctrl+n", "ctrl+n", "ctrl+n")
         assert here(pilot) == "services"
         draft = setup.draft
         draft.set(("~", "keys"), "vault")
@@ -373,7 +374,7 @@ async def test_a_choice_by_key_click_and_list(monkeypatch: pytest.MonkeyPatch, t
     app, setup = wizard(monkeypatch, tmp_path, (ready("kind-a"),))
     async with running(app, (80, 24)) as pilot:
         await ready_now(pilot)
-        await press(pilot, "enter", "space", "ctrl+e")
+        await press(pilot, "enter", "ctrl+e")
         provider = app.screen.query_one("#field-clusters-0-provider")
         provider.focus()
         await press(pilot, "enter")
@@ -395,11 +396,11 @@ async def test_a_gateway_that_became_impossible_is_proposed_anew(
     app, setup = wizard(monkeypatch, tmp_path, (ready("kind-a"),))
     async with running(app, (80, 24)) as pilot:
         await ready_now(pilot)
-        await press(pilot, "enter", "space", "ctrl+n", "ctrl+n")
+        await press(pilot, "enter", "ctrl+n", "ctrl+n")
         shows(pilot, "No gateway", "No ports are exposed")
-        await press(pilot, "home", "down")
+        await press(pilot, *["up"] * 9, "down", "space")
         assert setup.draft.gateway == "ambassador"
-        await press(pilot, "escape", "down", "ctrl+n")
+        await press(pilot, "escape", "down", "space", "ctrl+n")
         assert setup.draft.platform == "fabric"
         assert setup.draft.gateway == "none"
 
@@ -409,7 +410,7 @@ async def test_a_gateway_of_the_cluster_is_offered_first(monkeypatch: pytest.Mon
     app, setup = wizard(monkeypatch, tmp_path, (replace(ready("kind-a"), gateways=found),))
     async with running(app, (80, 24)) as pilot:
         await ready_now(pilot)
-        await press(pilot, "enter", "space", "ctrl+n", "down", "ctrl+n", "home")
+        await press(pilot, "enter", "ctrl+n", "down", "space", "ctrl+n", "up", "up", "up", "up", "space")
         setup.draft.set(("clusters", 0, "domain"), "a.example.org")
         network = setup.draft.judge().network
         existing = network.clusters[0].existing_gateway
@@ -570,7 +571,7 @@ async def test_the_first_paint_waits_for_no_cluster(monkeypatch: pytest.MonkeyPa
         assert setup.draft.contexts == (EAST.context,)
         gate.set()
         await ready_now(pilot)
-        shows(pilot, "● ready", "✗ unreachable", "EKS")
+        shows(pilot, "● ready", "unreachable", "EKS")
 
 
 def test_a_setup_without_answers_has_nothing_to_lose() -> None:
@@ -609,9 +610,9 @@ async def test_the_gateway_that_is_there_can_be_chosen(monkeypatch, tmp_path) ->
     app, setup = wizard(monkeypatch, tmp_path, (EAST, WEST))
     async with running(app, (120, 40)) as pilot:
         await two_clusters(pilot)
-        await press(pilot, "ctrl+n", "down", "ctrl+n", "home")
+        await press(pilot, "ctrl+n", "down", "space", "ctrl+n", "up", "up", "space")
         assert setup.draft.document()["clusters"][1]["existing_gateway"] == {"namespace": "edge", "service": "haproxy"}
-        await press(pilot, "end")
+        await press(pilot, "down", "down", "space")
         assert "existing_gateway" not in setup.draft.document()["clusters"][1]
 
 

@@ -22,6 +22,7 @@ kind: Network
 name: demo
 platform: {type: besu, block_period: 2}
 gateway: {type: haproxy}
+pods: {size: small}
 clusters:
   - {name: east, context: bevel-east, domain: east.example.test}
   - {name: west, context: bevel-west, domain: west.example.test}

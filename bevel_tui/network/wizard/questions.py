@@ -250,8 +250,9 @@ def services(draft: Draft) -> tuple[FieldGroup, ...]:
         chosen = str(draft.get((SWITCH, switch)))
         if chosen != "default":
             charts.append(field(("charts", key, chosen)))
+    size = field(("pods", "size"))
     groups += [
-        FieldGroup("", (field(("pods", "size")),)),
+        FieldGroup("", (size if draft.is_new else replace(size, choices=(*size.choices, "")),)),
         FieldGroup("", tuple(keys)),
         FieldGroup("", tuple(images)),
         *_monitoring(draft),

@@ -5,6 +5,8 @@ from __future__ import annotations
 from bevel_tui.network.wizard.answers import SWITCH, Draft
 from bevel_tui.network.wizard.choices import describe_trials, name_gateway
 from bevel_tui.network.wizard.fields import field
+from bevel_tui.network.wizard.proposals import new_settings
+from bevel_tui.platforms.common.trials import TRIED_VERSIONS
 from bevel_tui.platforms.registry import PLATFORMS
 
 _ACCESS = {"everyone": "open to everyone", "token": "clients need a token", "no-rpc": "no JSON-RPC from outside"}
@@ -34,10 +36,14 @@ def summarize_section(draft: Draft, section: str) -> str:
     return ""
 
 
-def judge_version(draft: Draft) -> tuple[bool, str]:
-    """Whether the chosen version of the ledger has run on real nodes, and a sentence about that."""
+def judge_version(draft: Draft) -> tuple[str, str]:
+    """A state and a sentence that say whether the chosen version has run on real nodes. Our own proposal gets no warning."""
     path = ("platform", "version")
-    return describe_trials(draft.platform, str(draft.get(path) or field(path, draft.platform).default or ""))
+    version = str(draft.get(path) or field(path, draft.platform).default or "")
+    is_tried, sentence = describe_trials(draft.platform, version)
+    if not is_tried and draft.platform in TRIED_VERSIONS and version == new_settings(draft).get("version"):
+        return "info", f"Recommended. Our last trial used {TRIED_VERSIONS[draft.platform][-1]}"
+    return "ok" if is_tried else "warning", sentence
 
 
 def _list_options(draft: Draft) -> list[str]:

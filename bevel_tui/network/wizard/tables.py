@@ -12,7 +12,7 @@ from functools import cache
 from bevel_tui.network import schema
 from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.network.wizard.fields import Field, field
-from bevel_tui.network.wizard.proposals import free_name, role_field
+from bevel_tui.network.wizard.proposals import free_name, role_field, roles
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.preset_problem import YamlPath
 
@@ -57,9 +57,9 @@ def list_tables(draft: Draft) -> tuple[ListTable, ...]:
 @cache
 def list_platform_tables(platform_name: str) -> tuple[ListTable, ...]:
     """The tables of a platform. The organizations come first."""
-    roles: YamlPath = ("organizations", 0, role_field(platform_name))
+    nodes: YamlPath = ("organizations", 0, role_field(platform_name))
     paths: list[YamlPath] = [("platform", name) for name in platform(platform_name).settings_not_asked]
-    paths += [(*roles, key) for key in schema.at(roles)[0].get("properties", {})]
+    paths += [(*nodes, key) for key in schema.at(nodes)[0].get("properties", {})]
     return (ORGANIZATIONS, *(ListTable(path) for path in paths if schema.at((*path, 0, "name"))))
 
 
@@ -102,9 +102,18 @@ def fix_names(draft: Draft, table: ListTable) -> None:
         draft.set((*root, "name"), draft.get((*root, "name")))
 
 
+def _fix_nodes(draft: Draft) -> None:
+    """Turn the proposed nodes into answers. They depend on the number of organizations, and the user has seen them."""
+    for index in range(len(draft.organizations)):
+        for role in roles(draft.platform, index, len(draft.organizations)) if draft.is_new else ():
+            path = ("organizations", index, role_field(draft.platform), role)
+            draft.set(path, draft.get(path))
+
+
 def add_entry(draft: Draft, table: ListTable, organization: int = 0) -> YamlPath:
     """Add a row with a free name, and return its place."""
     if table == ORGANIZATIONS:
+        _fix_nodes(draft)
         return ("organizations", draft.add_organization())
     fix_names(draft, table)
     path = table.of_organization(organization)
@@ -117,6 +126,7 @@ def add_entry(draft: Draft, table: ListTable, organization: int = 0) -> YamlPath
 def remove_entry(draft: Draft, root: YamlPath) -> None:
     """Remove a row. The last organization stays."""
     if root[:-1] == ORGANIZATIONS.path:
+        _fix_nodes(draft)
         draft.remove_organization(int(root[-1]))
         return
     entries = [entry for index, entry in enumerate(draft.find_answer(root[:-1]) or ()) if index != root[-1]]

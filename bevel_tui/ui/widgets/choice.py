@@ -6,7 +6,7 @@ only the chosen one, and Enter opens the list.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import ClassVar
 
 from rich.cells import cell_len
@@ -23,7 +23,19 @@ from textual.widgets.option_list import Option
 
 from bevel_tui.network.wizard.labels import Label
 from bevel_tui.ui.widgets.key_links import link_keys
-from bevel_tui.ui.widgets.options import DescribedOptions, draw_radio
+from bevel_tui.ui.widgets.options import DescribedOptions
+
+#: cells for the label of a value, so that the help of all choices of a step begins in one column
+_LABEL_WIDTH = 26
+_CURSOR = "$block-cursor-foreground on $block-cursor-background"
+
+
+def move_focus(widget: Widget, by: int) -> None:
+    """Focus the widget above or below the focused one. Unlike Tab, this stops at the ends."""
+    chain, focused = widget.screen.focus_chain, widget.screen.focused
+    index = chain.index(focused) + by if focused in chain else -1
+    if 0 <= index < len(chain):
+        widget.screen.set_focus(chain[index])
 
 
 class Choice(Widget, can_focus=True):
@@ -87,7 +99,7 @@ class Choice(Widget, can_focus=True):
         for choice in self.choices:
             chosen = choice == self.value
             text = f"{'●' if chosen else '○'} {self.describe(choice).title}"
-            style = ("bold $block-cursor-foreground on $block-cursor-background" if here else "bold") if chosen else ""
+            style = (f"bold {_CURSOR}" if here else "bold") if chosen else ""
             self._spans.append((column, column + cell_len(text), choice))
             mark_style = "bold $primary" if chosen and not here else style or "$text-muted"
             parts += [(text[0], mark_style), (text[1:], style), "  "]
@@ -96,7 +108,7 @@ class Choice(Widget, can_focus=True):
             return Content.assemble(*parts)
         self._spans = []
         value_text = f"{self.describe(self.value).title or 'Choose'} ▾"
-        style = "bold $block-cursor-foreground on $block-cursor-background" if here else "bold"
+        style = f"bold {_CURSOR}" if here else "bold"
         return Content.styled(value_text, style)
 
     def on_click(self, event: events.Click) -> None:
@@ -141,35 +153,66 @@ class Choice(Widget, can_focus=True):
 
 
 class ListedChoice(Choice):
-    """Up and Down move a cursor without choosing, so that the user can pass through a form and change nothing."""
+    """Up and Down move a cursor without choosing, so that the user can pass through a form and change nothing.
 
-    def __init__(self, choices: Sequence[str], value: str, *, describe: Callable[[str], Label], id: str) -> None:
+    `headings` has the line above each value that begins a group.
+    """
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("up", "move(-1)", show=False, id="form.up"),
+        Binding("down", "move(1)", show=False, id="form.down"),
+    ]
+
+    def __init__(
+        self,
+        choices: Sequence[str],
+        value: str,
+        *,
+        describe: Callable[[str], Label],
+        id: str,
+        headings: Mapping[str, str] | None = None,
+    ) -> None:
         super().__init__(choices, value, describe=describe, id=id)
+        self._headings = headings or {}
         #: the value under the cursor, while it is not the chosen one
         self._pointed: str | None = None
 
+    @property
+    def _cursor(self) -> str:
+        if self._pointed is not None:
+            return self._pointed
+        return self.value if self.value in self.choices else self.choices[0]
+
+    def _list_lines(self) -> list[tuple[str | None, Content]]:
+        """Each line with its value. A heading has none."""
+        lines: list[tuple[str | None, Content]] = []
+        for choice in self.choices:
+            if choice in self._headings:
+                lines.append((None, Content.styled(f"  {self._headings[choice]}", "bold $primary")))
+            label, is_chosen = self.describe(choice), choice == self.value
+            line = Content.assemble(
+                ("  ● ", "bold $primary") if is_chosen else ("  ○ ", "$text-muted"),
+                (f"{label.title:<{_LABEL_WIDTH - 1}} ", "bold" if is_chosen else ""),
+                (label.help, "$text-muted"),
+            )
+            if self.has_focus and choice == self._cursor:
+                line = Content.styled(line.plain.ljust(self.size.width), _CURSOR)
+            lines.append((choice, line))
+        return lines
+
     def render(self) -> Content:
         """Draw a line for each value."""
-        lines = []
-        for choice in self.choices:
-            line = draw_radio(*self.describe(choice), is_chosen=choice == self.value)
-            if self.has_focus and choice == (self._pointed or self.value):
-                line = Content.styled(
-                    line.plain.ljust(self.size.width), "$block-cursor-foreground on $block-cursor-background"
-                )
-            lines.append(line)
-        return Content("\n").join(lines)
+        return Content("\n").join(line for _, line in self._list_lines())
 
-    def move_cursor(self, by: int) -> bool:
-        """Point at the value above or below. Returns False at the ends of the list."""
-        current = self._pointed or self.value
-        index = self.choices.index(current) + by if current in self.choices else 0
-        if not 0 <= index < len(self.choices):
-            return False
-        self._pointed = self.choices[index]
-        self.screen.scroll_to_widget(self, animate=False)
-        self.refresh()
-        return True
+    def action_move(self, by: int) -> None:
+        """Point at the value above or below. At the ends of the list, go to the neighbouring field."""
+        index = self.choices.index(self._cursor) + by
+        if 0 <= index < len(self.choices):
+            self._pointed = self.choices[index]
+            self.screen.scroll_to_widget(self, animate=False)
+            self.refresh()
+        else:
+            move_focus(self, by)
 
     def on_blur(self) -> None:
         """Return the cursor to the chosen value."""
@@ -178,20 +221,18 @@ class ListedChoice(Choice):
     def on_click(self, event: events.Click) -> None:
         """Choose the clicked value."""
         event.prevent_default()
-        if event.y < len(self.choices):
-            self._choose_value(self.choices[event.y])
+        for choice, _ in self._list_lines()[event.y : event.y + 1]:
+            if choice is not None:
+                self._choose_value(choice)
 
     def action_step(self, by: int) -> None:
-        """Choose the value under the cursor. If it is chosen already, choose the previous or next one."""
-        if self._pointed not in (None, self.value):
-            self._choose_value(str(self._pointed))
-        else:
-            super().action_step(by)
+        """Choose the value under the cursor, and never another one."""
+        self._choose_value(self._cursor)
 
     def action_open(self) -> None:
         """Choose the value under the cursor. If it is chosen already, accept it."""
-        if self._pointed not in (None, self.value):
-            self._choose_value(str(self._pointed))
+        if self._cursor != self.value:
+            self._choose_value(self._cursor)
         else:
             self.post_message(self.Accepted(self))
 

@@ -21,7 +21,6 @@ _GIVE_WAY = (
     "shell",
     "adopt",
     "go",
-    "open_filter",
     "review",
     "again",
     "move",

@@ -27,11 +27,13 @@ from bevel_tui.records.preset_problem import PresetProblem, YamlPath
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.themes import theme_style
 from bevel_tui.ui.widgets.card import Card, deal_cards
-from bevel_tui.ui.widgets.choice import Choice, ListedChoice
+from bevel_tui.ui.widgets.choice import Choice, ListedChoice, move_focus
 from bevel_tui.views.state_labels import glyph, style
 
 #: cells for a label, as in wizard.tcss
 _LABEL_WIDTH = 28
+#: without a first paragraph, the line above the keys stays empty
+CHOICE_HELP = "\n\nClick an answer, or move to it and press Space or Enter. Enter on the chosen answer continues."
 #: a state of `state_labels`, and a text
 Note = tuple[str, str]
 _PLACEHOLDERS = {
@@ -52,9 +54,7 @@ class More(Widget, can_focus=True):
     def __init__(self, count: int, opened: bool) -> None:
         super().__init__()
         self.count, self.opened = count, opened
-        with_help(
-            self, "Advanced settings. The defaults suit most test networks. Press Enter or Ctrl+E to show or hide them."
-        )
+        with_help(self, "The defaults of these settings suit most test networks.")
 
     def render(self) -> Content:
         """One line."""
@@ -267,7 +267,7 @@ def help_text(field: Field) -> str:
     paragraphs = [field.help or field.label]
     if field.question:
         values = "\n".join(f"{field.describe(choice).title}: {choice}" for choice in field.choices)
-        paragraphs = ["Click an answer, or move to it and press Space. Enter continues."]
+        paragraphs = [CHOICE_HELP]
         paragraphs += [field.help, values] if field.path[0] != "~" else []
     if field.kind == "secret":
         paragraphs.append(
@@ -319,10 +319,14 @@ class Form(VerticalScroll, can_focus=False):
         self._skip = skip
         self._groups = tuple(groups)
         self._opened = False
+        #: the id of the widget that had the focus before the advanced settings appeared
+        self._former_focus: str | None = None
         self._shown: Any = None
         self._showing = asyncio.Lock()
         #: fields that the user has changed or left; before Next is pressed, only these show errors
         self._touched: set[YamlPath] = set()
+        #: advanced fields that are shown because they have had an answer. They stay while the user empties them
+        self._revealed: set[YamlPath] = set()
         self._notes: dict[YamlPath, Note] = {}
         self.strict = False
 
@@ -372,8 +376,9 @@ class Form(VerticalScroll, can_focus=False):
             Card(title, *(FieldRow(field, self._draft, self._answer) for field in fields))
             for title, fields in self._deal_cards()
         ]
-        hidden = [f for group in self._groups for f in group.fields if f.advanced and f.path not in self._skip]
-        if hidden:
+        shown = self._skip | self._revealed
+        hidden = [f for group in self._groups for f in group.fields if f.advanced and f.path not in shown]
+        if hidden or self._opened:
             widgets.append(More(len(hidden), self._opened))
         return widgets
 
@@ -381,29 +386,29 @@ class Form(VerticalScroll, can_focus=False):
         return deal_cards(replace(group, fields=tuple(self._visible_fields(group))) for group in self._groups)
 
     def _visible_fields(self, group: FieldGroup) -> list[Field]:
-        return [
-            f
-            for f in group.fields
-            if f.path not in self._skip and (self._opened or not f.advanced or self._is_answered(f))
-        ]
-
-    def _is_answered(self, field: Field) -> bool:
-        return self._draft.find_answer(field.path) is not None
+        fields = [f for f in group.fields if f.path not in self._skip]
+        self._revealed.update(f.path for f in fields if self._draft.find_answer(f.path) is not None)
+        return [f for f in fields if self._opened or not f.advanced or f.path in self._revealed]
 
     def _form_shape(self) -> Any:
         """Decides whether rows can be reused: the kinds and labels of the visible fields."""
         return [[(f.kind, f.label, f.question and f.choices) for f in fields] for _, fields in self._deal_cards()]
 
     async def toggle(self) -> None:
-        """Show or hide advanced settings."""
+        """Show the advanced settings and go to the first one, or hide them and go back."""
         async with self._showing:
-            asked_there = isinstance(self.screen.focused, More)
+            earlier_paths, focused = {row.field.path for row in self.query(FieldRow)}, self.screen.focused
             self._opened = not self._opened
             await self._rebuild_rows()
         self.judge()
-        if asked_there:  # if the form was toggled with its key, the focus stays in its field
-            for more in self.query(More):
-                more.focus()
+        new_rows = [row for row in self.query(FieldRow) if row.field.path not in earlier_paths]
+        if new_rows:
+            self._former_focus = focused.id if focused is not None else None
+            self.screen.set_focus(new_rows[0].control, scroll_visible=False)
+            self.call_after_refresh(self.scroll_to_widget, new_rows[0], top=True, animate=False)
+        elif focused is None or self.screen.focused is None or self.screen.focused.id != focused.id:
+            for widget in self.screen.query(f"#{self._former_focus}") if self._former_focus else self.query(More):
+                _resume_typing(widget)
 
     async def on_more_toggled(self, event: More.Toggled) -> None:
         """Show or hide advanced settings."""
@@ -450,12 +455,7 @@ class Form(VerticalScroll, can_focus=False):
 
     def action_move(self, by: int) -> None:
         """Focus the field above or below. Above the first one is the list or table of the screen."""
-        chain, focused = self.screen.focus_chain, self.screen.focused
-        if isinstance(focused, ListedChoice) and focused.move_cursor(by):
-            return
-        index = chain.index(focused) + by if focused in chain else -1
-        if 0 <= index < len(chain):
-            self.screen.set_focus(chain[index])
+        move_focus(self, by)
 
     def on_descendant_blur(self, event: events.DescendantBlur) -> None:
         """Check a field when the user leaves it. An empty field shows its proposal again."""

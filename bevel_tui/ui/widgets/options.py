@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-
 from rich.segment import Segment
 from rich.style import Style as RichStyle
 from textual import events
@@ -14,21 +12,8 @@ from textual.strip import Strip
 from textual.style import Style
 from textual.visual import RenderOptions, Visual
 from textual.widgets import OptionList
-from textual.widgets.option_list import Option
 
 from bevel_tui.views.text_filter import is_match
-
-#: cells for the label of a value, so that the help of all choices of a step begins in one column
-_LABEL_WIDTH = 26
-
-
-def draw_radio(title: str, help_text: str, *, is_chosen: bool) -> Content:
-    """The line of one value of a choice."""
-    return Content.assemble(
-        ("  ● ", "bold $primary") if is_chosen else ("  ○ ", "$text-muted"),
-        (f"{title:<{_LABEL_WIDTH - 1}} ", "bold" if is_chosen else ""),
-        (help_text, "$text-muted"),
-    )
 
 
 class OptionEntry(Visual):
@@ -121,28 +106,3 @@ class DescribedOptions(OptionList):
         if bar.bgcolor is None or not any(s.style and s.style.bgcolor == bar.bgcolor for s in strip):
             return strip
         return Strip(Segment.apply_style(strip, post_style=RichStyle(color=bar.color)), strip.cell_length)
-
-
-class RadioList(DescribedOptions):
-    """A list in which the highlighted entry is the answer. `entries` are (id, title, help); one without an id is a heading."""
-
-    def __init__(self, entries: Iterable[tuple[str | None, str, str]], chosen: str, *, id: str) -> None:
-        self._entries = tuple(entries)
-        options = [
-            Option(draw_radio(title, help_text, is_chosen=name == chosen), id=name)
-            if name is not None
-            else Option(Content.assemble("  ", (title, "bold $primary")), disabled=True)
-            for name, title, help_text in self._entries
-        ]
-        super().__init__(*options, id=id, compact=True)
-        self.highlighted = self.get_option_index(chosen)
-
-    def on_option_list_option_highlighted(self, event: OptionList.OptionHighlighted) -> None:
-        """Move the mark to the new answer."""
-        for name, title, help_text in self._entries:
-            if name is not None:
-                self.replace_option_prompt(name, draw_radio(title, help_text, is_chosen=name == event.option_id))
-
-    def render_line(self, y: int) -> Strip:
-        """Draw a line. Without the focus there is no cursor, so each entry keeps its colours."""
-        return super().render_line(y) if self.has_focus else OptionList.render_line(self, y)

@@ -68,6 +68,8 @@ class ClustersScreen(StepScreen):
             id="clusters.login",
             tooltip="Log in with this context's credential plugin",
         ),
+        Binding("slash", "open_filter", "Filter", id="filter", tooltip="Filter the contexts"),
+        Binding("ctrl+s", "save", "Save", show=False, id="wizard.save", tooltip="Save the answers as a preset"),
         Binding("ctrl+l", "again", "Refresh", id="clusters.again", tooltip="Query all clusters again"),
     ]
 
@@ -76,6 +78,8 @@ class ClustersScreen(StepScreen):
         self._news: set[str] = set()
         #: the visible columns and their widths
         self._widths: dict[str, int] = {}
+        #: contexts at the end of the table, because they do not answer
+        self._sunk: set[str] = set()
 
     def content(self) -> ComposeResult:
         with Vertical(id="split"):
@@ -83,7 +87,7 @@ class ClustersScreen(StepScreen):
             table.border_title = Content.styled(self.section.sentence, "bold")
             yield with_help(
                 table,
-                "Click a cluster, or press Space, to select it.\n\n"
+                "\n\nClick a cluster, or press Space, to select it.\n\n"
                 "bevel-tui reads all contexts in your kubeconfig in parallel. It changes nothing in the clusters and never "
                 "writes kubeconfig files.",
             )
@@ -101,6 +105,9 @@ class ClustersScreen(StepScreen):
         except BevelError as error:
             refused = Content(format_problem(from_error(error)))
         self.setup.add_unknown()
+        if len(self.setup.rows) == 1 and not self.draft.contexts:
+            self.draft.pick(list(self.setup.rows))
+        self._sunk = self._find_dead_contexts()
         self._fill_table(column_widths(self._table_width(), self.setup.rows.values()))
         super().on_mount()
         self.set_focus(table)
@@ -121,13 +128,18 @@ class ClustersScreen(StepScreen):
         table = self.table
         self._widths = columns
         with self.prevent(DataTable.RowHighlighted):
-            row = table.cursor_row
+            order, current = self._context_order(), self.current
+            # a cursor that nobody has moved stays at the top
+            is_followed = current in order and (table.cursor_row > 0 or current in self.draft.contexts)
             table.clear(columns=True)
             for name in columns:
                 table.add_column(name, key=name)
-            for context in self._context_order():
+            for context in order:
                 table.add_row(*self._cells_of(context), key=context)
-            table.move_cursor(row=row)
+            table.move_cursor(row=order.index(str(current)) if is_followed else 0)
+
+    def _find_dead_contexts(self) -> set[str]:
+        return {name for name, row in self.setup.rows.items() if row.state == "dead"} - set(self.draft.contexts)
 
     def _filter_contexts(self) -> None:
         self._fill_table(self._widths)
@@ -152,11 +164,9 @@ class ClustersScreen(StepScreen):
     def _context_order(self) -> list[str]:
         """The contexts that have a row: all, or those that match the filter."""
         pattern = self.table.pattern
-        return [
-            context
-            for context, row in self.setup.rows.items()
-            if is_match(f"{context} {row.server} {row.provider}", pattern)
-        ]
+        rows = self.setup.rows.values()
+        matching = [row.context for row in rows if is_match(f"{row.context} {row.server} {row.provider}", pattern)]
+        return sorted(matching, key=self._sunk.__contains__)
 
     @property
     def table(self) -> Table:
@@ -186,8 +196,10 @@ class ClustersScreen(StepScreen):
         news, self._news = self._news, set()
         table = self.table
         columns = column_widths(self._table_width(), self.setup.rows.values())
-        if columns != self._widths:  # the answers changed the widths of columns
+        sunk, self._sunk = self._sunk, self._find_dead_contexts()
+        if columns != self._widths or sunk != self._sunk:
             self._fill_table(columns)
+            self.call_later(self._show_fields)
         for context in news & {str(key.value) for key in table.rows}:
             shown_cells = table.get_row(context)
             for name, old_cell, cell in zip(self._widths, shown_cells, self._cells_of(context), strict=True):
@@ -249,7 +261,6 @@ class ClustersScreen(StepScreen):
         form = self.query_one(Form)
         await form.show([replace(groups[index], title="")] if index is not None else ())
         form.display = index is not None
-        self.query_one("#about").set_class(index is None, "-alone")  # without fields, the details use their space
         self.table.call_after_refresh(self.table.show_cursor_row)  # the details may have taken the cursor's line
 
     def _cluster_index(self) -> int | None:
@@ -261,6 +272,7 @@ class ClustersScreen(StepScreen):
         if row is not None:
             self.query_one("#side").border_title = Content(row.context)
             self.query_one("#about", Static).update(context_details(row, low=self.app.size.height < 30))
+            self.refresh_bindings()
 
     async def answered(self, path: YamlPath) -> None:
         """Update marks, details and fields."""
@@ -359,8 +371,3 @@ _NOTHING = Content.assemble(
     "bevel-tui reads the files listed in KUBECONFIG, or ~/.kube/config. "
     "To try bevel-tui without a cluster, press Esc and choose simulated clusters.",
 )
-
-
-def screen(setup: Setup, *, editing: bool = False, focus: YamlPath | None = None) -> StepScreen:
-    """The screen of this section."""
-    return ClustersScreen(setup, editing=editing, focus=focus)

@@ -11,15 +11,16 @@ from textual.content import Content
 from bevel_tui.network.wizard.choices import name_gateway
 from bevel_tui.records.survey import SurveyRow
 from bevel_tui.ui.widgets.facts import FactList
+from bevel_tui.views.state_labels import few
 
 _STATES = {
     "waiting": "· pending",
     "asking": "… checking",
     "login": "? needs login",
     "reachable": "● ready",
-    "dead": "✗ unreachable",
+    "dead": "- unreachable",
 }
-_STATE_STYLES = {"reachable": "green", "login": "yellow", "dead": "bold red"}
+_STATE_STYLES = {"reachable": "green", "login": "yellow"}
 #: columns and their usual widths; numbered columns are left out if there is no room, the highest number first (the
 #: details below the table repeat them)
 _COLUMNS: tuple[tuple[str, int, int], ...] = (
@@ -137,47 +138,42 @@ def _installed_text(row: SurveyRow) -> str:
 
 
 def context_details(row: SurveyRow, *, low: bool) -> FactList:
-    """The details of a context. A low terminal has fewer."""
-    lines: list[tuple[str, str]] = [("server", row.server or "none")]
+    """What the table does not say about a context. A low terminal has only what needs attention."""
+    lines = _list_concerns(row)
+    if not low:
+        lines = [("Server", row.server or "none"), *lines, *_list_contents(row)]
+    elif not lines:
+        lines = _list_contents(row)[:1]
+    return FactList(Content(""), [(label.ljust(26), text) for label, text in lines])
+
+
+def _list_concerns(row: SurveyRow) -> list[tuple[str, str]]:
     if row.state == "dead":
-        lines += [("cause", row.cause), ("remedy", row.remedy)]
-    elif row.is_planned:
-        lines += [("state", "the deployment creates this cluster on this machine")]
-    elif row.state == "login":
-        lines += [("log in", f"{row.cause}: press L")]
-    elif row.state in ("waiting", "asking"):
-        lines += [("state", "waiting for a response")]
-    else:
-        took = f", responded in {row.seconds * 1000:.0f} ms" if row.seconds is not None else ""
-        provider = "simulated, without containers" if row.simulated else row.provider
-        lines += [
-            ("Kubernetes", f"{row.version}{f' ({provider})' if provider not in (None, '', 'plain') else ''}{took}")
-        ]
-        if row.cpu is not None and row.memory is not None:
-            lines += [
-                ("nodes", f"{row.ready_nodes} of {row.nodes} ready: {row.cpu:g} cores, {row.memory / 2**30:.0f} GiB")
-            ]
-        if row.storage_classes is not None:
-            lines += [("storage", row.storage_class or "no default StorageClass: choose one in the advanced settings")]
-        if row.complete:
-            answer = {True: "yes", False: "no", None: "unknown"}[row.load_balancer]
-            lines += [("load balancer", f"{answer}: {row.load_balancer_why}")]
-        if row.missing_rights is not None:
-            missing = "; ".join(row.missing_rights)
-            lines += [("permissions", f"missing: {missing}" if missing else "all")]
-        for gateway in row.gateways or ():
-            address = f" at {gateway.address}" if gateway.address else ""
-            lines += [("gateway", f"{name_gateway(gateway.kind)} {gateway.namespace}/{gateway.service}{address}")]
-        if row.external_dns:
-            lines += [("DNS", "external-dns is installed")]
-        if row.networks:
-            lines += [("networks", ", ".join(row.networks))]
-        if row.unread:
-            lines += [("unread", "; ".join(row.unread))]
-    if row.same_as:
-        lines += [("same as", ", ".join(row.same_as))]
-    if row.insecure:
-        lines += [("TLS", "the kubeconfig disables certificate verification")]
-    if low:  # the table has the others
-        lines = [line for line in lines if line[0] not in ("server", "Kubernetes")]
-    return FactList(Content(""), [(f"{label[0].upper()}{label[1:]}".ljust(26), text) for label, text in lines])
+        return [("Cause", row.cause), ("Fix", row.remedy)]
+    if row.state == "login":
+        return [("Log in", f"{row.cause}: press L")]
+    has_no_storage = row.storage_classes is not None and row.storage_class is None
+    concerns = {
+        "State": "the deployment creates this cluster on this machine" if row.is_planned else "",
+        "Storage": "no default StorageClass: choose one in the advanced settings" if has_no_storage else "",
+        "Load balancer": "" if row.load_balancer else row.load_balancer_why,
+        "Missing permissions": "; ".join(row.missing_rights or ()),
+        "Unread": "; ".join(row.unread),
+        "Same cluster as": few(row.same_as, 1),
+        "TLS": "the kubeconfig disables certificate verification" if row.insecure else "",
+    }
+    return [(label, text) for label, text in concerns.items() if text]
+
+
+def _list_contents(row: SurveyRow) -> list[tuple[str, str]]:
+    lines = []
+    if row.cpu is not None and row.memory is not None:
+        lines.append(("Kubernetes", f"{row.version}, {row.cpu:g} cores, {row.memory / 2**30:.0f} GiB"))
+    for gateway in row.gateways or ():
+        address = f" at {gateway.address}" if gateway.address else ""
+        lines.append(("Gateway", f"{name_gateway(gateway.kind)} {gateway.namespace}/{gateway.service}{address}"))
+    if row.external_dns:
+        lines.append(("DNS", "external-dns is installed"))
+    if row.networks:
+        lines.append(("Networks", ", ".join(row.networks)))
+    return lines

@@ -4,20 +4,20 @@ from __future__ import annotations
 
 from textual.app import ComposeResult
 from textual.content import Content
-from textual.widgets import OptionList, Static
+from textual.widgets import Static
 
 from bevel_tui import api
 from bevel_tui.network.wizard import choices
 from bevel_tui.network.wizard.answers import SWITCH
 from bevel_tui.network.wizard.fields import field
+from bevel_tui.network.wizard.labels import Label
 from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.card import Card
+from bevel_tui.ui.widgets.choice import Choice, ListedChoice
 from bevel_tui.ui.widgets.form import Form
-from bevel_tui.ui.widgets.options import RadioList
 from bevel_tui.ui.wizard.plan_summary import list_firewall_tasks
-from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen
 
 _TYPE: YamlPath = ("gateway", "type")
@@ -37,7 +37,12 @@ class GatewayScreen(StepScreen):
     def content(self) -> ComposeResult:
         if self._refusal_reasons().get(self.draft.gateway) is not None:
             self.draft.set(_TYPE, None)  # the platform does not support the chosen gateway any more
-        options = RadioList(self._list_offers(), self._chosen_option(), id="gateways")
+        groups = self._list_offers()
+        labels = {name: Label(title, sentence) for offers in groups.values() for name, title, sentence in offers}
+        headings = {offers[0][0]: heading for heading, offers in groups.items() if offers}
+        options = ListedChoice(
+            list(labels), self._chosen_option(), describe=labels.__getitem__, headings=headings, id="gateways"
+        )
         reasons = [
             f"{choices.GATEWAYS[name].title}: {reason}" for name, reason in self._refusal_reasons().items() if reason
         ]
@@ -53,11 +58,11 @@ class GatewayScreen(StepScreen):
         count = len({self.draft.get(("organizations", i, "cluster")) for i in range(len(self.draft.organizations))})
         return dict(choices.refusals_by_gateway(self.draft.platform, max(count, 1)))
 
-    def _list_offers(self) -> list[tuple[str | None, str, str]]:
-        """The entries of the list. If a cluster has a gateway, the existing ones come first."""
+    def _list_offers(self) -> dict[str, list[tuple[str, str, str]]]:
+        """Id, title and help of each entry, by its heading. If a cluster has a gateway, the existing ones come first."""
         possible = [name for name, reason in self._refusal_reasons().items() if reason is None]
-        new: list[tuple[str | None, str, str]] = []
-        existing: list[tuple[str | None, str, str]] = []
+        new: list[tuple[str, str, str]] = []
+        existing: list[tuple[str, str, str]] = []
         for name in (name for name in possible if name != "none"):
             about, is_installable = choices.GATEWAYS[name], GATEWAYS[name].is_installable
             editions = field(_EDITION).choices if name == "ambassador" else ("",)
@@ -75,7 +80,7 @@ class GatewayScreen(StepScreen):
             groups = dict(reversed(groups.items()))
         if "none" in possible:
             groups["Do without"] = [("none", *choices.GATEWAYS["none"][:2])]
-        return [entry for heading, entries in groups.items() if entries for entry in ((None, heading, ""), *entries)]
+        return groups
 
     def _list_found(self, gateway: str) -> list[str]:
         return [
@@ -97,13 +102,11 @@ class GatewayScreen(StepScreen):
         if self._focus is not None and self._focus != _TYPE:
             self.query_one(Form).focus_first(self._focus)
         else:
-            self.query_one(OptionList).focus()
+            self.query_one("#gateways").focus()
 
-    def on_option_list_option_highlighted(self, event: OptionList.OptionHighlighted) -> None:
-        """Choose the gateway under the cursor."""
-        if event.option_id == self._chosen_option():
-            return
-        name, _, variant = str(event.option_id).partition(":")
+    def on_choice_changed(self, event: Choice.Changed) -> None:
+        """Choose the gateway."""
+        name, _, variant = str(event.value).partition(":")
         self.draft.set(_TYPE, name)
         if variant not in ("", _EXISTING):
             self.draft.set(_EDITION, variant)
@@ -111,7 +114,7 @@ class GatewayScreen(StepScreen):
             self.draft.set((SWITCH, "edge", index), _EXISTING if variant == _EXISTING else "install")
         self.call_later(self.answered, _TYPE)
 
-    def on_option_list_option_selected(self, _event: OptionList.OptionSelected) -> None:
+    def on_choice_accepted(self) -> None:
         """Focus the first field."""
         self.query_one(Form).focus_first()
 
@@ -127,8 +130,3 @@ class GatewayScreen(StepScreen):
         else:
             lines = list_firewall_tasks(api.plan(network)) or ["No ports are exposed externally."]
         return Content("\n").join(Content.assemble(("i ", "bold $primary"), line) for line in lines)
-
-
-def screen(setup: Setup, *, editing: bool = False, focus: YamlPath | None = None) -> StepScreen:
-    """The screen of this section."""
-    return GatewayScreen(setup, editing=editing, focus=focus)

@@ -22,11 +22,10 @@ from bevel_tui.ui.widgets.form import FieldRow, Form
 from bevel_tui.ui.widgets.key_links import link_actions
 from bevel_tui.ui.widgets.table import Table, plain_cell
 from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
-from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen
 
 _HELP = (
-    "The first organization founds the ledger. Enter edits the selected row.\n\n"
+    "The first organization founds the ledger.\n\n"
     "Each organization is a member of the network with its own keys and nodes. The first one creates the ledger; "
     "Shift+Up and Shift+Down change the order. The number keys show the other tables of the ledger, if it has any."
 )
@@ -81,11 +80,11 @@ class OrganizationsScreen(StepScreen):
     def select_entry(self, root: YamlPath) -> None:
         """Show the table that has this place of the preset, with the cursor on its row."""
         for table in reversed(tables.list_tables(self.draft)):  # a user is also a part of an organization
-            for row, entry in enumerate(tables.list_entries(self.draft, table)):
+            for row, entry in enumerate([*tables.list_entries(self.draft, table), table.path]):
                 if root[: len(entry)] == entry:
                     self._list = table
                     self._fill_table()
-                    self.table.move_cursor(row=row)
+                    self.table.move_cursor(row=0 if root == table.path else row)
                     return
 
     def _fill_table(self) -> None:
@@ -251,8 +250,3 @@ class OrganizationsScreen(StepScreen):
             self.select_entry(questions.errors_of(self.section, self.draft, self.draft.judge())[0].path)
             self.call_later(self._edit_selected)
         return message
-
-
-def screen(setup: Setup, *, editing: bool = False, focus: YamlPath | None = None) -> StepScreen:
-    """The screen of this section."""
-    return OrganizationsScreen(setup, editing=editing, focus=focus)

@@ -107,7 +107,7 @@ class ReviewScreen(StepScreen):
             answers.border_title = "Answers"
             yield with_help(
                 answers,
-                "Nothing is changed until you deploy and confirm. Enter changes an answer.",
+                "\n\nNothing is changed until you deploy and confirm. Enter changes an answer.",
             )
             with TabbedScroll(id="views", classes="panel"):
                 yield Static("", id="view")
@@ -115,7 +115,7 @@ class ReviewScreen(StepScreen):
     def on_mount(self) -> None:
         with_help(
             self.query_one("#views"),
-            "Press 1 to 4 to see the preset, the plan, the summary, or the equivalent command. "
+            "\n\nPress 1 to 4 to see the preset, the plan, the summary, or the equivalent command. "
             "Press Ctrl+S to save the preset, or Ctrl+N to deploy.",
         )
         super().on_mount()
@@ -334,11 +334,11 @@ class ReviewScreen(StepScreen):
         """What may go wrong although the answers are valid."""
         draft = self.draft
         rows = {str(draft.get(("clusters", i, "name"))): draft.facts(i) for i in range(len(draft.clusters))}
-        is_tried, trials = judge_version(draft)
+        state, trials = judge_version(draft)
         doubts = plan_summary.list_doubts(api.footprint(api.plan(network)), rows)
-        return (
-            doubts if is_tried or self.setup.is_simulated else [f"{PLATFORMS[draft.platform].title}: {trials}", *doubts]
-        )
+        if state == "warning" and not self.setup.is_simulated:
+            doubts.insert(0, f"{PLATFORMS[draft.platform].title}: {trials}")
+        return doubts
 
     # ------------------------------------------------------------ deploying
 
@@ -476,10 +476,9 @@ class ReviewScreen(StepScreen):
         if network is not None and deploy is not None:
             self.draft.load(network)  # proposals would avoid the names of the network that runs from now on
             self.setup.deployed[network.name] = self.draft.judge().network or network
+            self.setup.shown = (
+                self._comparison.preview.shown if isinstance(self._comparison, PresetComparison) else None
+            )
             self._compared = None
+            self.app.clear_notifications()
             deploy(self.app, network, self.setup)
-
-
-def screen(setup: Setup, *, editing: bool = False, focus: YamlPath | None = None) -> StepScreen:
-    """The screen of this section."""
-    return ReviewScreen(setup, editing=editing, focus=focus)

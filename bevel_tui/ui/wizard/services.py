@@ -14,7 +14,6 @@ from bevel_tui.network.wizard.fields import Field
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.widgets.form import Form
-from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen
 
 
@@ -67,8 +66,3 @@ def try_secrets(draft: Draft, found: list[Field]) -> dict[YamlPath, str | None]:
             except ValueError:
                 continue  # the field shows this error already
     return tried
-
-
-def screen(setup: Setup, *, editing: bool = False, focus: YamlPath | None = None) -> StepScreen:
-    """The screen of this section."""
-    return ServicesScreen(setup, editing=editing, focus=focus)

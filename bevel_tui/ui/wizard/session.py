@@ -14,6 +14,7 @@ if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.network.model import Network
     from bevel_tui.network.wizard.answers import Draft
+    from bevel_tui.records.effects import ShownEffects
     from bevel_tui.records.survey import SurveyRow
     from bevel_tui.ui.wizard.preset_file import PresetFile
 
@@ -68,6 +69,8 @@ class Setup:
     deployed: dict[str, Network] = field(default_factory=dict)
     #: the names that the user has typed to permit the losses of the next deployment
     consent: tuple[str, ...] = ()
+    #: the effects that the review has shown for the next deployment. The run does no more
+    shown: ShownEffects | None = None
     _draft: Draft | None = None
     _saved_text: str | None = None
     #: contexts of the preset that no kubeconfig has
@@ -87,6 +90,10 @@ class Setup:
         from bevel_tui.clusters.options import RunOptions
 
         return RunOptions(**{"kubeconfig": self.kubeconfig, **self.run_settings, **fields})
+
+    def make_confirmed_options(self) -> RunOptions:
+        """The options of the deployment that the user has confirmed in the review."""
+        return self.make_options(allow_destructive=self.consent, shown=self.shown)
 
     def begin(self, network: Network | None = None, saved: Path | None = None) -> None:
         """Start with the answers of a Network, or with none. `saved` is its file. Raises BevelError if that is invalid."""
@@ -203,9 +210,7 @@ class Setup:
 
     def unsaved(self) -> str | None:
         """A sentence that names what quitting would lose. All screens use the same one."""
-        return (
-            "Your answers are not saved. To save them as a preset, press Ctrl+S in the wizard." if self.dirty else None
-        )
+        return "Your answers are not saved." if self.dirty else None
 
     @property
     def is_simulated(self) -> bool:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from functools import partial
-from pathlib import Path
 from typing import ClassVar, cast
 
 from textual import events
@@ -17,14 +16,13 @@ from textual.widgets import Static
 
 from bevel_tui.network.wizard import questions
 from bevel_tui.network.wizard.answers import Draft
-from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.palette import PaletteCommand
-from bevel_tui.ui.widgets.dialog import Dialog, DialogButton, show_error
 from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.wizard.preview import BESIDE_FROM, NetworkPreview
+from bevel_tui.ui.wizard.saving import PresetSaver
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.views.network_drawings import describe_draft
 
@@ -257,6 +255,7 @@ class StepScreen(BaseScreen):
             self.notify(message, title="Not complete", severity="error", timeout=6)
         if message is not None:
             return
+        self.app.clear_notifications()
         if self.editing:
             self.dismiss()
             return
@@ -272,6 +271,7 @@ class StepScreen(BaseScreen):
 
     def go(self, section_id: str) -> None:
         """Go to a step: return to it if it is open already, else open it."""
+        self.app.clear_notifications()
         for depth, screen in enumerate(reversed(self.app.screen_stack)):
             if isinstance(screen, StepScreen) and screen.section_id == section_id and not screen.editing:
                 for _ in range(depth):
@@ -289,6 +289,7 @@ class StepScreen(BaseScreen):
         """Remove the filter. Without one, go to the previous step."""
         if self.clear_filter():
             return
+        self.app.clear_notifications()
         if self.editing:
             self.dismiss()
         else:
@@ -311,77 +312,8 @@ class StepScreen(BaseScreen):
         self.save()
 
     def save(self, after: Callable[[], None] | None = None) -> None:
-        """Save the preset, then call `after`. Ask for the path the first time, and always without `after`."""
-        from bevel_tui.ui.wizard.file_dialog import FileDialog
-
-        errors = self.draft.judge().errors
-        if errors:
-            self.notify(f"{errors[0].message}", title="Not saved: the answers have errors", severity="error")
-            return
-
-        def chosen(path: Path | None) -> None:
-            if path is None:
-                return
-            if path == self.setup.saved and self.setup.file is not None and self.setup.file.has_changed():
-                self._ask_about_changed_file(path, after)
-            else:
-                self._write(path, after)
-
-        if after is not None and self.setup.saved is not None:
-            chosen(self.setup.saved)
-        else:
-            self.app.push_screen(
-                FileDialog("Save the preset", str(self.setup.default_path()), saving=True, own=self.setup.saved), chosen
-            )
-
-    def _ask_about_changed_file(self, path: Path, after: Callable[[], None] | None) -> None:
-        def answered(answer: str | None) -> None:
-            if answer == "reload":
-                self.reload()
-            elif answer is not None:  # after a merge the network is another one than the user has confirmed
-                self._write(path, after if answer == "replace" else None, anew=answer == "replace")
-
-        answers = (
-            DialogButton("merge", "Keep both. Where both changed one setting, my answer applies", "k"),
-            DialogButton("reload", "Load the file, and discard my unsaved answers", "l", danger=True),
-            DialogButton("replace", "Replace the file with my answers", "r", danger=True),
-        )
-        self.app.push_screen(
-            Dialog("The file has changed", f"{path} was edited after the wizard had read it.", answers), answered
-        )
-
-    def _write(self, path: Path, after: Callable[[], None] | None, *, anew: bool = False) -> None:
-        def answered(answer: str | None) -> None:
-            if answer == "replace":
-                self._write(path, after, anew=True)
-
-        try:
-            self.setup.save(path, anew=anew)
-        except OSError as error:
-            self.notify(f"{path}: {error.strerror}", title="Not saved", severity="error")
-            return
-        except BevelError as error:
-            answers = (
-                DialogButton("back", "Back", "b"),
-                DialogButton("replace", "Replace the file and its comments with my answers", "r", danger=True),
-            )
-            self.app.push_screen(Dialog("Not saved", "\n".join((error.message, *error.details)), answers), answered)
-            return
-        self.call_later(self.answered, ())
-        if after is not None:  # the next screen follows at once, and a message would cover it
-            after()
-        else:
-            self.notify(str(path), title="Saved")
-
-    def reload(self) -> None:
-        """Replace the answers with those of the saved file."""
-        try:
-            self.setup.reload()
-        except BevelError as error:
-            show_error(self.app, error)
-        else:
-            self.notify(str(self.setup.saved), title="Loaded")
-            self.call_later(self.answered, ())
+        """Save the preset, then call `after`."""
+        PresetSaver(self.app, self.setup, after, on_change=partial(self.call_later, self.answered, ())).save()
 
 
 def screen_of(section_id: str, setup: Setup, *, editing: bool = False, focus: YamlPath | None = None) -> StepScreen:
@@ -389,5 +321,5 @@ def screen_of(section_id: str, setup: Setup, *, editing: bool = False, focus: Ya
     from importlib import import_module
 
     module = import_module(f"bevel_tui.ui.wizard.{section_id}")
-    step_screen: StepScreen = module.screen(setup, editing=editing, focus=focus)
+    step_screen: StepScreen = getattr(module, f"{section_id.capitalize()}Screen")(setup, editing=editing, focus=focus)
     return step_screen

@@ -1,0 +1,99 @@
+"""The answers of a running network as one flat list, and those that cannot change. Pure.
+
+No list says which settings are permanent. The rules for changes are asked what they would say to another value.
+"""
+
+from __future__ import annotations
+
+import copy
+from dataclasses import dataclass
+from typing import Any
+
+from bevel_tui.network.change_rules import list_effects
+from bevel_tui.network.defaults import resolve_defaults
+from bevel_tui.network.wizard import questions, tables
+from bevel_tui.network.wizard.answers import SWITCH, Draft
+from bevel_tui.network.wizard.fields import Field
+from bevel_tui.network.wizard.labels import join_names
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+
+#: the sections whose settings are edited most often come first
+_ORDER = ("platform", "organizations", "services", "gateway", "clusters")
+
+
+@dataclass(frozen=True, slots=True)
+class Setting:
+    """A field with its value in words. `owner` is its organization, its cluster, or the title of its step.
+
+    `is_table`: it stands for the rows of a table, such as the organizations.
+    """
+
+    owner: str
+    field: Field
+    text: str
+    is_table: bool = False
+
+
+def list_settings(draft: Draft) -> dict[str, Setting]:
+    """All settings, by a key that stays the same when other organizations come or go."""
+    settings = {}
+    for section in sorted(questions.SECTIONS[:-1], key=lambda section: _ORDER.index(section.id)):
+        for table in tables.list_tables(draft) if section.id == "organizations" else ():
+            names = ", ".join(tables.name_entry(draft, root) for root in tables.list_entries(draft, table))
+            field = Field(
+                table.path,
+                table.title,
+                "list",
+                f"Enter opens the table, where you add and remove {table.title.lower()}.",
+            )
+            settings[table.title] = Setting("Network", field, names, is_table=True)
+        for group in section.groups(draft):
+            owner = group.title or section.title
+            for field in group.fields:
+                key = f"{owner} {group.note if group.index is None else ''} {field.label} {join_names(field.path)}"
+                settings[key] = Setting(owner, field, _show_value(draft, field))
+    return settings
+
+
+def _show_value(draft: Draft, field: Field) -> str:
+    value = draft.get(field.path)
+    text = field.show(field.default if value is None else value)
+    return field.describe(text).title if field.kind == "choice" else text
+
+
+def find_lock(running: Draft, field: Field) -> str:
+    """Why a field of the running network cannot change without the loss of its ledger. Empty if it may."""
+    path, network = field.path, running.judge().network
+    if path[-1] == "name" and (len(path) == 1 or (len(path) == 3 and path[0] != "platform")):
+        return "the clusters know it by this name"
+    if path == ("platform", "type"):  # the other answers may fit no other ledger
+        return "a different ledger requires a new network"
+    # only the clusters tell whether another organization is in the genesis, and which versions have opened the data
+    is_of_another = path[0] in ("organizations", "clusters") and path[1] != 0
+    if network is None or is_of_another or path[-1] == "version":
+        return ""
+    network = resolve_defaults(network)
+    past, reason = PermanentFacts(applied=network, founding=network), ""
+    for value in _list_other_values(running, field):
+        trial = copy.deepcopy(running)
+        trial.set(path, value)
+        if (wanted := trial.judge().network) is not None:
+            fixed = [effect.reason for effect in list_effects(past, wanted) if effect.kind in ("found", "never")]
+            if not fixed:
+                return ""
+            reason = reason or fixed[0]
+    return reason
+
+
+def _list_other_values(draft: Draft, field: Field) -> list[Any]:
+    value = draft.get(field.path)
+    value = field.default if value is None else value
+    if field.kind == "choice":
+        return [
+            choice if field.path[0] == SWITCH else field.read(choice) for choice in field.choices if choice != value
+        ]
+    if isinstance(value, bool):
+        return [not value]
+    if isinstance(value, int):
+        return [value + 1]
+    return [f"x{value or ''}"] if field.kind == "text" else []

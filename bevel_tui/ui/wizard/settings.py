@@ -1,0 +1,315 @@
+"""The settings of a running network: one table that can be searched, with the effect of each edit beside it.
+
+Each edit is compared with the clusters on its own, so that its row shows what this edit causes. The review has the sum.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import copy
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
+
+from rich.text import Text
+from textual import events, work
+from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
+from textual.content import Content
+from textual.widgets import DataTable, Static
+
+from bevel_tui import api
+from bevel_tui.network.wizard.answers import SWITCH, Draft
+from bevel_tui.network.wizard.questions import FieldGroup
+from bevel_tui.network.wizard.settings import Setting, find_lock, list_settings
+from bevel_tui.records.errors import BevelError
+from bevel_tui.ui.base import BaseScreen
+from bevel_tui.ui.help import with_help
+from bevel_tui.ui.themes import theme_style
+from bevel_tui.ui.widgets.card import Card
+from bevel_tui.ui.widgets.form import Form
+from bevel_tui.ui.widgets.table import Table, plain_cell
+from bevel_tui.ui.wizard.saving import PresetSaver
+from bevel_tui.ui.wizard.session import Setup
+from bevel_tui.ui.wizard.step import screen_of
+from bevel_tui.views.effects import list_signed_effects
+from bevel_tui.views.state_labels import clean, plural
+
+if TYPE_CHECKING:
+    from bevel_tui.operations.deploy.plan_diff import Preview
+
+_STYLES = {"✗": "bold red", "-": "bold red", "!": "yellow", "•": "", "…": "dim"}
+#: seconds without a key after which an edit is compared with the clusters
+_PAUSE = 0.6
+#: the shares of the table's width
+_COLUMNS = {"Of": 0.17, "Setting": 0.28, "Value": 0.22, "Effect": 0.33}
+
+
+def _list_effects(preview: Preview) -> list[tuple[str, str]]:
+    """A sign and a clause for each effect of one edit, the gravest first. The edit's row already names its field."""
+    refusals = [change for change in preview.changes if change.group == "refuse" and not change.is_effect]
+    effects = tuple(replace(effect, path="") for effect in preview.effects)
+    rows = [("-" if change.needs else "✗", change.cause) for change in refusals]
+    return [*dict.fromkeys(rows), *list_signed_effects(replace(preview, effects=effects))]
+
+
+class _Edit(NamedTuple):
+    """The field that is open, and its answer before that."""
+
+    key: str
+    former_answer: Any
+
+
+class SettingsTable(Table):
+    """A click edits the row at once."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("enter", "screen.edit", "Edit", id="choice.open", tooltip="Change the setting"),
+        Binding("backspace,delete", "screen.undo", "Undo", id="choice.clear", tooltip="Return to the running value"),
+    ]
+
+    async def on_click(self, event: events.Click) -> None:
+        """Select the clicked row, and edit it."""
+        event.prevent_default()
+        if 0 <= (row := event.style.meta.get("row", -1)) < self.row_count:
+            self.move_cursor(row=row)
+            await self.screen.run_action("edit")
+
+
+class SettingsScreen(BaseScreen):
+    """Edits `setup.draft`, which must describe a network of `setup.deployed`."""
+
+    heading = "Edit"
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("ctrl+n", "next", "Review", id="wizard.next", tooltip="See all changes, then deploy them"),
+        Binding("slash", "open_filter", "Search", id="filter", tooltip="Search the settings"),
+        Binding("ctrl+s", "save", "Save", id="wizard.save", tooltip="Save the answers as a preset"),
+        Binding("ctrl+o", "jump", show=False, id="jump"),
+    ]
+
+    def __init__(self, setup: Setup) -> None:
+        super().__init__()
+        self.setup = setup
+        self._network_name = str(setup.draft.get(("name",)))
+        self._edit: _Edit | None = None
+        self._start_from_running()
+
+    def _start_from_running(self) -> None:
+        self._deployed = self.setup.deployed[self._network_name]
+        self._unedited = copy.deepcopy(self.setup.draft)
+        self._settings = self._former = list_settings(self._unedited)
+        #: a file may omit what the network keeps, such as its version
+        self._running_draft = Draft.of(self._deployed)
+        self._running_settings = list_settings(self._running_draft)
+        self._locks: dict[str, str] = {}
+        #: signs and clauses, by the key and the value of an edit
+        self._effects: dict[tuple[str, str], list[tuple[str, str]]] = {}
+
+    def body(self) -> ComposeResult:
+        table = SettingsTable(id="settings", panel=True)
+        table.border_title = "Answers"
+        table.set_columns(list(_COLUMNS))
+        yield with_help(table, "\n\nThe settings of the running network. Nothing changes until you review and deploy.")
+        yield Card("", Form(self.setup.draft), Static(id="about"), id="setting")
+
+    @property
+    def table(self) -> SettingsTable:
+        """The settings."""
+        return self.query_one(SettingsTable)
+
+    def on_mount(self) -> None:
+        super().on_mount()
+        self.header.network, self.header.simulated = self._network_name, self.setup.is_simulated
+        self.set_focus(self.table)
+        self._draw()
+        self.table.move_cursor(row=next(row for row, key in enumerate(self._settings) if not self._is_locked(key)))
+
+    def on_screen_resume(self) -> None:
+        """Follow the changes of other screens. After a deployment, the edits are what runs."""
+        if self.setup.deployed.get(self._network_name, self._deployed) is not self._deployed:
+            self._start_from_running()
+        self._show_answers()
+        self._find_locks()
+
+    def on_resize(self) -> None:
+        """Share the new width."""
+        self._draw()
+
+    def unsaved(self) -> str | None:
+        """A sentence about unsaved answers."""
+        return self.setup.unsaved()
+
+    # ------------------------------------------------------------ drawing
+
+    def _show_answers(self) -> None:
+        self._settings = list_settings(self.setup.draft)
+        self._draw()
+        self._compare_edits()
+
+    def _list_edits(self) -> list[str]:
+        return [
+            key for key, each in self._settings.items() if key in self._former and each.text != self._former[key].text
+        ]
+
+    def _draw(self) -> None:
+        room = self.app.size.width - 5 - 2 * len(_COLUMNS)
+        widths = [max(6, min(int(room * share), int(90 * share))) for share in _COLUMNS.values()]
+        widths[-1] = max(6, room - sum(widths[:-1]))
+        edits = self._list_edits()
+        rows = [(key, self._draw_row(key, is_edited=key in edits)) for key in self._settings]
+        for _, cells in rows:
+            for cell, width in zip(cells, widths, strict=True):
+                cell.truncate(width, overflow="ellipsis", pad=True)
+        self.table.fill(rows)
+        self.table.border_subtitle = plural(len(edits), "change") if edits else ""
+        self._describe_selected()
+
+    def _draw_row(self, key: str, *, is_edited: bool) -> tuple[Text, ...]:
+        setting, kind = self._settings[key], "dim" if self._locks.get(key) else ""
+        value = self._running_settings.get(key, setting).text if key in self._former else setting.text
+        if is_edited:
+            value, kind = f"{value or 'none'} → {setting.text or 'none'}", "bold"
+        notes = self._list_notes(key)
+        effect = plain_cell("cannot change" if self._locks.get(key) else "", "dim")
+        if notes:
+            sign = notes[0][0]
+            effect = plain_cell(f"{sign} {'; '.join(text for _, text in notes)}".removeprefix("• "), _STYLES[sign])
+        value_cell = plain_cell(value, kind) if value else plain_cell("not set", "dim")
+        return plain_cell(setting.owner, "dim"), plain_cell(setting.field.label, kind), value_cell, effect
+
+    def _list_notes(self, key: str) -> list[tuple[str, str]]:
+        """The errors of a setting, or else the effects of its edit."""
+        setting, judgement = self._settings[key], self.setup.draft.judge()
+        errors = [("✗", each.message) for each in judgement.at(setting.field.path) if each.severity == "error"]
+        if errors or key not in self._former or setting.text == self._former[key].text:
+            return errors
+        return self._effects.get((key, setting.text), [("…", "asking the clusters")])
+
+    def _describe_selected(self) -> None:
+        key = self._edit.key if self._edit is not None else self.table.selected_key
+        title, lines = "", [Content.styled("No setting matches.", "$text-muted")]
+        if key in self._settings:
+            field = self._settings[key].field
+            title, lines = field.label, [Content.styled(field.help, "$text-muted")]
+            if lock := self._locks.get(key):
+                lines = [Content(f"Cannot change: {lock}.")]
+            elif self._edit is not None and self.setup.draft.judge().at(field.path):
+                lines = []  # the field shows its problem
+            elif notes := self._list_notes(key):
+                lines = [Content.styled(clean(f"{sign} {text}"), theme_style(_STYLES[sign])) for sign, text in notes]
+        self.query_one("#setting").border_title = Content(title)
+        self.query_one("#about", Static).update(Content("\n").join(lines))
+        self.refresh_bindings()
+
+    def on_data_table_row_highlighted(self, _event: DataTable.RowHighlighted) -> None:
+        """Describe the selected setting."""
+        self._describe_selected()
+
+    # ------------------------------------------------------------ locks and effects
+
+    def _is_locked(self, key: str) -> bool:
+        if key not in self._locks:
+            setting = self._running_settings.get(key)
+            self._locks[key] = (
+                "" if setting is None or setting.is_table else find_lock(self._running_draft, setting.field)
+            )
+        return bool(self._locks[key])
+
+    @work(exclusive=True, group="locks")
+    async def _find_locks(self) -> None:
+        for key in list(self._settings):
+            self._is_locked(key)
+            await asyncio.sleep(0)  # each one validates the preset, and keys must not wait for all
+        self._draw()
+
+    @work(exclusive=True, group="effects")
+    async def _compare_edits(self) -> None:
+        for key in self._list_edits():
+            setting = self._settings[key]
+            if (key, setting.text) not in self._effects:
+                await asyncio.sleep(_PAUSE)
+                self._effects[key, setting.text] = await self._compare_edit(key, setting)
+                self._draw()
+
+    async def _compare_edit(self, key: str, setting: Setting) -> list[tuple[str, str]]:
+        alone = copy.deepcopy(self._unedited)
+        if not setting.is_table:
+            alone.set(self._former[key].field.path, self._read_answer(self.setup.draft, setting))
+        # some edits are valid only together with others, such as Vault and its address
+        network = (None if setting.is_table else alone.judge().network) or self.setup.draft.judge().network
+        if network is None:
+            return [("!", "needs further answers; the review lists them")]
+        try:
+            await asyncio.to_thread(api.prepare)
+            return _list_effects(await api.preview(self.setup.aim(network), self.setup.make_options(journal=False)))
+        except BevelError as error:
+            return [("!", f"effect unknown: {error.message}")]
+
+    @staticmethod
+    def _read_answer(draft: Draft, setting: Setting) -> Any:
+        path = setting.field.path
+        return draft.get(path) if path[0] == SWITCH else draft.find_answer(path)
+
+    # ------------------------------------------------------------ editing
+
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        """Offer Edit and Undo only for a row on which they work."""
+        if action not in ("edit", "undo"):
+            return super().check_action(action, parameters)
+        key = self.table.selected_key if self.is_mounted else None
+        if key not in self._settings or self._is_locked(key):
+            return False
+        return action == "edit" or (key in self._list_edits() and not self._settings[key].is_table)
+
+    async def action_edit(self) -> None:
+        """Open the field of the selected row below the table. A table opens on its step."""
+        key = str(self.table.selected_key)
+        setting = self._settings[key]
+        if setting.is_table:
+            self.app.push_screen(screen_of("organizations", self.setup, editing=True, focus=setting.field.path))
+            return
+        self._edit = _Edit(key, self._read_answer(self.setup.draft, setting))
+        form = self.query_one(Form)
+        self.query_one("#setting").add_class("-editing")
+        await form.show([FieldGroup("", (replace(setting.field, advanced=False),))])
+        form.focus_first()
+        self.table.call_after_refresh(self.table.show_cursor_row)
+
+    def action_undo(self) -> None:
+        """Give the selected setting its former value."""
+        key = str(self.table.selected_key)
+        self.setup.draft.set(self._settings[key].field.path, self._read_answer(self._unedited, self._former[key]))
+        self._show_answers()
+
+    def on_form_changed(self) -> None:
+        """Show the new value in its row."""
+        self.query_one(Form).judge()
+        self._show_answers()
+
+    def on_form_completed(self) -> None:
+        """Keep the new value."""
+        self.set_focus(self.table)
+
+    def on_descendant_focus(self) -> None:
+        """Close the field when the user leaves it."""
+        if self.focused is self.table and self._edit is not None:
+            self._edit = None
+            self.query_one("#setting").remove_class("-editing")
+            self._describe_selected()
+
+    def action_back(self) -> None:
+        """Take back the edit of the open field. Without one, remove the filter or go back."""
+        if self._edit is None or self._edit.key not in self._settings:
+            super().action_back()
+            return
+        self.setup.draft.set(self._settings[self._edit.key].field.path, self._edit.former_answer)
+        self.set_focus(self.table)
+        self._show_answers()
+
+    def action_next(self) -> None:
+        """Open the review."""
+        self.set_focus(self.table)
+        self.app.push_screen(screen_of("review", self.setup))
+
+    def action_save(self) -> None:
+        """Save the preset."""
+        PresetSaver(self.app, self.setup, on_change=self._show_answers).save()

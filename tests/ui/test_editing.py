@@ -1,0 +1,146 @@
+"""The settings of a running network, and keys that must not change an answer."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.network import shipped
+from bevel_tui.network.wizard.answers import Draft
+from bevel_tui.network.wizard.settings import find_lock, list_settings
+from bevel_tui.operations.deploy.plan_diff import Change, Preview
+from bevel_tui.records.effects import make_effect
+from bevel_tui.ui.wizard.settings import SettingsScreen
+from bevel_tui.ui.wizard.step import screen_of
+from tests.ui.snapshot import SIZES, picture, running, settle
+from tests.ui.test_wizard import here, press, shows
+from tests.ui.wizard import DEAD, ready, wizard
+
+pytestmark = pytest.mark.long
+
+
+def edit_running_network(monkeypatch, folder, preset="besu-haproxy"):
+    """The wizard with the answers of a running network. In its clusters, only another block period restarts nodes."""
+    app, setup = wizard(monkeypatch, folder, [ready("bevel-east"), ready("bevel-west")])
+    network = api.load(preset)
+    setup.begin(network)
+    setup.deployed[network.name] = network
+
+    async def preview(wanted, _options):
+        if getattr(wanted.platform, "block_period", None) == getattr(network.platform, "block_period", None):
+            return Preview()
+        restarts = make_effect("nodes-restart", "validator", "4 validators of supplychain restart in turn")
+        return Preview((restarts,), (Change("east/supplychain-bes/validator-1", "upgrade", "its values differ"),))
+
+    monkeypatch.setattr(api, "preview", preview)
+    monkeypatch.setattr(api, "prepare", lambda: None)
+    return app, setup
+
+
+def find_row(app, label):
+    return next(line for line in picture(app).splitlines() if label in line)
+
+
+@pytest.mark.parametrize(
+    ("preset", "locked", "free"),
+    [
+        (
+            "besu-haproxy",
+            {"platform.type", "name", "platform.chain_id", "platform.consensus"},
+            {"platform.block_period"},
+        ),
+        (
+            "fabric-two-clusters",
+            {"platform.type", "clusters.0.domain"},
+            {"platform.version", "organizations.0.fabric.peers"},
+        ),
+    ],
+)
+def test_the_rules_for_changes_lock_the_settings(preset, locked, free):
+    draft = Draft.of(api.load(preset))
+    fields = [setting.field for setting in list_settings(draft).values() if not setting.is_table]
+    is_locked = {".".join(map(str, field.path)): bool(find_lock(draft, field)) for field in fields}
+    assert {path: is_locked[path] for path in locked | free} == {path: path in locked for path in locked | free}
+
+
+def test_no_running_network_can_change_its_ledger():
+    for name in {api.load(name).platform.type: name for name in shipped.names()}.values():
+        draft = Draft.of(api.load(name))
+        ledger_settings = [each.field for each in list_settings(draft).values() if each.owner == "Ledger"]
+        locks = {field.path: find_lock(draft, field) for field in ledger_settings}
+        assert locks["platform", "type"], name
+
+
+@pytest.mark.parametrize("size", SIZES)
+async def test_each_edit_shows_its_own_effect(size, snapshot, monkeypatch, tmp_path):
+    app, setup = edit_running_network(monkeypatch, tmp_path)
+    async with running(app, size) as pilot:
+        app.push_screen(SettingsScreen(setup))
+        await settle(pilot)
+        await press(pilot, "home", "enter")  # the ledger itself is locked
+        assert "cannot change" in find_row(app, " besu ") and app.focused is app.screen.table
+        await press(pilot, "slash", *"period", "enter", "enter", "end", "backspace", "7", "enter")
+        assert "→ 7" in find_row(app, "Block period") and "4 validators" in find_row(app, "Block period")
+        await press(pilot, "down", "enter", "9", "9", "enter")
+        assert "nothing would" in find_row(app, "Empty block period")
+        await press(pilot, "backspace", "up", "enter", "3", "escape", "escape")
+        await settle(pilot)
+        snapshot(pilot, "settings")
+        wanted = setup.draft.judge().network.platform
+        assert (wanted.block_period, wanted.empty_block_period) == (
+            7,
+            api.load("besu-haproxy").platform.empty_block_period,
+        )
+        await press(pilot, "ctrl+n")
+        assert here(pilot) == "review"
+
+
+async def test_an_emptied_advanced_field_stays(monkeypatch, tmp_path):
+    app, setup = edit_running_network(monkeypatch, tmp_path)
+    setup.draft.set(("dns", "ttl"), 45)
+    async with running(app, (120, 40)) as pilot:
+        app.push_screen(screen_of("services", setup, focus=("dns", "ttl")))
+        await press(pilot, "end", "backspace", "backspace", "9", "0")
+        assert setup.draft.get(("dns", "ttl")) == 90
+
+
+@pytest.mark.parametrize("step", ["platform", "gateway", "services"])
+async def test_moving_through_a_step_changes_no_answer(step, monkeypatch, tmp_path):
+    app, setup = edit_running_network(monkeypatch, tmp_path)
+    before = setup.draft.document()
+    async with running(app, (80, 24)) as pilot:
+        app.push_screen(screen_of(step, setup))
+        await press(pilot, "space", "space", "left")
+        await pilot.press(*["down"] * 9, "up")
+        assert setup.draft.document() == before
+
+
+async def test_advanced_settings_come_into_view(monkeypatch, tmp_path):
+    app, setup = wizard(monkeypatch, tmp_path, [ready("lab")])
+    async with running(app, (80, 24)) as pilot:
+        await press(pilot, "enter", "ctrl+n")
+        assert setup.draft.contexts == ("lab",) and "untried" not in picture(app)
+        await press(pilot, "ctrl+e")
+        await settle(pilot)
+        shows(pilot, "Chain ID")
+
+
+async def test_quitting_offers_to_save_the_answers(monkeypatch, tmp_path):
+    app, _ = wizard(monkeypatch, tmp_path, [ready("lab")])
+    async with running(app, (80, 24)) as pilot:
+        await press(pilot, "enter", "ctrl+q", "s", "enter")
+    assert app.return_value == 0 and api.load(str(Path("besu-network.yaml"))).clusters[0].context == "lab"
+
+
+@pytest.mark.parametrize(("size", "least"), [((80, 24), 15), ((140, 40), 16)])
+async def test_many_contexts_get_room_and_dead_ones_come_last(size, least, monkeypatch, tmp_path):
+    rows = [replace(DEAD, context=f"gone-{n}") if n % 2 else ready(f"live-{n}") for n in range(1, 51)]
+    app, _ = wizard(monkeypatch, tmp_path, rows)
+    async with running(app, size) as pilot:
+        await press(pilot, "enter")
+        await settle(pilot)
+        assert picture(app).count("]  live-") >= least and "gone-" not in picture(app)
+        shows(pilot, "/ Filter")
