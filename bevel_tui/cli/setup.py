@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gc
 import io
+import itertools
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -146,6 +147,8 @@ def build_hooks(speed: float) -> Hooks:
     """What the wizard's screens call to simulate clusters, deploy and watch. `speed` is that of simulated time."""
     from bevel_tui.ui.wizard.session import Hooks
 
+    turns = itertools.count()
+
     async def sandbox(contexts: list[str]) -> SimulatedClusters:
         from bevel_tui.sandbox.process import start
 
@@ -159,7 +162,7 @@ def build_hooks(speed: float) -> Hooks:
             from bevel_tui.sandbox.practice import break_something
 
             if setup.kubeconfig is not None:
-                await break_something(setup.kubeconfig)
+                await break_something(setup.kubeconfig, next(turns))
                 dashboard(app, setup, None)
                 app.notify(
                     "The cause appears in the dashboard within a few seconds. You can then press a to repair the fault.",

@@ -444,13 +444,13 @@ async def test_keys_lead_from_the_failure_to_each_origin():
         await shown.press("left", "end")
         assert (panel.origin, panel.selected.host) == ("here", "member-carrier-1ws.west.example.test")
         assert "member-carrier-1ws " in shown.text
-        await shown.press("o")
+        await shown.press("u")
         assert panel.rows == []
         await shown.press("y", "down", "enter")
         assert "eth_blockNumber" in shown.app.clipboard
-        await shown.press("c")
+        await shown.press("o")
         assert "curl -sS" in shown.text
-        await shown.press("escape", "a")
+        await shown.press("escape", "v")
         assert len(shown.app.screen.checks) == len(shown.session.view.checks)
 
 

@@ -104,7 +104,7 @@ async def test_a_new_organization_gets_the_name_typed(press: Press, monkeypatch,
     async with running(app, (120, 40)) as pilot:
         app.push_screen(screen_of("organizations", setup))
         await settle(pilot)
-        await press(pilot, ("a", *"acme"))
+        await press(pilot, ("plus", *"acme"))
         assert [setup.draft.get(("organizations", i, "name")) for i in range(3)] == ["supplychain", "carrier", "acme"]
         assert isinstance(app.focused, Input)
         assert app.focused.value == "acme"

@@ -33,7 +33,7 @@ async def test_the_mouse_alone_deploys_a_network(size, next_step, monkeypatch, t
         assert (here(pilot), setup.draft.contexts) == ("clusters", ("oslo", "rome"))
         for text in (next_step, "○ Hyperledger Fabric", next_step, "Names from the IP", next_step):
             await click(pilot, text)
-        for text in ("a Add", "a Add", "d Remove", "○ rome", next_step, "For a trial", next_step, next_step):
+        for text in ("+ Add", "+ Add", "- Remove", "○ rome", next_step, "For a trial", next_step, next_step):
             await click(pilot, text)
         await click(pilot, "Save the preset, then deploy")
         await click(pilot, "enter Save")

@@ -122,7 +122,7 @@ async def test_edits_in_the_file_and_in_the_wizard_are_both_kept(
     _, path = opened(tmp_path, setup=setup)
     async with running(app, (80, 24)) as pilot:
         app.push_screen(screen_of("organizations", setup))
-        await press(pilot, "2", "a")
+        await press(pilot, "2", "plus")
         await type_text(pilot, "claims")
         path.write_text(PRESET.replace("gateway:", CHAINCODE))
         await press(pilot, "ctrl+s", "enter")
@@ -151,7 +151,7 @@ async def test_e_takes_over_what_the_editor_has_written(
     monkeypatch.setattr(app, "suspend", contextlib.nullcontext)
     async with running(app, (120, 50)) as pilot:
         app.push_screen(screen_of("review", setup))
-        await press(pilot, "1", "e")
+        await press(pilot, "1", "E")
         shows(pilot, "monitoring: {}")
     setup.save(tmp_path / "later.yaml")
     assert "# typed" in (tmp_path / "later.yaml").read_text()

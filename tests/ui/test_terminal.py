@@ -62,20 +62,18 @@ def start_to_review(screen: Terminal) -> None:
 
 def break_and_repair(screen: Terminal) -> None:
     """What the screen of a finished rehearsal offers to practise."""
-    screen.keys("b")
+    screen.keys("X")
     screen.wait("Dashboard", "HELM-GONE")
     screen.keys("1", "Enter")
     screen.wait("Finding", "Press a to repair")
     screen.keys("a")
-    screen.wait("1 Reinstall the release")
-    screen.keys("1")
     screen.wait("Reinstall release validator-carrier-2?")
     screen.keys("d")
     screen.wait("is deployed")
     screen.keys("Escape")
     screen.wait("resolved Service besu-node-validator-carrier-2")
     screen.keys("Escape", "Escape")
-    screen.wait("b Break something")
+    screen.wait("X Break something")
 
 
 def climb(screen: Terminal, *words: str) -> None:
@@ -102,7 +100,7 @@ def test_the_wizard_from_start_to_a_reachable_network(tmp_path: Path) -> None:
         break_and_repair(screen)
         screen.keys("r")
         screen.wait("Reachability", "can be reached")
-        screen.keys("c")
+        screen.keys("o")
         screen.wait("Connect an application")
         screen.keys("End")
         screen.wait("sandbox up")

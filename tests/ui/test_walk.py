@@ -86,11 +86,11 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
 
         # a channel and an organization
         await ann.goes_to_network("fabric-network", "5/5 nodes")
-        await ann.expect_screen("start", "Back up")
+        await ann.expect_screen("start", "Manage")
         await ann.steps("plus", "2")
         await ann.types("claims")
         await ann.expect_screen("channels", "claims")
-        await ann.steps("up", "1", "a")
+        await ann.steps("up", "1", "plus")
         await ann.types("insurer")
         await ann.presses("ctrl+n")
         await ann.expect_screen("changes", "+ channel claims", "+ organization insurer")
@@ -103,7 +103,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         # a backup, from the dashboard, and its restore
         await ann.goes_to_network("7/7 nodes")
         await ann.presses("enter")
-        await ann.expect_screen("dashboard", "No problems", "insurer")
+        await ann.expect_screen("dashboard", "HEALTHY", "insurer")
         await ann.presses("m")
         await ann.expect_screen("manage", "Back up keys")
         await ann.presses("b")
@@ -124,7 +124,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         await ann.expect_screen("unchanged", "Nothing would change")
 
         # the organization leaves, with consent
-        await ann.steps("down", "down", "down", "enter", "end", "d", "ctrl+n")
+        await ann.steps("down", "down", "down", "enter", "end", "minus", "ctrl+n")
         await ann.expect_screen("removal", "- organization insurer")
         await ann.presses("ctrl+n")
         await ann.expect_screen("consent", 'Type "insurer"')
@@ -179,8 +179,8 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
             ann = Operator(app, pilot)
             await ann.expect_screen("found", "Your networks", network.name, "takes transactions")
             await ann.presses("enter")
-            await ann.expect_screen("blocks", "No problems", "Content", "Restarts")
-            await ann.presses("c")
+            await ann.expect_screen("blocks", "HEALTHY", "Log of")
+            await ann.presses("o")
             await ann.expect_screen("connection", "--connect-to ::127.")
             await ann.steps("escape", "escape")
 
@@ -198,8 +198,12 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
             ann = Operator(app, pilot)
             await ann.sees("UNKNOWN", "validator-1")  # without checks, no node is asked
             await ann.presses("E")
+            await ann.sees("cannot change")
+            await ann.steps("slash", *"beta", "space", *"members", "enter", "enter", "2", "enter")
+            await ann.sees("1 → 2", "is added")
+            await ann.steps("backspace", "ctrl+n")
             await ann.sees("Nothing would change")
-            await ann.steps("escape", "C")
+            await ann.steps("escape", "escape", "escape", "C")
             await ann.sees("bevel-tui close ")
             await ann.presses("c")
             assert (await ann.waits_for_run(1)).deployment.options.close

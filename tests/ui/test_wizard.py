@@ -290,7 +290,7 @@ async def test_organizations_are_a_table(monkeypatch: pytest.MonkeyPatch, tmp_pa
         await press(pilot, "ctrl+n", "ctrl+n", "ctrl+n")
         table = app.screen.query_one("#organizations", DataTable)
         shows(pilot, "supplychain (founder)", "carrier")
-        await press(pilot, "a")
+        await press(pilot, "plus")
         assert table.row_count == 3 and isinstance(app.focused, Input)
         await type_text(pilot, "bank")
         shows(pilot, "bank")
@@ -299,9 +299,9 @@ async def test_organizations_are_a_table(monkeypatch: pytest.MonkeyPatch, tmp_pa
         shows(pilot, "bank (founder)")
         # the newcomer has changed no nodes of the others
         assert [setup.draft.get(("organizations", i, "besu", "validators")) for i in (1, 2)] == [2, 2]
-        await press(pilot, "down", "d")
+        await press(pilot, "down", "minus")
         assert [setup.draft.get(("organizations", i, "name")) for i in range(2)] == ["bank", "carrier"]
-        await press(pilot, "up", "d", "d")
+        await press(pilot, "up", "minus", "minus")
         assert table.row_count == 1
         shows(pilot, "at least one organization")
 
@@ -330,13 +330,13 @@ async def test_login_key_appears_only_if_a_login_is_needed(monkeypatch: pytest.M
     monkeypatch.setattr(api, "log_in", log_in)
     async with running(app, (120, 40)) as pilot:
         await two_clusters(pilot)
-        await press(pilot, "l")
+        await press(pilot, "L")
         assert logged == []
-        await press(pilot, "down", "l")
+        await press(pilot, "down", "L")
         assert logged == []
         shows(pilot, "cannot be used to log in")
         monkeypatch.setattr(app, "suspend", contextlib.nullcontext)
-        await press(pilot, "l")
+        await press(pilot, "L")
         assert logged == ["gke-prod"]
 
 

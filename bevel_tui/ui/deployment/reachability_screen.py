@@ -69,12 +69,12 @@ class ReachScreen(_SessionScreen):
     ReachScreen.-tall #answer { margin: 1 0; }
     """
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("k", "recheck", "Check again", id="reach.again", tooltip="Run all checks again, also from pods"),
-        Binding("c", "connect", "Connect", id="reach.connect", tooltip="Show how an application connects"),
+        Binding("r", "recheck", "Check again", id="reach.again", tooltip="Run all checks again, also from pods"),
+        Binding("o", "connect", "Connect", id="reach.connect", tooltip="Show how an application connects"),
         Binding("w", "watch", "Dashboard", id="reach.watch", tooltip="Watch the deployed network"),
         Binding("escape", "back", "Back", id="back", tooltip="Go back to the deployment"),
-        Binding("o", "problems", "Problems", id="reach.problems", tooltip="Show only problems, or all names"),
-        Binding("a", "every", "All checks", id="reach.all", tooltip="List every check"),
+        Binding("u", "problems", "Problems", id="reach.problems", tooltip="Show only problems, or all names"),
+        Binding("v", "every", "All checks", id="reach.all", tooltip="List every check"),
         _COPY,
     ]
 

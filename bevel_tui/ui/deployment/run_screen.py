@@ -91,7 +91,7 @@ class DeployScreen(BaseScreen):
         Binding("y", "copy", "Copy", id="run.copy", tooltip="Copy DNS records, remedies or the example call"),
         Binding("i", "send", "Send", id="run.send", tooltip="Send a transaction, and watch it arrive in each cluster"),
         Binding(
-            "b",
+            "X",
             "practise",
             "Break something",
             id="run.practise",

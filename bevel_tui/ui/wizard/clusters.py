@@ -62,7 +62,7 @@ class ClustersScreen(StepScreen):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("space", "use", "Select", id="clusters.use", tooltip="Select or deselect the cluster under the cursor"),
         Binding(
-            "l",
+            "L",
             "login",
             "Log in",
             id="clusters.login",

@@ -39,8 +39,8 @@ class OrganizationsScreen(StepScreen):
     heading = "Organizations"
     section_id = "organizations"
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("a,insert", "add", "Add", id="organizations.add", tooltip="Add a row to the table"),
-        Binding("d,delete", "remove", "Remove", id="organizations.remove", tooltip="Remove the row under the cursor"),
+        Binding("plus,insert", "add", "Add", show=False, id="organizations.add", tooltip="Add a row to the table"),
+        Binding("minus,delete", "remove", "Remove", show=False, id="organizations.remove", tooltip="Remove the row under the cursor"),
         Binding("shift+up", "move(-1)", "Move up", id="organizations.earlier", tooltip="Move up. The first organization creates the ledger"),
         Binding("shift+down", "move(1)", "Move down", id="organizations.later", tooltip="Move down"),
         *(Binding(str(number), f"tab({number - 1})", show=False, id=f"organizations.table-{number}") for number in range(1, 5)),
@@ -97,7 +97,7 @@ class OrganizationsScreen(StepScreen):
         else:
             box.border_title = Content.styled(self.section.sentence, "bold")
         self.query_one("#question").display = len(all_tables) > 1  # the tabs have taken its place
-        box.border_subtitle = link_actions(("add", "a Add"), ("remove", "d Remove"))
+        box.border_subtitle = link_actions(("add", "+ Add"), ("remove", "- Remove"))
         owner = ["Organization"] if self._list.is_by_organization else []
         labels = [
             "",
@@ -147,7 +147,7 @@ class OrganizationsScreen(StepScreen):
         if root is None:
             note.display = True
             note.update(
-                Content.styled(f"There are no {self._list.title.lower()} yet. Press a to add one.", "$text-muted")
+                Content.styled(f"There are no {self._list.title.lower()} yet. Press + to add one.", "$text-muted")
             )
             return
         shown_paths = {row.field.path for row in self.query(FieldRow)}  # the form hides advanced settings at first

@@ -67,7 +67,7 @@ class ReviewScreen(StepScreen):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+n", "next", "Deploy", id="wizard.deploy", tooltip="Deploy the network"),
         Binding(
-            "e",
+            "E",
             "edit_text",
             "Editor",
             id="review.editor",
