@@ -17,6 +17,7 @@ if TYPE_CHECKING:
     from bevel_tui.network.model import Network
     from bevel_tui.operations.watch.watch import Watching
     from bevel_tui.records.checks import CheckResult
+    from bevel_tui.records.effects import ShownEffects
     from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
     from bevel_tui.ui.wizard.session import Setup
 
@@ -141,9 +142,12 @@ def build_screen(
         setup.run_settings = {} if rehearsal else read_run_settings()
     make_options = partial(setup.make_options, kubeconfig=kubeconfig)
 
+    #: by network, the effects of the last preview. The run that follows it may have no others
+    shown: dict[str, ShownEffects | None] = {}
+
     def retry(name: str) -> None:
         if (network := source.network(name)) is not None:
-            options = make_options()
+            options = make_options(shown=shown.pop(name, None))
             deployment = Deployment(network=network, options=options, rehearsal=rehearsal, is_stored=True)
             dashboard.app.push_screen(DeployScreen(deployment))
 
@@ -153,6 +157,7 @@ def build_screen(
         if deployed is None:
             return ["None of the reachable clusters stores the preset, so there is nothing to deploy."]
         result = await api.preview(deployed, make_options(journal=False))
+        shown[name] = result.shown
         return list_effect_lines(result) if result.changes else ["No release would change."]
 
     def watch(network: Network) -> DashboardScreen:

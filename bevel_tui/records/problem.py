@@ -24,6 +24,8 @@ class Problem:
     severity: Severity = "error"
     #: who has the problem, in the user's words, such as ``peer0 of carrier``
     places: tuple[str, ...] = ()
+    #: the manual change that is the first suspect
+    change: str = ""
     #: what fails as a consequence, such as ``3 pods``
     consequences: tuple[str, ...] = ()
     #: further facts that the reader needs, one each

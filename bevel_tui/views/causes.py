@@ -6,8 +6,10 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from bevel_tui.diagnosis.rules.manual_changes import summarize_changes
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.problem import Problem
+from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.finding_subject import is_lost_organization
 from bevel_tui.views.problems import from_finding, merge_equal
 from bevel_tui.views.state_labels import clean, few, plural
@@ -43,6 +45,11 @@ def describe_cause(diagnosis: Diagnosis, group: Sequence[Finding]) -> Problem:
     if kinds["Ledger"] and group[0].kind != "Ledger":
         consequences.append("the ledger")
     return replace(merge_equal(map(from_finding, group))[0], consequences=tuple(consequences))
+
+
+def describe_harmless_changes(snapshot: Snapshot, diagnosis: Diagnosis) -> str:
+    """A clause about the manual changes, unless one of them is a cause and has its own finding."""
+    return "" if any(root.code == "CHANGED" for root in diagnosis.roots) else summarize_changes(snapshot)
 
 
 def name_places(group: Sequence[Finding]) -> str:

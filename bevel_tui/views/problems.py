@@ -30,15 +30,16 @@ _NAMED_PLACES, _PLACES_WIDTH = 6, 90
 class Labels(NamedTuple):
     """The words before the parts of a problem, with their padding. `reading` is for a command that repairs nothing."""
 
+    change: str
     places: str
     remedy: str
     command: str
     reading: str
 
 
-_ALIGNED = Labels("Affects  ", "Fix      ", "Run      ", "Inspect  ")
+_ALIGNED = Labels("Changed  ", "Affects  ", "Fix      ", "Run      ", "Inspect  ")
 #: scripts search errors and the output of `-o plain` for these words
-PLAIN = Labels("where:  ", "remedy: ", "  $ ", "inspect: ")
+PLAIN = Labels("change: ", "where:  ", "remedy: ", "  $ ", "inspect: ")
 
 
 class Paragraph(NamedTuple):
@@ -72,6 +73,8 @@ def from_finding(finding: Finding, place: str | None = None) -> Problem:
         code=finding.code,
         severity=finding.severity,
         places=(place,) if place else (),
+        # a whole cause has the change already
+        change=finding.facts.change if finding.facts.problem else "",
         details=tuple(details),
         evidence=tuple(list_new_evidence(finding)),
         command=finding.command or "",
@@ -104,9 +107,9 @@ def from_run(finished: RunFinished) -> Problem:
 
 def merge_equal(problems: Iterable[Problem]) -> list[Problem]:
     """One problem for each cause and remedy, with the places of all. Evidence and command are those of the first."""
-    merged: dict[tuple[str, str, str], Problem] = {}
+    merged: dict[tuple[str, ...], Problem] = {}
     for problem in problems:
-        key = (problem.code, problem.cause, problem.remedy)
+        key = (problem.code, problem.cause, problem.change, problem.remedy)
         first = merged.get(key, problem)
         merged[key] = replace(first, places=tuple(dict.fromkeys((*first.places, *problem.places))))
     return list(merged.values())
@@ -130,8 +133,8 @@ def list_paragraphs(
     else:
         paragraphs = [Paragraph((heading, (problem.cause, "")), indent)]
     paragraphs += [Paragraph(((f"{margin}- ", "dim"), (detail, "")), indent + 2) for detail in problem.details]
-    if affected := _name_affected(problem):
-        paragraphs.append(Paragraph(((margin + labels.places, "dim"), (affected, "")), hang))
+    for name, text in ((labels.change, problem.change), (labels.places, _name_affected(problem))):
+        paragraphs += [Paragraph(((margin + name, "dim"), (text, "")), hang)] if text else []
     label = margin + labels.remedy
     for line in problem.remedy.splitlines():
         paragraphs.append(Paragraph(((label, "dim"), (line.strip(), "")), hang))

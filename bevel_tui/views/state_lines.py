@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.views.causes import describe_harmless_changes
 from bevel_tui.views.checks import list_exposures
 from bevel_tui.views.network_state import RESUME, NetworkState
 from bevel_tui.views.node_rows import NodeRow, count_nodes
@@ -13,7 +15,7 @@ from bevel_tui.views.text_width import Canvas, measure, wrap
 
 
 def draw_states(
-    snapshot: Snapshot, states: Mapping[str, NetworkState], nodes: Sequence[NodeRow], canvas: Canvas, *, menu_key: str
+    states: Mapping[str, NetworkState], nodes: Sequence[NodeRow], canvas: Canvas, *, menu_key: str
 ) -> list[Line]:
     """`menu_key` opens the actions on a network; empty if there are none."""
     lines: list[Line] = []
@@ -21,6 +23,14 @@ def draw_states(
         own_nodes = [node for node in nodes if node.organization.place.network == name]
         note = f"{menu_key} {RESUME.label}" if menu_key and state.action == RESUME else count_nodes(own_nodes)
         lines += _draw_state(state, f"{name}: " if len(states) > 1 else "", note, canvas)
+    return lines
+
+
+def draw_notes(snapshot: Snapshot, diagnosis: Diagnosis, canvas: Canvas) -> list[Line]:
+    """A line each for manual changes and for insecure settings. Neither changes a state."""
+    lines: list[Line] = []
+    if changes := describe_harmless_changes(snapshot, diagnosis):
+        lines.append(canvas.fit(("Changed by hand: ", "dim"), changes))
     if exposures := list_exposures(snapshot.checks):
         warning = f"! {plural(len(exposures), 'insecure setting')}"
         lines.append(canvas.fit((warning, "yellow"), (": see the tab Checks", "dim")))

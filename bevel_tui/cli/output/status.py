@@ -17,7 +17,7 @@ from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.records.text.shell import quoted
-from bevel_tui.views.causes import group_by_cause, name_places
+from bevel_tui.views.causes import describe_harmless_changes, group_by_cause, name_places
 from bevel_tui.views.finding_subject import name_cause
 from bevel_tui.views.network_state import SHOW_CAUSE, NetworkState, NextAction, judge_networks
 from bevel_tui.views.one_network import select_network
@@ -68,6 +68,7 @@ def _print_network(printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis
         return
     ledger_line(printer, list_ledger_lines(snapshot))
     _print_causes(printer, diagnosis)
+    _print_changes(printer, snapshot, diagnosis)
     if losses := list_node_losses(snapshot, network):
         printer.line(("Risk", "bold"), "    ", describe_losses(losses), hang=8)
 
@@ -88,6 +89,11 @@ def _print_causes(printer: TextStream, diagnosis: Diagnosis) -> None:
         sign = (f"{glyph(first.severity, unicode=printer.unicode)} ", style(first.severity))
         more = f"; {plural(len(groups) - 1, 'more problem')}" if groups[1:] else ""
         printer.line(("Cause", "bold"), "   ", sign, f"{name_cause(first)}: {name_places(groups[0])}{more}", hang=10)
+
+
+def _print_changes(printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis) -> None:
+    if changes := describe_harmless_changes(snapshot, diagnosis):
+        printer.line(("Changed", "bold"), " ", changes, hang=8)
 
 
 def _print_clusters(printer: TextStream, found: Overview) -> None:
@@ -125,6 +131,7 @@ def print_diagnosis(
         printer.line(("No problem found.", "green"))
     elif any(state.is_about_ledger for state in states.values()):
         printer.line("No cause was found in what could be examined.")
+    _print_changes(printer, snapshot, diagnosis)
     for name, context in snapshot.unseen.items():
         printer.line(f"Not checked: cluster {name}, because the kubeconfig has no context {context}.")
     for summary in _list_unchecked(snapshot):

@@ -41,7 +41,7 @@ from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.node_rows import NodeRow
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
-from bevel_tui.views.state_lines import draw_states
+from bevel_tui.views.state_lines import draw_notes, draw_states
 from bevel_tui.views.text_width import Canvas
 
 
@@ -133,7 +133,8 @@ class DashboardScreen(NetworkScreen):
     def _show_states(self, snapshot: Snapshot, nodes: list[NodeRow]) -> None:
         canvas, box = Canvas(self.app.size.width - 2), self.query_one("#ledgers", Lines)
         menu_key = self.app.get_key_display(MANAGE) if self.check_action("menu", ()) else ""
-        lines = draw_states(snapshot, self.source.states, nodes, canvas, menu_key=menu_key)
+        lines = draw_states(self.source.states, nodes, canvas, menu_key=menu_key)
+        lines += draw_notes(snapshot, self.source.diagnosis, canvas) if self.source.has_nodes else []
         box.styles.height = min(len(lines), self.app.size.height // 3)
         box.show(lines)
 

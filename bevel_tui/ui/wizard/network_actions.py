@@ -5,14 +5,16 @@ No preset file is needed, because the clusters store the preset. Each action sho
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import aclosing, suppress
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast
 
 from bevel_tui import api
 from bevel_tui.api import backup_files
 from bevel_tui.api.inventory import read_deployed
+from bevel_tui.api.previews import preview_removal
 from bevel_tui.network.wizard import tables
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
@@ -34,6 +36,7 @@ from bevel_tui.views.state_labels import clean, few, plural
 if TYPE_CHECKING:
     from textual.app import App
 
+    from bevel_tui.clusters.options import RunOptions
     from bevel_tui.network.model import Network
     from bevel_tui.operations.backup.backup_file import Backup
     from bevel_tui.records.renewal import Renewal
@@ -299,18 +302,45 @@ class NetworkActions:
                 "The organizations are adopted. Close them with the tool that deployed them.", severity="warning"
             )
             return
+        text = "bevel-tui generates new passwords, and stops exposing administration APIs."
+        text += f"\n\nAs a command: {self._write_command('close')}"
+        self._deploy_stored("Close", self._setup.make_options(close=True), text)
 
-        def answered(answer: str | None) -> None:
-            if answer == "close":
-                options = self._setup.make_options(close=True)
-                self._app.push_screen(DeployScreen(Deployment(network=self._network, options=options, is_stored=True)))
+    def resume(self) -> None:
+        """Deploy the preset that the clusters store. If that has effects on what runs, ask first."""
+        self._deploy_stored("Resume", self._setup.make_options())
 
-        text = (
-            "bevel-tui generates new passwords, and stops exposing administration APIs. "
-            f"The nodes in {self._describe_places()} restart one at a time.\n\nAs a command: {self._write_command('close')}"
+    def _deploy_stored(self, verb: str, options: RunOptions, text: str = "") -> None:
+        self._app.notify(f"Comparing {self._network.name} with its preset...", timeout=2)
+        self._app.run_worker(self._confirm_deployment(verb, options, text), name=verb, group="preview", exclusive=True)
+
+    async def _confirm_deployment(self, verb: str, options: RunOptions, text: str) -> None:
+        """Without a text and without effects, there is nothing to confirm."""
+        try:
+            deployed = await read_deployed(self._network, kubeconfig=self._setup.kubeconfig)
+            preview = await api.preview(deployed, replace(options, journal=False)) if deployed else None
+        except BevelError as error:
+            show_error(self._app, error)
+            return
+        if deployed is None or preview is None:
+            self._app.notify("The clusters store only the first preset. Add later changes to it.", severity="warning")
+            self.edit()
+            return
+        deployment = Deployment(network=deployed, options=replace(options, shown=preview.shown))
+
+        def start(answer: str | None) -> None:
+            if answer == "start":
+                self._app.push_screen(DeployScreen(deployment))
+
+        if not (text or preview.effects):
+            start("start")
+            return
+        answers = (
+            DialogButton("not", "Not now", "n"),
+            DialogButton("start", f"{verb} it", verb[0].lower(), danger=True),
         )
-        answers = (DialogButton("not", "Not now", "n"), DialogButton("close", "Close it", "c", danger=True))
-        self._app.push_screen(Dialog(f"Secure {self._network.name}?", text, answers), answered)
+        effects = "\n".join(map(clean, list_effect_lines(preview)))
+        self._app.push_screen(Dialog(f"{verb} {self._network.name}?", f"{effects}\n\n{text}".strip(), answers), start)
 
     def destroy(self) -> None:
         """Ask whether the data stays, let the user type the network's name, and remove the network."""
@@ -324,54 +354,43 @@ class NetworkActions:
         )
 
     def _confirm_removal(self, *, purges: bool) -> None:
-        name = self._network.name
-        effect = (
-            "Its volumes, keys and namespaces are deleted for ever."
-            if purges
-            else "Its volumes and keys stay, and a deployment uses them again."
-        )
-        command = self._write_command("destroy", *(["--purge-data"] if purges else []))
-        text = f"All nodes of {name} are removed from {self._describe_places()}. {effect}\n\nAs a command: {command}"
         options = self._setup.make_options(purge_data=purges)
+        if all(organization.managed for organization in self._network.organizations):
+            self._ask_for_name(options)
+        else:
+            self._app.run_worker(self._preview_removal(options), name="removal", group="preview", exclusive=True)
+
+    async def _preview_removal(self, options: RunOptions) -> None:
+        """Organizations of other operators remain, so the question says what they lose."""
+        try:
+            preview = await preview_removal(self._network, options)
+        except BevelError as error:
+            show_error(self._app, error)
+            return
+        needs = tuple(dict.fromkeys(change.needs for change in preview.changes if change.needs))
+        losses = [f"! {clean(str(effect))}" for effect in preview.effects]
+        self._ask_for_name(replace(options, shown=preview.shown, allow_destructive=needs), losses)
+
+    def _ask_for_name(self, options: RunOptions, losses: Sequence[str] = ()) -> None:
+        name = self._network.name
+        effect, flags = "Its volumes and keys stay, and a deployment uses them again.", []
+        if options.purge_data:
+            effect, flags = "Its volumes, keys and namespaces are deleted for ever.", ["--purge-data"]
+        flags += [word for need in options.allow_destructive for word in ("--allow-destructive", need)]
+        lines = (f"All nodes of {name} are removed from {self._describe_places()}. {effect}", *losses, "")
+        text = "\n".join((*lines, f"As a command: {self._write_command('destroy', *flags)}"))
 
         def start(answers: list[str] | None) -> None:
             if answers is not None:
                 self._setup.forget(name)
                 self._app.push_screen(DeployScreen(Deployment(network=self._network, options=options, destroy=True)))
 
-        self._app.push_screen(ask_consent(f"Destroy {name}", text, [name], verb="destroys"), start)
+        names = [name, *options.allow_destructive]
+        self._app.push_screen(ask_consent(f"Destroy {name}", text, names, verb="destroys"), start)
 
     def purge(self) -> None:
         """Delete the network with its data, after a confirmation."""
         self._confirm_removal(purges=True)
-
-    def resume(self) -> None:
-        """Deploy the preset that the clusters store. If that has effects on what runs, ask first."""
-        self._app.run_worker(self._resume(), name="resume", group="resume", exclusive=True)
-
-    async def _resume(self) -> None:
-        self._app.notify(f"Comparing {self._network.name} with its preset...", timeout=2)
-        try:
-            deployed = await read_deployed(self._network, kubeconfig=self._setup.kubeconfig)
-            preview = await api.preview(deployed, self._setup.make_options(journal=False)) if deployed else None
-        except BevelError as error:
-            show_error(self._app, error)
-            return
-        if deployed is None or preview is None:
-            self._app.notify("The clusters store only the first preset. Add later changes to it.", severity="warning")
-            self.edit()
-            return
-
-        def answered(answer: str | None) -> None:
-            if answer == "resume":
-                self._app.push_screen(DeployScreen(Deployment(network=deployed, options=self._setup.make_options())))
-
-        if not preview.effects:
-            answered("resume")
-            return
-        answers = (DialogButton("not", "Not now", "n"), DialogButton("resume", "Resume", "r", danger=True))
-        text = "\n".join(list_effect_lines(preview))
-        self._app.push_screen(Dialog(f"Resume {self._network.name}?", text, answers), answered)
 
     # ------------------------------------------------------------ the menu
 
