@@ -69,13 +69,14 @@ async def preview_removal(network: Network, options: RunOptions) -> Preview:
     return await plan_diff.preview_removal(network, options)
 
 
-async def find_own_rules(network: Network) -> str:
-    """What the nodes of a deployed network need beyond their preset, such as changes of a chain's rules. Empty if nothing."""
+async def compare_export(network: Network) -> list[str]:
+    """The releases of a deployed network that an export would change. Raises BevelError if its nodes would leave the ledger."""
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.operations.deploy.propose import propose
+    from bevel_tui.plan.decide.export_rules import list_differing_releases
 
     async with propose(network, RunOptions(), "read") as (proposal, _):
-        return "" if proposal.former_record is None else proposal.former_record.describe_own_rules()
+        return list_differing_releases(proposal)
 
 
 async def missing_roles(network: Network, options: RunOptions | None = None) -> Mapping[str, str]:

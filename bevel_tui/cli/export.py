@@ -75,7 +75,7 @@ def export(
             raise click.UsageError("--to is missing: specify a folder.")
         return write_alert_rules(network, output, force=force)
     _require_domains(network)
-    _refuse_own_rules()
+    _compare_with_clusters()
     if form == "network-yaml":
         return write_network_yaml(network, output, force=force)
     existing = [organization.name for organization in network.organizations if organization.state == "existing"]
@@ -108,16 +108,17 @@ def _keep_versions(network: Network, form: str) -> Network:
     return assume_running(network)
 
 
-def _refuse_own_rules() -> None:
-    """Raises BevelError(destructive) if the network was found in clusters, and its nodes need more than the files would have."""
-    from bevel_tui.api.previews import find_own_rules
+def _compare_with_clusters() -> None:
+    """Warn of what the files would change in a network that was found by its name. Raises BevelError if they would break it."""
+    from bevel_tui.api.previews import compare_export
+    from bevel_tui.plan.ownership import join_words
 
     deployed = options.get_found_network()
-    if deployed is not None and (rules := asyncio.run(find_own_rules(deployed.network))):
-        raise BevelError(
-            Code.DESTRUCTIVE,
-            f"An export cannot contain the {rules}. Nodes from its files would leave the ledger of {deployed.network.name}.",
-            remedy="Keep managing this network with `bevel-tui deploy`. For a new network, export the preset's file.",
+    if deployed is not None and (names := asyncio.run(compare_export(deployed.network))):
+        click.echo(
+            "warning: the files describe a new network with this preset, not what has changed since its first deployment. "
+            f"These releases run with other values, or are missing: {join_words(names)}.",
+            err=True,
         )
 
 

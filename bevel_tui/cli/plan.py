@@ -94,6 +94,7 @@ def plan(
         allow_destructive=allow_destructive,
         forget_clusters=forget_clusters,
         corrections=corrections,
+        left_alone=options.get_left_alone(),
         journal=False,
     )
     preview = asyncio.run(api.preview(network, run_options))

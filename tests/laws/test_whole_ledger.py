@@ -16,6 +16,7 @@ from bevel_tui.operations.deploy.running.founding_record import begin_record
 from bevel_tui.operations.watch.decide_repair import RevisionObjects, decide_repair
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.consent import describe_shown, require_consent
+from bevel_tui.plan.decide.export_rules import list_differing_releases
 from bevel_tui.plan.running import stored_records
 from bevel_tui.plan.running.cluster_identities import SYSTEM
 from bevel_tui.plan.running.running import (
@@ -45,7 +46,7 @@ NAMES = ("mint", "buyer", "seller", "carrier")
 
 def chain(validators=(1, 1), rpc="public", **settings):
     organizations = [
-        {"name": name, "cluster": "west" if index else "east", "besu": {"validators": count, "members": 1 - count}}
+        {"name": name, "cluster": "west" if index else "east", "besu": {"validators": count, "members": int(not count)}}
         for index, (name, count) in enumerate(zip(NAMES, validators, strict=False))
     ]
     return besu(platform=settings, organizations=organizations, exposure={"rpc": rpc})
@@ -148,6 +149,27 @@ def test_lost_records_allow_no_other_genesis():
     assert list_refused(world.propose(chain(chain_id=99))) == ["set-field"]
 
 
+@pytest.mark.parametrize(
+    ("closed", "code"), [({"rpc": "token"}, "rpc-opens"), ({"node_allowlist": True}, "allowlist-ends")]
+)
+def test_lost_records_open_nothing_silently(closed, code):
+    world = Chain(chain(**closed))
+    world.forget_everywhere(lambda ref: ref.namespace == HOME)
+    assert code in [effect.code for effect in world.propose(chain()).effects]
+    assert code not in [effect.code for effect in world.propose(chain(**closed)).effects]
+
+
+def test_an_export_names_what_it_lacks_or_is_refused():
+    world = Chain(chain(**LONDON))
+    assert list_differing_releases(world.propose(chain(), "read")) == []
+    world.deploy(chain((1, 1, 0), block_period=2))
+    with pytest.raises(BevelError) as raised:
+        list_differing_releases(world.propose(chain((1, 1, 0)), "read"))
+    assert raised.value.code is Code.DESTRUCTIVE
+    grown = Chain(chain((1, 0)), chain((2, 0)))
+    assert "east/mint-bes/genesis" in list_differing_releases(grown.propose(chain((2, 0)), "read"))
+
+
 def test_a_stopped_chain_does_not_start_without_its_rules():
     world = Chain(chain(**LONDON), chain(evm_version="cancun"))
     stop = world.propose(chain(), "destroy")
@@ -160,13 +182,14 @@ def test_a_stopped_chain_does_not_start_without_its_rules():
 
 
 def test_a_genesis_binds_keys_before_the_records_do():
-    world = Chain()
-    for step in world.begin(chain()).plan.steps:
+    world, network = Chain(), chain(chain_id=41)
+    begun = world.begin(network)
+    for step in begun.plan.steps:
         if step.kind != "release" or step.id == "east/mint-bes/genesis":
-            world._install(world.propose(chain()), step)
-    assert world.propose(chain()).error is None
+            world._install(begun, step)
+    assert world.propose(network).error is None
     world.forget_everywhere(lambda ref: "buyer-bes" in (ref.namespace, ref.name))
-    assert list_refused(world.propose(chain())) == ["create-keys"]
+    assert list_refused(world.propose(network)) == ["create-keys"]
 
 
 def test_a_sole_validator_with_a_restored_volume_needs_consent():
@@ -227,6 +250,11 @@ def test_every_ledger_keeps_its_quorum_in_a_purge(ledger, needed, spare):
 def test_a_stop_that_halts_the_others_is_announced(validators, expected):
     proposal = Chain(chain(validators)).propose(seen_by(chain(validators), ["buyer"]), "destroy")
     assert proposal.error is None and [effect.code for effect in proposal.effects] == expected
+
+
+def test_a_forgotten_cluster_does_not_remain():
+    world = Chain(chain())
+    assert world.propose(chain(), "destroy", purge=True, forgotten=("west",)).error is None
 
 
 def test_a_node_of_unknown_state_does_not_permit_a_removal():

@@ -404,7 +404,8 @@ def _choose_organizations(deployed: DeployedNetwork, chosen: set[str]) -> Networ
 
     ctx, network = click.get_current_context(), seen_by(deployed.network, chosen)
     operated = list_operated(deployed.found).intersection(managed_organizations(deployed.network))
-    if ctx.info_name not in ("deploy", "close") or not chosen or not chosen < operated:
+    is_deployment = ctx.info_name in ("deploy", "close") or ctx.params.get("diff") or ctx.params.get("exit_code")
+    if not is_deployment or not chosen or not chosen < operated:
         return network
     ctx.meta[_LEFT_ALONE] = tuple(sorted(operated - chosen))
     return seen_by(deployed.network, operated)

@@ -19,7 +19,6 @@ from bevel_tui.plan.decide.steps.step_actions import add_decisions
 from bevel_tui.plan.decide.steps.step_effects import judge_step_effects
 from bevel_tui.plan.running.stored_records import NETWORK_KEY
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.kubernetes.permit import Permit
 
 
 async def confirm_proposal(run: Run, locked: Iterable[str]) -> None:
@@ -46,10 +45,7 @@ def merge_decisions(first: Proposal, fresh: Proposal, locked: Iterable[str]) -> 
                 remedy="Run the same command again.",
             )
     fresh.enforce()
-    # the id of a step may contain the time of its decision
-    planned_ids = {step.id for step in fresh.plan.steps}
-    creations = {(verb, step) for verb, step in first.permit.grants if verb == "create" and step not in planned_ids}
-    return replace(first, refusals=fresh.refusals, permit=Permit(fresh.permit.grants | creations))
+    return replace(first, refusals=fresh.refusals, permit=fresh.permit)
 
 
 async def confirm_steps(ctx: RunContext) -> None:

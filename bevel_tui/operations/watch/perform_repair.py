@@ -112,7 +112,7 @@ async def _roll_back(access: ConnectedCluster, action: Action, proposal: RepairP
     """Let Helm apply a revision again. If it fails, restore the revision that was deployed before."""
     namespace, deployed = str(action.namespace), proposal.deployed_revision
     try:
-        await take_back_revision(access.client, namespace, proposal.objects)
+        await take_back_revision(access.client, namespace, proposal.objects, is_put_back=action.kind == "put-back")
     except BevelError as error:
         return ActionDone(ok=False, message=f"Nothing was changed. {error.message} {error.remedy}")
     helm = GuardedDriver(await choose())

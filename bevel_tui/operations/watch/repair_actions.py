@@ -8,6 +8,8 @@ from bevel_tui.clusters.kube.job_copies import CONTROLLER_LABELS
 from bevel_tui.diagnosis.finding import bevel_tui_command
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.relations.node_losses import judge_restart
+from bevel_tui.network.stop_rule import make_sentence
+from bevel_tui.plan.decide.steps.manual_changes import describe_overwritten, restarts_pods
 from bevel_tui.plan.running.release_records import SECRET_PREFIX
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.actions import Action
@@ -215,7 +217,7 @@ def _release_actions(
         fields = {
             "kind": "put-back",
             "title": f"Undo the manual changes to release {release}?",
-            "effect": f"Helm reapplies the objects from revision {revision}, and pods whose settings change restart."
+            "effect": f"Helm reapplies the objects from revision {revision}."
             + _describe_overwritten(cluster_snapshot, release_state),
         }
     if revision:
@@ -228,12 +230,12 @@ def _release_actions(
 
 def _describe_overwritten(cluster_snapshot: ClusterSnapshot, release: ReleaseState) -> str:
     """Helm applies the whole release, so the changes of all its objects are lost."""
-    changes = [
-        f"{', '.join(each.fields)} of {each.kind} {each.name}"
-        for each in cluster_snapshot.changed
-        if (each.namespace, each.release) == (release.namespace, release.name)
-    ]
-    return f" This overwrites {'; '.join(changes)}." if changes else ""
+    own = [one for one in cluster_snapshot.changed if (one.namespace, one.release) == (release.namespace, release.name)]
+    effects = [each for one in own for each in describe_overwritten(cluster_snapshot.cluster, one, with_additions=True)]
+    sentences = [make_sentence(str(effect)) for effect in effects]
+    if any(restarts_pods(one, with_additions=True) for one in own):
+        sentences.append("Its pods restart.")
+    return "".join(f" {sentence}" for sentence in sentences)
 
 
 def _rollback_command(helm_command: str, namespace: str, release: str, revision: int) -> str:

@@ -197,6 +197,8 @@ def _list_replaced(proposal: Proposal) -> list[Effect]:
 
 def _list_effects(proposal: Proposal, past: Past) -> tuple[Effect, ...]:
     effects = list_effects(past, proposal.network)
+    if not proposal.running.has_records and not any(effect.code.startswith("rpc-") for effect in effects):
+        effects += tuple(list_access_effects(None, proposal.network))  # nothing tells who had access before
     if GENESIS in proposal.command.allowed:  # earlier versions could only change a rule of the ledger in this way
         effects = tuple(
             replace(each, kind="found", reason=_ALLOWED_LEDGER)

@@ -78,6 +78,8 @@ def list_departure_effects(proposal: Proposal) -> list[Effect]:
 
 
 def _find_presence(proposal: Proposal, past: PermanentFacts, organization: Organization) -> Presence:
+    if organization.cluster in proposal.command.forgotten:
+        return Presence(has_keys=False, releases=())
     name = namespace_of(past.applied, organization)
     try:
         running = _observe_cluster(proposal, past, organization.cluster)

@@ -18,6 +18,7 @@ from bevel_tui.platforms.besu.names import releases
 from bevel_tui.platforms.besu.versions import read_settings
 from bevel_tui.platforms.common import release_steps
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.platforms.common.step_ids import secret_id
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import ReleaseStep, SecretStep, Step
 
@@ -43,8 +44,8 @@ def add_confirmations(network: Network, past: PermanentFacts | None, steps: Sequ
     needs: tuple[str, ...] = ()
     if changes[-1].state == "proposed":
         needs = tuple(step.id for step in earlier)
-        proposed = [_plan_confirmation(network, one, changes[-1]) for one in network.organizations]
-        planned += [replace(step, needs=needs, too_late_at=changes[-1].confirm_by) for step in proposed]
+        proposed = [_plan_first_confirmation(network, one, changes[-1], needs) for one in network.organizations]
+        planned += proposed
         needs += tuple(step.id for step in proposed)
     jobs = [
         _plan_job(network, one, changes[-1], needs or _list_own_ids(earlier, one), account)
@@ -64,6 +65,15 @@ def _plan_confirmation(network: Network, organization: Organization, change: Rul
     """It stays with the data, so that the volumes of a stopped chain still show that its rules have changed."""
     step = release_steps.secret_step(network, organization, change.secret, ((CONFIRMED_KEY, "yes"),))
     return replace(step, fixed_reason="a change of the chain's rules cannot be withdrawn")
+
+
+def _plan_first_confirmation(
+    network: Network, organization: Organization, change: RuleChange, needs: tuple[str, ...]
+) -> SecretStep:
+    """Its id lacks the time, which differs between the first decision and the one under the Lease."""
+    step = _plan_confirmation(network, organization, change)
+    step_id = secret_id(step.cluster, str(step.namespace), "new-rules")
+    return replace(step, id=step_id, needs=needs, too_late_at=change.confirm_by)
 
 
 def _plan_job(

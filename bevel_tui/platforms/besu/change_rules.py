@@ -17,7 +17,7 @@ from bevel_tui.platforms.ethereum import change_rules
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.consensus_limits import quorum
 from bevel_tui.platforms.ethereum.history import count_voting
-from bevel_tui.platforms.ethereum.members import VALIDATORS, VOTE_OUT_FIRST, has_left
+from bevel_tui.platforms.ethereum.members import VALIDATORS, VOTE_OUT_FIRST, has_left, list_voters
 from bevel_tui.platforms.ethereum.node_versions import find_refusal
 from bevel_tui.records.effects import GENESIS, Effect, make_effect
 from bevel_tui.records.network import Network
@@ -70,12 +70,14 @@ def _describe_accounts(besu: Besu) -> str:
 
 def _find_stopped_leavers(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """A vote needs blocks, and the address of the validator that leaves, which only its release tells."""
-    ledger, total = read_history(past), sum(count_voting(past).values())
+    ledger = read_history(past)
     absent = [one for one in ledger.absent_leavers if not has_left(past, one.release)]
     idle = [one for one in ledger.failed_leavers if not has_left(past, one.release)]
     if not past.is_complete and past.completed is None and not past.listed.members:
         idle += absent  # the first deployment has not reached them, and no node has a block
-    idle = [one for one in idle if one.organization in count_voting(past)]
+    voters = {voter.node for voter in list_voters(past, set())}
+    idle = [one for one in idle if one.node in voters]
+    total = len(voters)
     needed = quorum(total, read_settings(past.founding).consensus)
     if idle and total - len(idle) < needed:
         names = ", ".join(one.release for one in idle)

@@ -119,30 +119,57 @@ def settle(past: PermanentFacts, installed: Mapping[str, Installed]) -> BesuHist
 
 
 def recover(past: PermanentFacts, objects: Mapping[str, Sequence[Object]]) -> PermanentFacts:
-    """The past with the rules that the chain really has; `past` itself if it knows them.
+    """The past with the rules and the restrictions that the chain really has; `past` itself if it knows them.
 
     `objects` are the Secrets and StatefulSets of each organization that can be read, and the genesis if no record has it.
     """
     everything = [obj for own_objects in objects.values() for obj in own_objects]
-    founded = running_rules.read_genesis(everything, read_settings(past.founding))
-    ledger, rules = read_history(past), read_settings(past.applied)
-    if founded.model_dump() != read_settings(past.founding).model_dump():
-        rules = rules.model_copy(update={**asdict(ChainRules.of(founded)), "gas_limit": founded.gas_limit})
-        past = replace(past, founding=past.founding.model_copy(update={"platform": founded}))
-    node = running_rules.find_newest_rules(everything)
-    if node.time > _find_last_time(ledger):
-        confirmed = running_rules.list_confirmed_times(everything)
-        changes = running_rules.rebuild_changes(founded, node, confirmed, _choose_room(past.applied))
-        ledger = replace(ledger, changes=changes) if changes else replace(ledger, forgotten_change=node.time)
-        rules = rules.model_copy(update=asdict(changes[-1].rules) if changes else {})
-    if not ledger.has_gas_target and (target := running_rules.find_gas_target(everything)):
-        ledger, rules = replace(ledger, has_gas_target=True), running_rules.with_gas_limit(rules, target)
+    recovered = past
+    for correct in (_correct_founding, _correct_changes, _correct_restrictions):
+        recovered = correct(recovered, everything)
+    ledger = read_history(recovered)
     if (time := _find_last_confirmed(past.applied, objects)) > _find_last_time(ledger):
-        ledger = replace(ledger, forgotten_change=time)
-    if ledger == read_history(past) and not ledger.forgotten_change and rules is read_settings(past.applied):
+        recovered = replace(recovered, ledger=replace(ledger, forgotten_change=time))
+    return past if recovered is past else replace(recovered, is_complete=False, completed=None)
+
+
+def _with_settings(network: Network, **settings: object) -> Network:
+    return network.model_copy(update={"platform": network.platform.model_copy(update=settings)})
+
+
+def _correct_founding(past: PermanentFacts, objects: Sequence[Object]) -> PermanentFacts:
+    founded = running_rules.read_genesis(objects, read_settings(past.founding))
+    if founded.model_dump() == past.founding.platform.model_dump():
         return past
-    applied = past.applied.model_copy(update={"platform": rules})
-    return replace(past, ledger=ledger, applied=applied, is_complete=False, completed=None)
+    applied = _with_settings(past.applied, **asdict(ChainRules.of(founded)), gas_limit=founded.gas_limit)
+    return replace(past, founding=past.founding.model_copy(update={"platform": founded}), applied=applied)
+
+
+def _correct_changes(past: PermanentFacts, objects: Sequence[Object]) -> PermanentFacts:
+    if not read_history(past).has_gas_target and (target := running_rules.find_gas_target(objects)):
+        limit = running_rules.with_gas_limit(read_settings(past.applied), target).gas_limit
+        applied = _with_settings(past.applied, gas_limit=limit)
+        past = replace(past, ledger=replace(read_history(past), has_gas_target=True), applied=applied)
+    ledger, node = read_history(past), running_rules.find_newest_rules(objects)
+    if node.time <= _find_last_time(ledger):
+        return past
+    confirmed, room = running_rules.list_confirmed_times(objects), _choose_room(past.applied)
+    changes = running_rules.rebuild_changes(read_settings(past.founding), node, confirmed, room)
+    if not changes:
+        return replace(past, ledger=replace(ledger, forgotten_change=node.time))
+    applied = _with_settings(past.applied, **asdict(changes[-1].rules))
+    return replace(past, ledger=replace(ledger, changes=changes), applied=applied)
+
+
+def _correct_restrictions(past: PermanentFacts, objects: Sequence[Object]) -> PermanentFacts:
+    """A preset without them then announces that it opens the network."""
+    applied, known = past.applied, (past.deployed, past.applied)
+    if running_rules.has_allowlist(objects) and not any(read_settings(one).node_allowlist for one in known):
+        applied = _with_settings(applied, node_allowlist=True)
+    is_public = applied.gateway.type != "none" and all(one.exposure.rpc == "public" for one in known)
+    if is_public and running_rules.has_token(objects):
+        applied = applied.model_copy(update={"exposure": applied.exposure.model_copy(update={"rpc": "token"})})
+    return past if applied is past.applied else replace(past, applied=applied)
 
 
 def _find_last_time(ledger: BesuHistory) -> int:

@@ -12,8 +12,10 @@ from collections.abc import Collection, Iterable
 from dataclasses import replace
 from typing import NamedTuple
 
+from bevel_tui.platforms.besu import allowlist
 from bevel_tui.platforms.besu.chain_rules import ChainRules, RuleChange, build_node_values, find_change_time
 from bevel_tui.platforms.ethereum.besu_settings import FORKS, HIGHEST_GAS_LIMIT, Besu
+from bevel_tui.platforms.ethereum.rpc_interfaces import TOKEN_PORT
 from bevel_tui.records.objects import Object, get_name, get_pod_spec
 
 _CALL = re.compile(r"^ *apply_chain_rules '([^']*)' '([^']*)' (\d+) ", re.MULTILINE)
@@ -33,10 +35,24 @@ class NodeRules(NamedTuple):
     latest: str = ""
 
 
-def _join_scripts(objects: Iterable[Object]) -> str:
+def _list_containers(objects: Iterable[Object]) -> list[Object]:
     pods = [get_pod_spec(obj) for obj in objects if obj["kind"] == "StatefulSet"]
-    containers = [container for pod in pods for container in pod.get("containers", ())]
-    return "\n".join(str(text) for container in containers for text in container.get("args") or ())
+    return [container for pod in pods for container in pod.get("containers", ())]
+
+
+def _join_scripts(objects: Iterable[Object]) -> str:
+    return "\n".join(str(text) for container in _list_containers(objects) for text in container.get("args") or ())
+
+
+def has_allowlist(objects: Iterable[Object]) -> bool:
+    """Whether a StatefulSet admits only the nodes of the preset."""
+    return any(container["name"] == allowlist.CONTAINER for container in _list_containers(objects))
+
+
+def has_token(objects: Iterable[Object]) -> bool:
+    """Whether a StatefulSet asks its clients for the token."""
+    ports = (port for container in _list_containers(objects) for port in container.get("ports") or ())
+    return any(port.get("containerPort") == TOKEN_PORT for port in ports)
 
 
 def find_newest_rules(objects: Iterable[Object]) -> NodeRules:

@@ -29,7 +29,7 @@ _ADVICE = "first vote out the validators that were voted in by hand, or keep mor
 def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
     """The validators that vote on a removal, and those that make blocks after it."""
     staying, first = {organization.name for organization in wanted.organizations}, founder(past.applied).name
-    voters = tuple(_list_voters(past, staying))
+    voters = tuple(list_voters(past, staying))
     if first not in staying or not voters:  # without the founder, the ledger begins again
         return
     yield Membership(
@@ -60,8 +60,8 @@ def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membersh
     )
 
 
-def _list_voters(past: PermanentFacts, staying: set[str]) -> Iterator[Member]:
-    """The validators of an organization that stays run until they are voted out."""
+def list_voters(past: PermanentFacts, staying: set[str]) -> Iterator[Member]:
+    """The validators that the ledger may have now. Those of an organization that stays run until they are voted out."""
     network = past.applied
     known = {**past.joined, **{one.name: one for one in (*past.deployed.organizations, *network.organizations)}}
     for name, count in count_voting(past).items():

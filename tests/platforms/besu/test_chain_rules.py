@@ -195,6 +195,12 @@ def test_a_vote_needs_a_chain_that_makes_blocks(validators, expected):
     assert judge(observe(running, smaller, read=lambda cluster, ref: failed), smaller) == expected
 
 
+def test_a_validator_that_never_voted_can_be_taken_back():
+    founded, failed = Past.of(chain((1, 0))), {**READY, "status": {}}
+    tried = begin(founded, chain((2, 0)))
+    assert judge(observe(tried, chain((1, 0)), read=lambda cluster, ref: failed), chain((1, 0))) == []
+
+
 @pytest.mark.parametrize("edit", [NEW, {"gas_limit": 10**8}])
 def test_earlier_versions_cannot_read_a_record_with_changed_rules(edit):
     changed = complete(Past.of(chain(**OLD)), chain(**edit))
