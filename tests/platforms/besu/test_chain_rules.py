@@ -127,7 +127,11 @@ def test_only_an_edit_changes_a_rule():
         (NEW, {"evm_version": "prague"}, [("evm_version", "found")]),
         ({"consensus": "clique"}, {"block_period": 2}, [("block_period", "found")]),
         ({"version": "23.10.2"}, {"gas_limit": 10**8}, [("gas_limit", "found")]),
-        ({"version": "23.10.2"}, {"version": "26.11.2", "evm_version": "osaka"}, [("evm_version", "found")]),
+        (
+            {"version": "23.10.2"},
+            {"version": "26.11.2", "evm_version": "osaka"},
+            [("evm_version", "found"), ("net", "note")],
+        ),
         ({**OLD, "version": "26.7.0"}, {"evm_version": "osaka"}, [("evm_version", "found")]),
         ({"version": "26.2.0"}, {"block_period": 2}, [("block_period", "found")]),
     ],
