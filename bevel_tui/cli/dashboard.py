@@ -132,7 +132,7 @@ def build_screen(
     from bevel_tui.views.effects import list_effect_lines
 
     def deploy(app: Any, network: Network, setup: Setup) -> None:
-        options = setup.make_options(allow_destructive=setup.consent)
+        options = setup.make_confirmed_options()
         saved = str(setup.saved) if setup.saved is not None else None
         app.push_screen(DeployScreen(Deployment(network=network, options=options, preset=saved)))
 

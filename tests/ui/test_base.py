@@ -276,7 +276,7 @@ async def test_quitting_over_another_dialog_still_asks():
 @pytest.mark.parametrize("name", ["SIGHUP", "SIGTERM"])
 async def test_a_run_leaves_cleanly_when_its_terminal_is_closed(name, monkeypatch):
     forgotten = []
-    monkeypatch.setattr(hangup, "_forget_terminal", lambda: forgotten.append(name))
+    monkeypatch.setattr(hangup, "forget_terminal", lambda: forgotten.append(name))
     number = signal.Signals[name]
     before = signal.signal(number, signal.SIG_DFL)
     stopped = []
@@ -314,7 +314,7 @@ def test_writing_to_a_closed_terminal_does_not_fail(monkeypatch):
         os.close(emulator)
         for name in ("__stdin__", "__stdout__", "__stderr__"):
             monkeypatch.setattr(sys, name, stream)
-        hangup._forget_terminal()
+        hangup.forget_terminal()
         assert os.write(terminal, b"frame") == 5
 
 

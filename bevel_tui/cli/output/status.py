@@ -128,7 +128,7 @@ def print_diagnosis(
     if diagnosis.findings:
         print_causes(printer, diagnosis, wide=wide)
     elif all(state.name == "running" for state in states.values()):
-        printer.line(("No problem found.", "green"))
+        printer.line(("No problem found.", "green"), ("" if wide else " -o wide says what was not examined.", "dim"))
     elif any(state.is_about_ledger for state in states.values()):
         printer.line("No cause was found in what could be examined.")
     _print_changes(printer, snapshot, diagnosis)
@@ -136,7 +136,7 @@ def print_diagnosis(
         printer.line(f"Not checked: cluster {name}, because the kubeconfig has no context {context}.")
     for summary in _list_unchecked(snapshot):
         printer.line(f"Not checked: {summary}.")
-    if wide or not (states or diagnosis.findings):
+    if wide:
         printer.line(_describe_coverage(snapshot))
     for name, state in states.items():
         if not state.is_about_ledger:

@@ -22,9 +22,11 @@ from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.deployment.session import Deployment
 from bevel_tui.ui.network_keys import MENU
+from bevel_tui.ui.typed_path import read_typed_path
 from bevel_tui.ui.widgets.choice import ChoiceList
 from bevel_tui.ui.widgets.dialog import Dialog, DialogButton, show_error
 from bevel_tui.ui.widgets.question_dialog import DialogQuestion, QuestionDialog, ask_consent
+from bevel_tui.ui.wizard.settings import SettingsScreen
 from bevel_tui.ui.wizard.step import screen_of
 from bevel_tui.ui.wizard.task_screen import TaskScreen
 from bevel_tui.views.confirmation_text import targets
@@ -91,17 +93,27 @@ class NetworkActions:
 
     # ------------------------------------------------------------ edit and add
 
-    def edit(self, then: Callable[[], None] = lambda: None) -> None:
-        """Open the review with the network's preset."""
+    def edit(self) -> None:
+        """Open the network's settings."""
+        self._load_answers(lambda: self._app.push_screen(SettingsScreen(self._setup)))
 
-        def open_review() -> None:
+    def review(self) -> None:
+        """Open the review with the network's preset."""
+        self._load_answers(self._open_review)
+
+    def _open_review(self) -> None:
+        self._app.push_screen(screen_of("review", self._setup))
+
+    def _load_answers(self, show: Callable[[], object]) -> None:
+        """Make the network's preset the wizard's answers, then call `show`."""
+
+        def load() -> None:
             path = self._find_preset()
             self._setup.begin(api.load(str(path)) if path is not None else self._network, path)
             self._setup.deployed[self._network.name] = self._network
-            self._app.push_screen(screen_of("review", self._setup))
-            then()
+            show()
 
-        confirm_discard(self._app, self._setup, open_review)
+        confirm_discard(self._app, self._setup, load)
 
     def add(self) -> None:
         """Ask what to add, and open its questions above the review."""
@@ -110,10 +122,11 @@ class NetworkActions:
 
         def open_entry(table: tables.ListTable, organization: int = 0) -> None:
             def add_entry() -> None:
+                self._open_review()
                 root = tables.add_entry(self._setup.draft, table, organization)
                 self._app.push_screen(screen_of("organizations", self._setup, editing=True, focus=(*root, "name")))
 
-            self.edit(add_entry)
+            self._load_answers(add_entry)
 
         def chosen(answer: str | None) -> None:
             if answer is None:
@@ -237,7 +250,7 @@ class NetworkActions:
 
         def answered(answers: list[str] | None) -> None:
             if answers is not None:
-                self._ask_about_volumes(Path(answers[0]).expanduser(), answers[1])
+                self._ask_about_volumes(read_typed_path(answers[0]), answers[1])
 
         questions = (
             DialogQuestion("Folder", f"{self._network.name}-backup"),
@@ -324,7 +337,7 @@ class NetworkActions:
             return
         if deployed is None or preview is None:
             self._app.notify("The clusters store only the first preset. Add later changes to it.", severity="warning")
-            self.edit()
+            self.review()
             return
         deployment = Deployment(network=deployed, options=replace(options, shown=preview.shown))
 
@@ -435,7 +448,7 @@ def restore_backup(app: App[Any], setup: Setup, network: str = "") -> None:
         try:
             opened.append(
                 backup_files.open_backup(
-                    Path(answers[0]).expanduser(), [Path(answers[1]).expanduser()], lambda _: answers[2]
+                    read_typed_path(answers[0]), [read_typed_path(answers[1])], lambda _: answers[2]
                 )
             )
         except BevelError as error:
@@ -444,7 +457,7 @@ def restore_backup(app: App[Any], setup: Setup, network: str = "") -> None:
 
     def answered(answers: list[str] | None) -> None:
         if answers is not None:
-            _confirm_restore(app, setup, *opened[-1], Path(answers[0]).expanduser(), answers[1])
+            _confirm_restore(app, setup, *opened[-1], read_typed_path(answers[0]), answers[1])
 
     backups = sorted(Path().glob(f"{network or '*'}-backup/*Z.age"), key=lambda path: path.stat().st_mtime)
     keys = sorted(Path().glob(f"{network or '*'}-key*.txt"), key=lambda path: path.stat().st_mtime)
@@ -515,4 +528,4 @@ async def _review_restored(app: App[Any], setup: Setup, backed_up: Network, clus
     network = move(backed_up)
     with suppress(BevelError):  # the review reports clusters that do not answer
         network = move(await read_deployed(network, kubeconfig=setup.kubeconfig) or network)
-    NetworkActions(app, setup, network).edit()
+    NetworkActions(app, setup, network).review()
