@@ -26,6 +26,8 @@ from bevel_tui.records.text.bounded_parsers import load_json, load_yaml
 _RELOGIN = "Log in again with your provider's tool (aws sso login, gcloud auth login, az login...)."
 #: bytes of a plugin's answer and of its text that are kept
 _MAX_ANSWER, _MAX_TEXT = 1 << 20, 2000
+#: seconds for the rest of its text after its end
+_LAST_TEXT = 0.3
 
 
 @dataclass(eq=False, slots=True)
@@ -72,7 +74,9 @@ class PluginRun(asyncio.SubprocessProtocol):
         self._has_terminal = has_terminal
         self._is_shown = has_terminal
         self._answer = self._text = b""
-        self._answered, self._exited = asyncio.Event(), asyncio.Event()
+        self._exited = asyncio.Event()
+        #: set at the end of stdout and of stderr
+        self._closed = {1: asyncio.Event(), 2: asyncio.Event()}
         #: set when it has written to stderr
         self.spoke = asyncio.Event()
 
@@ -87,9 +91,8 @@ class PluginRun(asyncio.SubprocessProtocol):
             _write_text(data)
 
     def pipe_connection_lost(self, fd: int, exc: Exception | None) -> None:
-        """Note the end of the answer."""
-        if fd == 1:
-            self._answered.set()
+        """Note the end of the answer or the text."""
+        self._closed[fd].set()
 
     def process_exited(self) -> None:
         """Note the end of the process."""
@@ -105,6 +108,10 @@ class PluginRun(asyncio.SubprocessProtocol):
         lines = self._text.decode(errors="replace").splitlines()
         return tuple(printable(line.strip(), 500) for line in lines if line.strip())[-6:]
 
+    def has_named_browser(self) -> bool:
+        """Whether its text speaks of a browser. With single sign-on, a tab opens and ends the login within a second."""
+        return b"browser" in self._text.lower()
+
     async def run(self) -> Credential:
         """Run the plugin. A cancellation kills it. Raises AccessError."""
         is_interactive = self._has_terminal and self._plugin.mode != "Never" and os.isatty(0)
@@ -114,7 +121,10 @@ class PluginRun(asyncio.SubprocessProtocol):
             process = await self._start(is_interactive)
             try:
                 await self._exited.wait()
-                await self._answered.wait()
+                await self._closed[1].wait()
+                if process.get_pipe_transport(2) is not None:
+                    with contextlib.suppress(TimeoutError):
+                        await asyncio.wait_for(self._closed[2].wait(), _LAST_TEXT)
             finally:
                 process.close()
                 await self._exited.wait()

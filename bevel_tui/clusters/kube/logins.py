@@ -1,6 +1,6 @@
 """The one owner of the credentials that plugins give. Requests, watches, streams and Helm all get them here.
 
-Nothing tells beforehand whether a plugin answers at once or waits for a person, so only time decides that.
+Nothing tells beforehand whether a plugin answers at once or waits for a person, so its time and its text decide that.
 
 - A login is *attended* if the user has chosen its context. Such logins run one at a time, and the plugin's text is shown.
   Without a screen, the plugin gets the terminal as with kubectl. A screen only makes room when the plugin waits or fails.
@@ -118,7 +118,7 @@ class Login:
         self._due = self._trusted_until = 0.0
         self._failure: AccessError | None = None
         self._pause = AFTER_UNFINISHED
-        #: whether the last run took as long as a person does
+        #: whether the last run took as long as a person does, or used a browser
         self._needs_person = False
         #: whether the plugin has had the terminal since its last success
         self._was_handed_over = False
@@ -132,7 +132,8 @@ class Login:
 
     async def get(self, *, is_chosen: bool) -> Credential:
         """Return a valid credential. Raises AccessError."""
-        if time.time() >= self._due and not self._is_valid_while_renewed():
+        is_second_try = self._failure is not None and self._is_running()
+        if (time.time() >= self._due or is_second_try) and not self._is_valid_while_renewed():
             with _stop_time_limits():
                 await (self._join_attending(is_asked=False) if is_chosen else self._ask_quietly())
         if self._credential is not None and (self._failure is None or time.time() < self._credential.expires):
@@ -153,20 +154,21 @@ class Login:
             raise self._failure
 
     def _is_running(self) -> bool:
-        return self._attempt is not None and not self._attempt.task.done()
+        tasks = (self._attending, self._attempt.task if self._attempt else None)
+        return any(task is not None and not task.done() for task in tasks)
 
     def _is_valid_while_renewed(self) -> bool:
         """Whether requests can go on with the former credential, so that a slow login does not stop a Lease's renewal."""
         return self._is_running() and self._credential is not None and time.time() < self._credential.expires
 
     async def _ask_quietly(self) -> None:
-        if self._attempt is None or not self._is_running():
+        if self._attempt is None or self._attempt.task.done():
             if self._plugin.mode == "Always":
                 self._failure = self._describe_unfinished("It needs your input.")
                 return
             self._attempt = self._start(has_terminal=False, is_chosen=False)
         await self._attempt.slow.wait()
-        if self._is_running():  # it goes on, because the user may have the browser's tab before them
+        if not self._attempt.task.done():  # it goes on, because the user may have the browser's tab before them
             raise self._describe_unfinished(*self._attempt.run.list_last_lines())
 
     async def _join_attending(self, *, is_asked: bool) -> None:
@@ -177,7 +179,7 @@ class Login:
     async def _attend(self, *, is_asked: bool) -> None:
         async with _get_loop_state().person:
             user = get_terminal_user()
-            if self._attempt is not None and self._is_running():
+            if self._attempt is not None and not self._attempt.task.done():
                 await self._show(self._attempt, user.make_room or keep_terminal)
             elif time.time() < self._due and not is_asked:
                 return  # a listing was faster
@@ -230,17 +232,18 @@ class Login:
                 return
             running = asyncio.create_task(self._store_result(attempt), name="credential plugin")
             await asyncio.wait([running], timeout=SLOW)
-            self._needs_person = not running.done() or attempt.slow.is_set()
-        if self._needs_person:
+            is_slow = not running.done() or attempt.slow.is_set()
+            self._needs_person = is_slow or (self._failure is None and attempt.run.has_named_browser())
+        if is_slow:
             attempt.slow.set()
-        elif self._failure is None and state.widths.setdefault(program, 1) < _RUNS_AT_ONCE:
+        elif not self._needs_person and self._failure is None and state.widths.setdefault(program, 1) < _RUNS_AT_ONCE:
             state.widths[program] += 1
             turns.release()
         await running
 
     def _is_held_back(self) -> bool:
         """Whether another entry of the program shows that this one would open one more browser tab."""
-        is_new = self._due == self._trusted_until == 0.0
+        is_new = self._due == self._trusted_until == 0.0  # it has never run
         return any(
             other._needs_person and (is_new or other._is_running() or other._failure is not None)
             for other in _logins.values()

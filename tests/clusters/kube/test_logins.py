@@ -178,6 +178,14 @@ async def test_failing_plugin_gets_the_terminal_only_once(company, monkeypatch):
     assert moves == ["left", "returned"]
 
 
+async def test_requests_wait_while_the_plugin_has_the_terminal(company):
+    path, later = company.write("[ $(wc -l < starts) = 2 ] || exit 1"), []
+    with open_screen(lambda _: later.append(asyncio.ensure_future(connect(path)))):
+        await connect(path)
+        await later[0]
+    assert company.starts == 2
+
+
 async def survey(path):
     return {row.context: row.state async for row in api.look(path)}
 
@@ -190,6 +198,11 @@ async def test_listing_forty_users_begins_one_login(company, monkeypatch):
     (company.folder / "done").touch()
     await connect(path)
     assert company.starts == 1
+
+
+async def test_listing_stops_after_a_quick_login_in_a_browser(company):
+    states = await survey(company.write("echo Opening your browser >&2", users=6, contexts=6, current="c4"))
+    assert (states.pop("c4"), set(states.values()), company.starts) == ("reachable", {"login"}, 1)
 
 
 async def test_listing_asks_every_quick_plugin(company):
