@@ -11,6 +11,7 @@ from contextlib import AbstractAsyncContextManager
 from pathlib import Path
 from typing import Any, Literal, Protocol
 
+from bevel_tui.clusters.kube.client import PatchType
 from bevel_tui.clusters.kube.exec_streams import ExecStream
 from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
@@ -67,7 +68,7 @@ class ClusterClient(Protocol):
 
     async def replace(self, obj: Mapping[str, Any], *, subresource: str | None = None) -> dict[str, Any]: ...
 
-    async def patch(self, ref: ObjectRef, body: Any) -> dict[str, Any]: ...
+    async def patch(self, ref: ObjectRef, body: Any, *, kind: PatchType = "merge") -> dict[str, Any]: ...
 
     async def delete(
         self,

@@ -221,7 +221,7 @@ clusters:
   - name: east
     context: 5
 organizations:
-  - name: anametoolongforfabric
+  - name: a-name-with-hyphens
     cluster: eest
     fabric: {orderers: 2, peers: four}
 """

@@ -51,7 +51,7 @@ _BEYOND_BASELINE = re.compile(
 
 #: containers that service meshes and other injectors add to a pod
 _INJECTED = re.compile(
-    r"\b(?:istio-(?:proxy|init|validation)|linkerd-(?:proxy|init)|kuma-(?:sidecar|init)|consul-dataplane|daprd|vault-agent(?:-init)?)\b"
+    r"\b(?:istio-(?:proxy|init|validation)|linkerd-(?:proxy|init)|kuma-(?:sidecar|init)|consul-dataplane|daprd|vault-agent(?:-init)?)(?![\w-])"
 )
 
 _HARDEN = "Pods of Fabric and Besu have a restricted security context with `defaults: 2026` in the preset."

@@ -65,9 +65,11 @@ def test_labels_and_a_private_registry_are_carried_over(tmp_path: Path) -> None:
 
 
 def test_a_long_channel_name_hides_no_other_obstacle(tmp_path: Path) -> None:
-    channels = [{"channel_name": "much-too-long-name", "participants": [{"name": "muchtoolongcompany"}]}]
+    channels = [
+        {"channel_name": "much-too-long-name-" * 2 + "for-a-label", "participants": [{"name": "joint-venture"}]}
+    ]
     with pytest.raises(BevelError) as refusal:
-        import_fabric(tmp_path, name="muchtoolongcompany", channels=channels)
+        import_fabric(tmp_path, name="joint-venture", channels=channels)
     assert {line.partition("[")[0] for line in refusal.value.details} == {"network.channels", "network.organizations"}
 
 

@@ -53,7 +53,7 @@ def add_to_preset(network: Network, source: ContractSource, preset_folder: Path 
         entries[name] = Chaincode.model_validate(fields, context=preset_folder)
     except ValidationError as error:
         details = tuple(f"{format_path(problem['loc'])}: {problem['msg']}" for problem in error.errors())
-        remedy = "Correct the options. A name has up to 20 lower-case letters, digits and dashes; set it with --name."
+        remedy = "Correct the options. A name has up to 28 lower-case letters, digits and dashes; set it with --name."
         raise BevelError(
             Code.USAGE, f"A preset cannot have this chaincode {printable(name)}.", details=details, remedy=remedy
         ) from None
