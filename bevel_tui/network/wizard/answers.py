@@ -14,7 +14,7 @@ from typing import Any
 
 from bevel_tui.network.load import validate_data
 from bevel_tui.network.model import API_VERSION, Network
-from bevel_tui.network.rules.load_balancers import AWS_INTERNAL, AWS_SCHEME, has_aws_scheme
+from bevel_tui.network.rules.load_balancers import AWS_INTERNAL, AWS_SCHEME, AWS_TARGETS, OWN_SOURCE, has_aws_scheme
 from bevel_tui.network.save import to_tree
 from bevel_tui.network.wizard import proposals
 from bevel_tui.network.wizard.fields import field
@@ -384,7 +384,7 @@ class Draft:
         if self.gateway == "none":
             entry.pop("gateway_annotations", None)
         if self.asks_for_scheme(index) and self.get((SWITCH, "scheme", index)) == "internal":
-            internal = {AWS_SCHEME: "internal", AWS_INTERNAL: "true"}
+            internal = {AWS_SCHEME: "internal", AWS_INTERNAL: "true", AWS_TARGETS: OWN_SOURCE}
             entry["gateway_annotations"] = {**entry.get("gateway_annotations", {}), **internal}
         entry.pop("existing_gateway", None)
         if keys := self.list_existing_keys(index):
