@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from bevel_tui.diagnosis.health.judge import judge_health, judge_links
+from bevel_tui.diagnosis.relations.network_presence import is_installed
 from bevel_tui.diagnosis.rules.helm import has_claims
 from bevel_tui.network.wizard import choices, fields, questions, tables
 from bevel_tui.network.wizard.proposals import role_field
@@ -158,11 +159,7 @@ def _judge_node(cluster: ClusterSnapshot, step: SnapshotStep, diagnosis: Diagnos
             continue
         if not cluster.knows(kind):
             return "unknown"
-        if workload is None and not has_claims(cluster, step) and not _is_installed(cluster, step):
+        if workload is None and not has_claims(cluster, step) and not is_installed(cluster, step):
             return "planned"
         return "failed" if has_errors else "waiting"
     return "ok"
-
-
-def _is_installed(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
-    return any((release.namespace, release.name) == (step.namespace, step.release) for release in cluster.releases)

@@ -6,14 +6,15 @@ the user should do. Exit codes do not depend on it: they follow findings and che
 
 from __future__ import annotations
 
-from collections.abc import Container, Sequence
+from collections.abc import Container
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.model import Health, join_names
-from bevel_tui.diagnosis.relations.network_presence import at_work, is_stopped, may_be_deployed
+from bevel_tui.diagnosis.relations.network_presence import at_work, is_installed, is_stopped, may_be_deployed
+from bevel_tui.diagnosis.rules.helm import has_claims
 from bevel_tui.views.checks import ledger
 from bevel_tui.views.finding_subject import is_lost_organization
 from bevel_tui.views.one_network import select_network
@@ -22,7 +23,7 @@ from bevel_tui.views.state_labels import Span, glyph
 
 if TYPE_CHECKING:
     from bevel_tui.records.checks import CheckResult
-    from bevel_tui.records.findings import Diagnosis, Finding
+    from bevel_tui.records.findings import Diagnosis
     from bevel_tui.records.snapshot import NetworkFacts, Snapshot
     from bevel_tui.views.state import RunView
 
@@ -152,8 +153,10 @@ def _judge_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bool,
     if not may_be_deployed(snapshot, network):
         return _REMOVED if was_seen else NetworkState("absent", f"No part of network {network.name} is installed")
     health = judge_health(snapshot, network)
-    if (incomplete := _judge_incomplete(diagnosis.findings, health)) is not None:
-        return incomplete
+    if _is_unfinished(snapshot, diagnosis, health):
+        if any(finding.code == "DNS-RECORD" for finding in diagnosis.findings):
+            return _WAITING
+        return _UNFINISHED_CHANGE if health.answer == "yes" else _UNFINISHED
     has_errors = any(finding.severity == "error" for finding in diagnosis.roots)
     if is_asking and health.answer == "unknown" and not has_errors and _is_unasked(snapshot, network, health):
         return _ASKING
@@ -188,18 +191,38 @@ def judge_run(view: RunView, *, purges: bool = False) -> NetworkState | None:
     return _judge_ledger(ledger(view.checks), "", has_errors=finished.outcome != "ok")
 
 
-def _judge_incomplete(findings: Sequence[Finding], health: Health) -> NetworkState | None:
-    """The state of a network whose deployment has not ended. None if all is installed, or if something was lost."""
-    missing = [finding for finding in findings if finding.code == "HELM-MISSING"]
-    if not missing or any(map(is_lost_organization, missing)):
-        return None
-    has_no_node = all(state.state == "absent" for state in health.nodes if state.node.managed)
-    # the finding is an error if a missing node has run before
-    if not has_no_node and all(finding.severity == "error" for finding in missing):
-        return None
-    if any(finding.code == "DNS-RECORD" for finding in findings):
-        return _WAITING
-    return _UNFINISHED_CHANGE if health.answer == "yes" else _UNFINISHED
+def _is_unfinished(snapshot: Snapshot, diagnosis: Diagnosis, health: Health) -> bool:
+    """Whether releases are missing because no run has got so far. Those that somebody has removed are a fault."""
+    reports = [finding for finding in diagnosis.findings if finding.code == "HELM-MISSING"]
+    if not reports or any(map(is_lost_organization, reports)):
+        return False
+    if all(state.state == "absent" for state in health.nodes if state.node.managed):
+        return True
+    installed, missing = set(), set()
+    for step in snapshot.networks[0].steps:
+        cluster = snapshot.cluster(step.cluster)
+        if cluster is None or not step.release or not step.managed:
+            continue
+        if is_installed(cluster, step):
+            installed.add(step.id)
+        elif has_claims(cluster, step):
+            return False
+        else:
+            missing.add(step.id)
+    # an interrupted change of a serving network may add what installed releases will need
+    return health.answer == "yes" or missing.isdisjoint(_find_needed(snapshot.networks[0], installed))
+
+
+def _find_needed(network: NetworkFacts, step_ids: set[str]) -> set[str]:
+    """The steps that have run before these."""
+    needs = {step.id: step.needs for step in network.steps}
+    needed: set[str] = set()
+    waiting = list(step_ids)
+    while waiting:
+        earlier = set(needs.get(waiting.pop(), ())) - needed
+        needed |= earlier
+        waiting += earlier
+    return needed
 
 
 def _is_unasked(snapshot: Snapshot, network: NetworkFacts, health: Health) -> bool:

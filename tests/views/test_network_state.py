@@ -64,3 +64,31 @@ def test_the_end_of_a_run_has_the_same_states():
     assert judge_run(replace(view, finished=interrupted)) == judge(recorded.unfinished())
     assert judge_run(replace(view, command="destroy")) == judge(recorded.stopped())
     assert judge_run(replace(view, command="destroy"), purges=True).name == "removed"
+
+
+def uninstall(snapshot, *names, keeps_volumes):
+    """The snapshot without these releases and their workloads."""
+    clusters = []
+    for cluster in snapshot.clusters:
+        kinds = ("Pod", "StatefulSet", "Deployment", *(() if keeps_volumes else ("PersistentVolumeClaim",)))
+        objects = {
+            kind: tuple(obj for obj in cluster.of(kind) if not any(name in obj["metadata"]["name"] for name in names))
+            for kind in kinds
+        }
+        releases = tuple(release for release in cluster.releases if release.name not in names)
+        clusters.append(replace(cluster, objects={**cluster.objects, **objects}, releases=releases))
+    return replace(snapshot, clusters=tuple(clusters), ledgers=(), checks=())
+
+
+@pytest.mark.parametrize(
+    ("names", "keeps_volumes", "is_unfinished"),
+    [
+        (("member-carrier-1",), False, True),
+        (("member-carrier-1",), True, False),
+        (("validator-1", "validator-2", "validator-3"), False, False),
+    ],
+    ids=["never-ran", "left-volumes", "needed-by-installed-nodes"],
+)
+def test_an_uninstalled_release_is_a_fault(names, keeps_volumes, is_unfinished):
+    state = judge(uninstall(recorded.healthy(), *names, keeps_volumes=keeps_volumes))
+    assert (state.name == "unfinished") is is_unfinished

@@ -7,7 +7,7 @@ from collections.abc import Container
 from bevel_tui.diagnosis.relations.awaited_controllers import PROGRAMS
 from bevel_tui.records.network_record import HOME, founding_name, inventory_name
 from bevel_tui.records.objects import get_metadata, get_spec, parse_time
-from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot, SnapshotStep
 
 #: seconds after its last renewal for which a Lease is valid (clusters/state/lease.py)
 _LEASE = 60.0
@@ -41,6 +41,11 @@ def has_releases(snapshot: Snapshot, network: NetworkFacts) -> bool:
             if may_belong and (name, release.namespace, release.name) in planned:
                 return True
     return not homes
+
+
+def is_installed(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
+    """Whether Helm has a record of the step's release."""
+    return any((release.namespace, release.name) == (step.namespace, step.release) for release in cluster.releases)
 
 
 def has_inventory(snapshot: Snapshot, network: str) -> bool:

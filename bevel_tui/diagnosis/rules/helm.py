@@ -12,7 +12,13 @@ from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain
 from bevel_tui.diagnosis.object_fields import age
 from bevel_tui.diagnosis.relations.awaited_controllers import PROGRAMS
-from bevel_tui.diagnosis.relations.network_presence import at_work, has_inventory, has_releases, is_stopped
+from bevel_tui.diagnosis.relations.network_presence import (
+    at_work,
+    has_inventory,
+    has_releases,
+    is_installed,
+    is_stopped,
+)
 from bevel_tui.diagnosis.rules.not_yet_created import is_gone, lost_organizations, with_keys
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
@@ -203,7 +209,7 @@ def _has_no_release(snapshot: Snapshot, network: NetworkFacts, organization: str
             or _has_workload(cluster, step)
         ):
             return False
-        if any((release.namespace, release.name) == (step.namespace, step.release) for release in cluster.releases):
+        if is_installed(cluster, step):
             return False
     return bool(steps)
 

@@ -62,7 +62,7 @@ class FindingsTab(Vertical):
     def _show_selected(self) -> None:
         tree, box, diagnosis = self.query_one(Findings), self.query_one("#preview", Lines), self._source.diagnosis
         finding = tree.selected
-        if finding is None or tree.cursor_node is None:
+        if finding is None or tree.cursor_node is None or not box.size.width:  # the first layout sends `Resized`
             return
         groups = group_by_cause(diagnosis.roots) if tree.cursor_node.parent is tree.root else []
         group = next((group for group in groups if group[0].id == finding.id), [finding])
