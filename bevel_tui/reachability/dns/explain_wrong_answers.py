@@ -131,37 +131,49 @@ def target_fault(way: TargetMismatch, remedies: Remedies) -> Problem | None:
     gateway_names = [name for name in way.expected if not is_ip(name)]
     if leads_there(way.answered, way.chain, way.expected, way.behind):
         return _missing_gateway_address(way, answered, right, gateway_names, remedies)
-    gateway = " ".join(way.expected)
-    wrong_target = f"{way.host} resolves to {' '.join(way.answered)}, but the gateway is at {gateway}"
-    fix = remedies.replace(way.host, way.answered)
-    if way.ttl and way.ttl > 3600:
-        fix += f" Resolvers may return the old answer for another {way.ttl} s."
     if gateway_names and not way.behind:
         summary = f"the gateway's own name {gateway_names[0]} has no address, so no name can resolve to the gateway"
         return Problem(summary, remedies.address(), code="dns-gateway-name")
     wrong = answered - right
     if is_proxied(wrong):
-        return Problem(wrong_target, f"{PROXY_ADVICE[0].upper()}{PROXY_ADVICE[1:]}.", code="dns-wrong-address")
+        return Problem(_describe_target(way), f"{PROXY_ADVICE[0].upper()}{PROXY_ADVICE[1:]}.", code="dns-wrong-address")
     if wrong != answered:
-        extra = " ".join(sorted(wrong))
-        if all(":" in address for address in wrong):
-            summary = f"{way.host} has the IPv6 address {extra}, which does not belong to the gateway; many clients try IPv6 first"
-            return Problem(summary, f"Remove the AAAA record {extra} for {way.host}.", code="dns-stray-ipv6")
-        summary = (
-            f"{way.host} also resolves to {extra}, which is not the gateway ({gateway}); clients may use either address"
-        )
-        return Problem(
-            summary, f"Remove the address {extra} from the records for {way.host}.", code="dns-extra-address"
-        )
+        return _explain_extra_addresses(way, wrong)
+    return _explain_other_target(way, wrong, right, remedies, has_gateway_name=bool(gateway_names))
+
+
+def _describe_target(way: TargetMismatch) -> str:
+    return f"{way.host} resolves to {' '.join(way.answered)}, but the gateway is at {' '.join(way.expected)}"
+
+
+def _explain_extra_addresses(way: TargetMismatch, wrong: set[str]) -> Problem:
+    extra, gateway = " ".join(sorted(wrong)), " ".join(way.expected)
+    if all(":" in address for address in wrong):
+        summary = f"{way.host} has the IPv6 address {extra}, which does not belong to the gateway; many clients try IPv6 first"
+        return Problem(summary, f"Remove the AAAA record {extra} for {way.host}.", code="dns-stray-ipv6")
+    summary = (
+        f"{way.host} also resolves to {extra}, which is not the gateway ({gateway}); clients may use either address"
+    )
+    return Problem(summary, f"Remove the address {extra} from the records for {way.host}.", code="dns-extra-address")
+
+
+def _explain_other_target(
+    way: TargetMismatch, wrong: set[str], right: set[str], remedies: Remedies, *, has_gateway_name: bool
+) -> Problem:
+    """None of the name's addresses is the gateway's."""
+    gateway, wrong_target = " ".join(way.expected), _describe_target(way)
+    fix = remedies.replace(way.host, way.answered)
+    if way.ttl and way.ttl > 3600:
+        fix += f" Resolvers may return the old answer for another {way.ttl} s."
     clusters_by_address = {normalize_address(address): name for address, name in (way.others or {}).items()}
     cluster = next((clusters_by_address[address] for address in sorted(wrong) if address in clusters_by_address), None)
     if cluster is not None:
         summary = f"{way.host} resolves to {' '.join(way.answered)}, the gateway in cluster {cluster}"
         return Problem(summary, fix, code="dns-other-cluster")
-    if way.above and {normalize_address(address) for address in way.above} == answered:
+    if way.above and {normalize_address(address) for address in way.above} == wrong:
         summary = f"{wrong_target}: the domain has no record of its own, so a parent domain's wildcard matches instead"
         return Problem(summary, remedies.create(way.host), code="dns-wildcard-elsewhere")
-    if way.chain and gateway_names:
+    if way.chain and has_gateway_name:
         summary = f"{way.host} is an alias of {way.chain[-1]}, but the gateway is at {gateway}"
         return Problem(summary, fix, code="dns-alias-elsewhere")
     if _has_private_address(wrong) and right and not _has_private_address(right):

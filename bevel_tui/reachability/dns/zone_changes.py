@@ -10,13 +10,14 @@ import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from bevel_tui.reachability.dns.answers import Lookup
+from bevel_tui.reachability.dns.answers import Lookup, Server
 from bevel_tui.reachability.dns.private_zones import PROBE_LABEL, make_random_name
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns_records import is_ip, leads_there
 from bevel_tui.reachability.gateway_addresses import is_aws_name
 from bevel_tui.records.events import DnsChange, DnsRecord
 
+_ADDRESS_TYPES = ("CNAME", "A", "AAAA")
 #: the types that are usual beside an address. An alias tolerates none of them (RFC 1034, 3.6.2).
 _OTHER_TYPES = ("TXT", "MX", "CAA")
 
@@ -110,42 +111,78 @@ def _is_host(name: str, names: Sequence[str]) -> bool:
     return not name.startswith("*.") and f"*.{name}" not in names
 
 
+@dataclass(frozen=True, slots=True)
+class _ZoneReader:
+    """The server that tells what a zone has. With `recursion`, it is a resolver."""
+
+    resolver: Resolver
+    server: Server
+    recursion: bool
+
+    async def read(self, name: str, kinds: Sequence[str] = _ADDRESS_TYPES) -> list[tuple[str, str, int]] | None:
+        """Triples (type, value, TTL). None if a question gets no answer."""
+        wire = self.resolver.wire
+        sets = await asyncio.gather(
+            *(wire.read_set(self.server, name, kind, recursion=self.recursion) for kind in kinds)
+        )
+        entries: list[tuple[str, str, int]] = []
+        for each in sets:
+            if each is None:
+                return None
+            entries += each
+        return entries
+
+    async def is_inherited(self, name: str, entries: Sequence[tuple[str, str, int]], *, is_private: bool) -> bool:
+        """Whether the entries for a name come from a wildcard further up."""
+        domain = name.removeprefix("*.")
+        above = await self.read(make_random_name(domain.partition(".")[2])) or ()
+        if {entry[:2] for entry in above} != {entry[:2] for entry in entries}:
+            return False
+        if name == domain or (self.recursion and not is_private):
+            return True
+        # that wildcard answers for the domain's own name, too, unless the domain exists (RFC 4592, 2.2.2)
+        return bool(await self.read(domain))
+
+
+async def _choose_view(resolver: Resolver, domain: str, addresses: Sequence[str]) -> Lookup:
+    """The answer of the zone that needs the records. A wrong private zone counts even if the public one is right."""
+    view = await resolver.lookup(f"{PROBE_LABEL}.{domain}", accept=lambda lookup: _leads_to(lookup, addresses))
+    if not _leads_to(view, addresses):
+        return view
+    private = await resolver.find_private_view(view)
+    if private is None or _leads_to(private, addresses):
+        return view
+    return private
+
+
+def _choose_reader(resolver: Resolver, view: Lookup) -> _ZoneReader | None:
+    for answer in view.answers:
+        if answer.is_definite and is_ip(answer.server.address):
+            return _ZoneReader(resolver, answer.server, view.source != "authorities" or view.outcome == "no-authority")
+    return None
+
+
 async def _read_name(resolver: Resolver, name: str, addresses: Sequence[str], *, is_host: bool) -> NameContent:
     domain = name.removeprefix("*.")
-    view = await resolver.lookup(f"{PROBE_LABEL}.{domain}", accept=lambda lookup: _leads_to(lookup, addresses))
-    if _leads_to(view, addresses) and (private := await resolver.find_private_view(view)):
-        view = view if _leads_to(private, addresses) else private
+    view = await _choose_view(resolver, domain, addresses)
     zone = view.zone.name if "." in (view.zone.name or "") else None  # the registry's zone only lacks the delegation
-    is_private = view.source == "private-zone"
-    server = next(
-        (answer.server for answer in view.answers if answer.is_definite and is_ip(answer.server.address)), None
-    )
-    recursion = view.source != "authorities" or view.outcome == "no-authority"
-    # a resolver must not cache that a host is missing, or that a public domain is
-    if server is None or (recursion and name == domain and (is_host or not is_private)):
-        return NameContent(zone, is_private=is_private)
-
-    async def read(asked_name: str, kinds: Sequence[str]) -> list[tuple[str, str, int]] | None:
-        sets = await asyncio.gather(
-            *(resolver.wire.read_set(server, asked_name, kind, recursion=recursion) for kind in kinds)
-        )
-        return None if None in sets else [entry for entries in sets for entry in entries or ()]
-
-    kinds = ("CNAME", "A", "AAAA")
+    is_private, is_wildcard = view.source == "private-zone", name != domain
+    unknown = NameContent(zone, is_private=is_private)
+    reader = _choose_reader(resolver, view)
+    if reader is None:
+        return unknown
+    if reader.recursion and not is_wildcard and (is_host or not is_private):
+        return unknown  # a resolver must not cache that a host is missing, or that a public domain is
     # a random label gets the wildcard's records with their full TTL, also through a cache
-    entries = await read(make_random_name(domain) if name != domain else name, kinds)
+    entries = await reader.read(make_random_name(domain) if is_wildcard else name)
     if entries is None:
-        return NameContent(zone, is_private=is_private)
-    if entries and domain != zone:
-        inherited = await read(make_random_name(domain.partition(".")[2]), kinds)
-        is_inherited = {entry[:2] for entry in inherited or ()} == {entry[:2] for entry in entries}
-        # a wildcard further up answers for the domain's own name, too, unless the domain exists (RFC 4592, 2.2.2)
-        if is_inherited and (name == domain or (recursion and not is_private) or await read(domain, kinds)):
-            return NameContent(zone, None, is_private=is_private)
+        return unknown
+    if entries and domain != zone and await reader.is_inherited(name, entries, is_private=is_private):
+        return unknown
     records = tuple(
         DnsRecord.model_validate({"name": name, "type": t, "value": v, "ttl": ttl}) for t, v, ttl in entries
     )
-    has_other_types = name == domain and bool(await read(name, _OTHER_TYPES))
+    has_other_types = not is_wildcard and bool(await reader.read(name, _OTHER_TYPES))
     return NameContent(zone, records, has_other_types, is_private)
 
 

@@ -105,9 +105,7 @@ def judge(facts: ZoneFacts) -> CheckOutcome:
         remedy = _NO_SERVERS[zone.code or "dns-unreachable"]
         return CheckOutcome(status, zone.problem or "no authoritative server was found", (), remedy, code=zone.code)
     evidence = facts.evidence
-    lame = [reply for reply in facts.served if reply.state == "lame"]
-    silent = [reply for reply in facts.served if reply.state == "silent"]
-    serving = [reply for reply in facts.served if reply.state == "serves"]
+    lame, silent, serving = _sort_by_state(facts.served)
     if not serving and lame:
         summary = f"no name server for {zone.name} is serving the zone: {lame[0].server.label} {lame[0].words}"
         return CheckOutcome("failed", summary, evidence, _lame_remedy(zone, lame), code="dns-lame-delegation")
@@ -117,6 +115,17 @@ def judge(facts: ZoneFacts) -> CheckOutcome:
     if facts.signed.fault is not None:
         summary = f"{zone.name}: {facts.signed.words}; validating resolvers return no answer"
         return CheckOutcome("failed", summary, evidence, _DNSSEC[facts.signed.fault], code=facts.signed.fault)
+    return _judge_working_zone(facts)
+
+
+def _sort_by_state(served: Sequence[ServedZone]) -> list[list[ServedZone]]:
+    return [[reply for reply in served if reply.state == state] for state in ("lame", "silent", "serves")]
+
+
+def _judge_working_zone(facts: ZoneFacts) -> CheckOutcome:
+    """The first weakness of a zone whose names resolve."""
+    zone, evidence = facts.zone, facts.evidence
+    lame, silent, serving = _sort_by_state(facts.served)
     if lame:
         summary = (
             f"{_join_labels(lame)} is not serving zone {zone.name}"

@@ -6,7 +6,9 @@ nodes that do not exist yet; then, and if the preset states sizes, a lack is a w
 
 from __future__ import annotations
 
+import math
 import re
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
 from bevel_tui.network.model import Cluster, Network
@@ -135,17 +137,25 @@ def _list_untolerated(node: Object, pod: Object) -> list[str]:
     ]
 
 
+def _measure_free_room(nodes: Sequence[Object], placed: Sequence[Object]) -> list[dict[str, float]]:
+    """What each node has left of each resource, in thousandths. A node that does not tell has no limit."""
+    used: defaultdict[str | None, Usage] = defaultdict(Usage)
+    for spec in map(get_spec, placed):
+        used[spec["nodeName"]] += measure_pod(spec)
+    rooms = []
+    for node in nodes:
+        offer, usage = get_status(node).get("allocatable", {}), used[node["metadata"].get("name")]
+        rooms.append(
+            {name: 1000 * (number(offer.get(name)) or math.inf) - usage[f"requests.{name}"] for name in _CODES}
+        )
+    return rooms
+
+
 def find_lacking_resource(
     nodes: Sequence[Object], workloads: Sequence[Object], placed: Sequence[Object] = ()
 ) -> str | None:
     """Return ``cpu`` or ``memory`` if the lasting pods do not fit beside the `placed` ones. The largest is placed first."""
-    offers = [get_status(node).get("allocatable") or {} for node in nodes]
-    rooms = [{name: 1000 * (number(offer.get(name)) or float("inf")) for name in _CODES} for offer in offers]
-    rooms_by_node = dict(zip((node["metadata"].get("name") for node in nodes), rooms, strict=True))
-    for spec in map(get_spec, placed):
-        if free := rooms_by_node.get(spec["nodeName"]):
-            usage = measure_pod(spec)
-            free.update({name: free[name] - usage[f"requests.{name}"] for name in _CODES})
+    rooms = _measure_free_room(nodes, placed)
     pods = _list_lasting_pods(workloads)
     for usage, spec in sorted(pods, key=lambda pod: (pod[0]["requests.memory"], pod[0]["requests.cpu"]), reverse=True):
         needs = {name: usage[f"requests.{name}"] for name in _CODES}

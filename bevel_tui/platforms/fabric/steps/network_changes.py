@@ -164,35 +164,18 @@ def _channel_genesis(
 ) -> list[Step]:
     """The release that creates the genesis block of a later channel, and the handoffs to it."""
     channel = next(candidate for candidate in channels(network) if candidate.name == name)
-    ordering = {organization.name for organization in network.organizations if fabric_roles(organization).orderers}
     participants = channels_of(past).participants.get(name, channel.participants)
+    ordering = [organization.name for organization in network.organizations if fabric_roles(organization).orderers]
     members = {*participants, *ordering, founder(network).name}
-    values = copy.deepcopy(dict(genesis.values))
-    present_names = {organization.name for organization in network.organizations}
-    values["channels"] = [
-        {
-            **entry,
-            "orderers": _first_orderer_groups(entry["orderers"], _first_orderers(past, name), present_names),
-            "participants": [participant for participant in participants if participant in present_names],
-        }
-        for entry in values["channels"]
-        if entry["name"] == name
-    ]
-    member_entries = [entry for entry in values["organizations"] if entry["name"] in members]
-    values["organizations"] = _with_orderers(member_entries, _first_orderers(past, name))
-    # the system channel of 2.2 exists already
-    values["settings"] = {**values.get("settings", {}), "generateGenesis": False}
     release = f"genesis-{name}"
     target = release_id(genesis.cluster, str(genesis.namespace), release)
-    handoffs = [
-        replace(step, id=step.id.removesuffix("/genesis") + f"/{release}", target_step=target)
-        for step in planned
-        if isinstance(step, HandoffStep)
-        and step.target_step == genesis.id
-        and step.organization in members
-        and _existed_at_creation(step, past, name)
-    ]
-    old = {step.id for step in planned if isinstance(step, HandoffStep) and step.target_step == genesis.id}
+    inputs = [step for step in planned if isinstance(step, HandoffStep) and step.target_step == genesis.id]
+    handoffs = []
+    for step in inputs:
+        if step.organization in members and _existed_at_creation(step, past, name):
+            handoffs.append(replace(step, id=step.id.removesuffix("/genesis") + f"/{release}", target_step=target))
+    values = _narrow_to_channel(genesis.values, name, participants, members, network, _first_orderers(past, name))
+    old = {step.id for step in inputs}
     channel_step = _finish_step(
         replace(
             genesis,
@@ -206,6 +189,28 @@ def _channel_genesis(
         )
     )
     return [*handoffs, channel_step]
+
+
+def _narrow_to_channel(
+    genesis_values: Mapping[str, Any],
+    name: str,
+    participants: Sequence[str],
+    members: Collection[str],
+    network: Network,
+    orderers: Sequence[str],
+) -> dict[str, Any]:
+    """The values of a genesis release for one channel, with the participants and orderers that it was created with."""
+    values = copy.deepcopy(dict(genesis_values))
+    present_names = {organization.name for organization in network.organizations}
+    channel = next(entry for entry in values["channels"] if entry["name"] == name)
+    channel["orderers"] = _first_orderer_groups(channel["orderers"], orderers, present_names)
+    channel["participants"] = [participant for participant in participants if participant in present_names]
+    values["channels"] = [channel]
+    values["organizations"] = _with_orderers(
+        [one for one in values["organizations"] if one["name"] in members], orderers
+    )
+    values["settings"]["generateGenesis"] = False  # the system channel of 2.2 exists already
+    return values
 
 
 def _late_peer(step: ReleaseStep, network: Network, past: PermanentFacts) -> ReleaseStep:
