@@ -31,9 +31,9 @@ if TYPE_CHECKING:
 @options.kubeconfig
 @click.option(
     "--allow-destructive",
-    type=click.Choice(["quorum"]),
+    metavar="NAME",
     multiple=True,
-    help="Allow a purge that stops the ledger of the remaining organizations for good.",
+    help="With `quorum`, allow a purge that stops the ledger of the remaining organizations for good.",
 )
 @options.forget
 @options.timeout

@@ -47,6 +47,7 @@ StateAction = Literal[
     "begin-ledger",
     "use-ledger",
     "change-part",
+    "forget-nodes",
 ]
 #: what an effect does that cannot be undone; the gate has rows for each
 Action = (

@@ -17,7 +17,7 @@ from bevel_tui.operations.watch.decide_repair import RevisionObjects, decide_rep
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.consent import describe_shown, require_consent
 from bevel_tui.plan.decide.export_rules import list_differing_releases
-from bevel_tui.plan.running import stored_records
+from bevel_tui.plan.running import fingerprints, stored_records
 from bevel_tui.plan.running.cluster_identities import SYSTEM
 from bevel_tui.plan.running.running import (
     Forbidden,
@@ -159,6 +159,23 @@ def test_lost_records_open_nothing_silently(closed, code):
     assert code not in [effect.code for effect in world.propose(chain(**closed)).effects]
 
 
+def test_lost_records_let_no_node_be_forgotten():
+    world = Chain(chain((1, 1, 1)))
+    world.forget_everywhere(lambda ref: ref.namespace == HOME)
+    for objects in world.objects.values():
+        for ref in objects:
+            if ref.kind == "PersistentVolumeClaim":
+                objects[ref]["metadata"]["annotations"] = {fingerprints.ANNOTATION: fingerprints.format_mark("net", {})}
+    assert world.propose(chain((1, 1, 1))).error is None
+    assert list_refused(world.propose(chain((1, 1)))) == ["forget-nodes"]
+    assert world.propose(chain((1, 1)), allowed=("quorum",)).error is None
+    founder_alone = chain((1,)).model_copy(update={"clusters": chain().clusters[:1]})
+    assert world.propose(founder_alone).error is None  # no node answers
+    world.ledger_lists = {"validators": dict.fromkeys(("0x1", "0x2", "0x3"), "")}
+    assert list_refused(world.propose(founder_alone)) == ["forget-nodes"]
+    assert world.propose(chain((1, 1, 1))).error is None
+
+
 def test_an_export_names_what_it_lacks_or_is_refused():
     world = Chain(chain(**LONDON))
     assert list_differing_releases(world.propose(chain(), "read")) == []
@@ -250,6 +267,14 @@ def test_every_ledger_keeps_its_quorum_in_a_purge(ledger, needed, spare):
 def test_a_stop_that_halts_the_others_is_announced(validators, expected):
     proposal = Chain(chain(validators)).propose(seen_by(chain(validators), ["buyer"]), "destroy")
     assert proposal.error is None and [effect.code for effect in proposal.effects] == expected
+
+
+@pytest.mark.parametrize("ledger", ["besu", "fabric"])
+def test_lost_records_do_not_hide_a_lost_quorum(ledger):
+    world, network = test_decisions.deploy_in_turn((ledger,)), test_decisions.make_network(ledger)
+    for site in test_decisions.SITES:
+        world.forget_records(site)
+    assert list_refused(purge(world, network, "alpha" if ledger == "besu" else "beta")) == ["quorum-lost"]
 
 
 def test_a_forgotten_cluster_does_not_remain():

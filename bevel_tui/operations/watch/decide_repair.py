@@ -6,7 +6,7 @@ lead to another cluster. The uid of the object tells both.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 from bevel_tui.clusters.kube.guarded_client import is_irreplaceable
@@ -14,7 +14,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.running import stored_records
 from bevel_tui.plan.running.running import Question, Running, apply_to_each
-from bevel_tui.platforms.besu import running_rules
+from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.actions import Action
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError
@@ -79,7 +79,9 @@ def _decide_rollback(action: Action, running: Running) -> RepairProposal:
     is_opened = deployed is not None and deployed.is_closed and not target.is_closed
     if is_opened or _describe_access(complete) != _describe_access(earlier):
         effects.append(_describe_undoing(action.name, "change who can reach the nodes"))
-    if _undoes_rules(complete, present, earlier, namespace.secrets):
+    # the release may belong to no network, so each platform looks for its own rules in the objects
+    judges = filter(None, (getattr(each.history(), "undoes_rules", None) for each in PLATFORMS.values()))
+    if any(undoes_rules(complete, present, earlier, namespace.secrets) for undoes_rules in judges):
         effects.append(_describe_undoing(action.name, "start the node with other rules than its chain has"))
     try:
         permit = loss_gate.issue_permit(effects)
@@ -102,19 +104,6 @@ def _describe_access(objects: Iterable[Object]) -> dict[ObjectRef, object]:
         elif obj["kind"] == "StatefulSet":
             access[ref_of(obj)] = {container["name"] for container in get_pod_spec(obj).get("containers", ())}
     return access
-
-
-def _undoes_rules(
-    complete: Sequence[Object], present: Sequence[Object], earlier: Sequence[Object], secrets: Sequence[Object]
-) -> bool:
-    """Whether the `earlier` objects lack a change of the last `complete` revision, or a confirmed one of the `present`."""
-    known = running_rules.find_newest_rules(earlier).time
-    tried = running_rules.find_newest_rules(present).time
-    return (
-        known < running_rules.find_newest_rules(complete).time
-        or (known < tried and tried in running_rules.list_confirmed_times(secrets))
-        or running_rules.find_gas_target(earlier) != running_rules.find_gas_target(complete)
-    )
 
 
 def _require_same_object(action: Action, obj: Object, name: str) -> None:

@@ -28,6 +28,7 @@ from bevel_tui.plan.decide.root_owned_volumes import warn_of_root_owned_volumes
 from bevel_tui.plan.decide.single_node_clusters import lift_budgets
 from bevel_tui.plan.decide.steps.decide_steps import decide_steps
 from bevel_tui.plan.decide.steps.staying_releases import describe_staying_releases
+from bevel_tui.plan.decide.unrecorded_nodes import list_forgotten_nodes
 from bevel_tui.plan.removal_order import removal_order
 from bevel_tui.plan.running import stored_records
 from bevel_tui.plan.running.running import Forbidden, Running
@@ -114,6 +115,7 @@ def _decide_deployment(proposal: Proposal) -> Proposal:
         *proposal.effects,
         *removals.list_for_deployment(proposal, present),
         *remaining_organizations.list_partial_changes(proposal, present),
+        *list_forgotten_nodes(proposal),
     ]
     proposal = _pass_gate(proposal, effects)
     kept_ids = loss_gate.list_kept_steps(proposal.refusals)

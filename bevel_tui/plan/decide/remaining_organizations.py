@@ -21,7 +21,7 @@ from bevel_tui.plan.running import stored_records
 from bevel_tui.plan.running.ledger_members import find_ledger_lists
 from bevel_tui.plan.running.questions import OtherCluster
 from bevel_tui.plan.running.running import NoAnswer, Running, apply_to_each
-from bevel_tui.platforms.common.membership import QUORUM
+from bevel_tui.platforms.common.membership import QUORUM, QUORUM_LOST
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.effects import Effect, make_effect
@@ -52,7 +52,9 @@ def list_partial_changes(proposal: Proposal, removed: Iterable[Step]) -> list[Ef
 
 def list_departure_effects(proposal: Proposal) -> list[Effect]:
     """Return what the organizations that remain lose when this operator's stop, or are purged."""
-    past = proposal.former_state or PermanentFacts(proposal.network, proposal.network)
+    past = proposal.former_state or proposal.new_state  # without records, the preset is all that is known
+    if past is None:
+        return []
     leaving = {
         s.organization for s in proposal.all_steps if isinstance(s, ReleaseStep) and s.managed and s.organization
     }
@@ -138,5 +140,5 @@ def _list_lost_quorums(
                 f"without {join_names(leaving)}, {membership.service} would stop for good: it needs {membership.needed} of the "
                 f"{len(membership.members)} {membership.role}s that the ledger lists, and {staying_count} would remain"
             )
-            effect = make_effect("quorum-lost", membership.service, sentence, "risk", QUORUM)
+            effect = make_effect(QUORUM_LOST, membership.service, sentence, "risk", QUORUM)
             yield replace(effect, action="delete-keys", consents=frozenset({QUORUM}))

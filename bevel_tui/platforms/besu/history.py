@@ -192,6 +192,19 @@ def _keeps_former_rules(network: Network, unconfirmed: Sequence[Organization]) -
     return sum(besu_roles(organization).validators for organization in unconfirmed) >= needed
 
 
+def undoes_rules(
+    complete: Sequence[Object], present: Sequence[Object], earlier: Sequence[Object], secrets: Sequence[Object]
+) -> bool:
+    """Whether a release's `earlier` objects lack a change of its last `complete` ones, or a confirmed one of the `present`."""
+    known = running_rules.find_newest_rules(earlier).time
+    tried = running_rules.find_newest_rules(present).time
+    return (
+        known < running_rules.find_newest_rules(complete).time
+        or (known < tried and tried in running_rules.list_confirmed_times(secrets))
+        or running_rules.find_gas_target(earlier) != running_rules.find_gas_target(complete)
+    )
+
+
 def describe_own_rules(past: PermanentFacts) -> str:
     """What the nodes need beyond their preset and their genesis. Empty if there is nothing."""
     ledger = read_history(past)

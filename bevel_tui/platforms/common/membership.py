@@ -16,6 +16,8 @@ from bevel_tui.records.network import Network
 
 #: the value for ``--allow-destructive`` that accepts a ledger without a quorum
 QUORUM = "quorum"
+#: `Effect.code` of such a change
+QUORUM_LOST = "quorum-lost"
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,7 +64,7 @@ class Membership:
     #: False if the deployment takes the members that leave out of the list, or announces itself that it cannot
     keeps_leavers: bool = True
     #: `Effect.code`, `Effect.subject` and the consent of a refusal
-    code: str = "quorum-lost"
+    code: str = QUORUM_LOST
     subject: str = ""
     consent: str = QUORUM
 

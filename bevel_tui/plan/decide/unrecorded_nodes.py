@@ -1,0 +1,83 @@
+"""Nodes of a network without records that its preset lacks.
+
+With records, such a preset removes them, and the ledger's lists change first. Without records, a deployment would only forget
+them, and close their ports. Their volumes carry the network's name. In a cluster that the preset lacks too, only the
+ledger's own lists know them.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bevel_tui.network.membership import list_memberships
+from bevel_tui.network.stop_rule import join_names
+from bevel_tui.plan.decide.destructive_changes import begins_new_ledger
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.running import fingerprints
+from bevel_tui.plan.running.ledger_members import find_ledger_lists
+from bevel_tui.plan.running.running import Forbidden, NoAnswer, apply_to_each
+from bevel_tui.plan.running.volume_marks import is_claim_of
+from bevel_tui.platforms.common.membership import QUORUM
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.effects import Effect
+from bevel_tui.records.kubernetes.readiness import is_being_deleted
+from bevel_tui.records.objects import Object, get_name, get_namespace
+from bevel_tui.records.steps import ReleaseStep
+
+
+def list_forgotten_nodes(proposal: Proposal) -> list[Effect]:
+    """Return the deployment of a preset that lacks nodes which the ledger may need."""
+    if proposal.running.has_records or proposal.new_state is None or begins_new_ledger(proposal.effects):
+        return []
+    clusters = list(proposal.running.clusters)
+    claims = dict(zip(clusters, apply_to_each(lambda name: _list_marked_claims(proposal, name), clusters), strict=True))
+    subjects = [
+        f"cluster {cluster} has volume {get_namespace(claim)}/{get_name(claim)} of this network"
+        for cluster in clusters
+        for claim in claims[cluster]
+        if not _is_planned(proposal, cluster, claim)
+    ]
+    if not subjects and any(claims.values()):
+        subjects = _describe_unknown_members(proposal, proposal.former_state or proposal.new_state)
+    words = {"network": proposal.network.name}
+    return [
+        Effect(action="forget-nodes", subject=subject, name=QUORUM, consents=frozenset({QUORUM}), words=words)
+        for subject in subjects
+    ]
+
+
+def _list_marked_claims(proposal: Proposal, cluster: str) -> list[Object]:
+    running, kind = proposal.running, "PersistentVolumeClaim"
+    try:
+        claims = list(running.list(cluster, "v1", kind))
+    except Forbidden:
+        names = {proposal.namespace_of(each).name for each in proposal.own_organizations if each.cluster == cluster}
+        claims = [claim for name in sorted(names) for claim in running.list_if_allowed(cluster, "v1", kind, name)]
+    return [
+        each for each in claims if fingerprints.read_mark(each)[0] == running.network and not is_being_deleted(each)
+    ]
+
+
+def _is_planned(proposal: Proposal, cluster: str, claim: Object) -> bool:
+    name, place = get_name(claim), (cluster, get_namespace(claim))
+    steps = [s for s in proposal.plan.steps if isinstance(s, ReleaseStep) and (s.cluster, s.namespace) == place]
+    return any(item.ref.name == name or is_claim_of(name, item.ref.name) for step in steps for item in step.expects)
+
+
+def _describe_unknown_members(proposal: Proposal, past: PermanentFacts) -> list[str]:
+    """Describe each list whose quorum needs members that no node of the preset owns. Silent nodes prove nothing."""
+    if "member_reader" not in platform(proposal.network.platform.type).modules:
+        return []
+    try:
+        past = replace(past, listed=find_ledger_lists(proposal.running, past, proposal.plan))
+    except NoAnswer:
+        return []
+    subjects = []
+    for membership in list_memberships(past):
+        strangers = [member.release for member in membership.members if not member.organization]
+        if strangers and not membership.is_interim and len(membership.members) - len(strangers) < membership.needed:
+            subjects.append(
+                f"{membership.service} needs {join_names(strangers, 'or')}, which no node of the preset owns"
+            )
+    return subjects
