@@ -15,6 +15,7 @@ from bevel_tui import __version__
 from bevel_tui.cli.common import help_format
 from bevel_tui.cli.common import options as shared
 from bevel_tui.cli.common.command_names import ALIASES, COMMANDS, EVERYDAY, HIDDEN, MODULES, SECTIONS, SHOWS_ALL
+from bevel_tui.clusters.remembered_answers import WAITING_AGE, remember_answers
 from bevel_tui.records.errors import BevelError, ExitCode
 
 _EXIT_CODES = """\b
@@ -30,6 +31,8 @@ _MORE_HELP = (
 
 #: options of kubectl that bevel-tui has, too
 _KUBECTL = ("--kubeconfig", "--context", "-n", "--namespace")
+#: they read again what the search for their network has read
+_READING_COMMANDS = ("status", "diagnose", "deploy", "plan")
 
 
 class _Commands(help_format.ClickGroup):
@@ -107,6 +110,8 @@ def cli(ctx: click.Context, /, preset: str | None, **options: Any) -> None:
             raise click.UsageError(
                 f"{flags} must come after the command: bevel-tui {ctx.invoked_subcommand} {flags} ..."
             )
+        if ctx.invoked_subcommand in _READING_COMMANDS:
+            ctx.with_resource(remember_answers(WAITING_AGE))
         return
     shared.require_valid_settings(ctx)
     if preset is None:

@@ -6,6 +6,7 @@ import base64
 from collections.abc import Iterable, Mapping
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.records.steps import Endpoint, ObjectRef
 
@@ -22,15 +23,16 @@ async def read_tokens(access: ConnectedCluster, endpoints: Iterable[Endpoint]) -
 
 
 async def _read_entries(access: ConnectedCluster, entries: Mapping[str, tuple[ObjectRef, str]]) -> dict[str, str]:
+    async def read_data(ref: ObjectRef) -> Mapping[str, str]:
+        try:
+            return (await access.client.get(ref) or {}).get("data") or {}
+        except ApiError:
+            return {}
+
+    refs = list(dict.fromkeys(ref for ref, _ in entries.values()))
+    objects = dict(zip(refs, await gather_all(map(read_data, refs)), strict=True))
     texts: dict[str, str] = {}
-    objects: dict[ObjectRef, dict[str, str]] = {}
     for name, (ref, key) in entries.items():
-        if ref not in objects:
-            try:
-                obj = await access.client.get(ref)
-            except ApiError:
-                obj = None
-            objects[ref] = dict((obj or {}).get("data") or {})
         value = objects[ref].get(key)
         if value is not None:
             texts[name] = base64.b64decode(value).decode(errors="replace") if ref.kind == "Secret" else value

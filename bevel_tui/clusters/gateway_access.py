@@ -14,13 +14,13 @@ def make_dialer(access: ConnectedCluster) -> Dialer:
     """Return the dialer for the clusters around this one."""
     if local := find_by_context(access.context):
         return Dialer(local.routes)
-    return Dialer(dict(access.simulation.dial)) if access.simulation is not None else Dialer()
+    return Dialer(dict(access.simulation.dial), is_simulated=True) if access.simulation is not None else Dialer()
 
 
 async def read_dialer(access: ConnectedCluster) -> Dialer:
     """Return a dialer that also knows the ports that simulated gateways have opened since the connection. Raises BevelError."""
     simulation = access.simulation and await simulation_of(access.client)
-    return Dialer(dict(simulation.dial)) if simulation else make_dialer(access)
+    return Dialer(dict(simulation.dial), is_simulated=True) if simulation else make_dialer(access)
 
 
 def make_resolver(access: ConnectedCluster, network: Network, dialer: Dialer) -> Resolver:

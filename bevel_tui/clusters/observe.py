@@ -7,23 +7,42 @@ A fixed list would have to read everything, and need the rights for that. A fail
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+import asyncio
+from collections.abc import Callable, Container, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
-from typing import TypeVar
+from typing import Any, TypeVar
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.read_answers import Readers, begin_observation, list_first_questions, read_answers
+from bevel_tui.clusters.kube.remembering_client import is_remembering
+from bevel_tui.clusters.read_answers import (
+    Readers,
+    begin_observation,
+    list_first_questions,
+    list_namespace_questions,
+    read_answers,
+)
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.running.running import (
     NotObserved,
+    ObjectList,
+    OneObject,
+    Question,
     Running,
 )
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.steps import ReleaseStep
 
 T = TypeVar("T")
+#: what the checks at the end of a deployment read in each namespace
+_CHECKED_KINDS = (
+    ("v1", "Pod"),
+    ("apps/v1", "Deployment"),
+    ("discovery.k8s.io/v1", "EndpointSlice"),
+    ("networking.k8s.io/v1", "Ingress"),
+)
 
 
 async def observe(
@@ -31,7 +50,13 @@ async def observe(
 ) -> Running:
     """Return all that `decide` needs for this command. `readers` answer the questions that are not about Kubernetes."""
     running = begin_observation(network, clusters)
-    running = await read_answers(list_first_questions(network, clusters, command), running, clusters, {})
+    first_questions = list(list_first_questions(network, clusters, command))
+    # only the clients keep these answers, so a rule still gets nothing that it has not asked for
+    remembering = {name for name, access in clusters.items() if is_remembering(access.client)}
+    likely_questions = set(_list_likely_questions(network, remembering, command)).difference(first_questions)
+    running, _ = await asyncio.gather(
+        read_answers(first_questions, running, clusters, {}), read_answers(likely_questions, running, clusters, {})
+    )
     rules: Callable[[Running], object] = partial(decide, network, command=command)
     while True:
         try:
@@ -43,6 +68,22 @@ async def observe(
         else:
             return running
         running = await read_answers(questions, running, clusters, readers or {})
+
+
+def _list_likely_questions(network: Network, clusters: Container[str], command: Command) -> Iterator[Question[Any]]:
+    """Yield what the rules and checks of a deployment would ask one round after the other."""
+    if command.name != "deploy" or command.scope == "plan":
+        return
+    for step in (command.plan or command.planner(network, None)).steps:
+        if not isinstance(step, ReleaseStep) or not step.managed or step.cluster not in clusters:
+            continue
+        yield ObjectList(step.cluster, "v1", "Node")
+        yield from list_namespace_questions(step.cluster, str(step.namespace))
+        for api_version, kind in _CHECKED_KINDS:
+            yield ObjectList(step.cluster, api_version, kind, step.namespace)
+        for ref in (item.ref for item in step.expects if not item.hook and item.ref.kind != "Secret"):
+            listed = ObjectList(step.cluster, ref.api_version, ref.kind, ref.namespace)
+            yield listed if ref.namespace else OneObject(step.cluster, ref)
 
 
 async def evaluate(

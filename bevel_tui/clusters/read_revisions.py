@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Mapping
 from typing import Any
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.plan.running.release_records import decode
+from bevel_tui.plan.running.step_questions import UnpackedRecord
 from bevel_tui.records.release_revision import HELM_RECORDS, Record, group_revisions
 from bevel_tui.records.steps import ObjectRef
 
@@ -25,3 +27,11 @@ async def installed_objects(client: ClusterClient, namespace: str, secret: str) 
         return decode(record_secret).objects
     except ValueError:
         return ()
+
+
+async def unpack_record(question: UnpackedRecord[Any]) -> Any:
+    """Answer the question in another thread, so that other tasks go on."""
+    try:
+        return await asyncio.to_thread(question.unpack, question.record)
+    except ValueError as error:
+        return error

@@ -138,7 +138,7 @@ async def read_cluster(
         async with Watching(scope) as watching:
             await watching.settled(5.0)
             if checks:
-                watching._facts[NETWORK] = FACTS
+                watching._facts[NETWORK] = lambda: FACTS
                 watching.checks.put(NETWORK, CONTEXT, watching.checks.begin(), checks)
             snapshot = await complete_snapshot(watching)
     # the recorded cluster lives in another year than this machine, and this is not its fault

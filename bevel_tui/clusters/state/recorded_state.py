@@ -70,7 +70,7 @@ async def _read_history(access: ConnectedCluster, network: str) -> StoredHistory
 
 async def read_history(client: ClusterClient, network: str) -> StoredHistory:
     """Return the stored data of a network in one cluster. Raises ApiError."""
-    return make_history(await client.get(inventory.ref(network)), await client.get(ref(network)))
+    return make_history(*await gather_all(map(client.get, (inventory.ref(network), ref(network)))))
 
 
 def document(

@@ -63,10 +63,10 @@ def _has_own_rule(snapshot: ClusterSnapshot, change: ChangedObject) -> bool:
 def _report_change(snapshot: ClusterSnapshot, change: ChangedObject) -> Finding:
     clause = describe_change(change, snapshot.now)
     if change.fields == (CREATED,):
-        cause = f"{name_object(change)} belongs to no release: it was {clause}."
+        problem = f"{name_object(change)} belongs to no release"
         remedy = "Ask the policy's owner to allow the ledger's connections in it, or to delete it."
     else:
-        cause = f"{name_object(change)} differs from release {change.release} ({clause})."
+        problem = f"{name_object(change)} differs from release {change.release}"
         remedy = f"Undo the manual changes of release {change.release}" if _needs_helm(change) else "Undo the change"
         remedy += ", and restart the pods that read it." if _find_readers(snapshot, change) else "."
     return make_finding(
@@ -74,11 +74,15 @@ def _report_change(snapshot: ClusterSnapshot, change: ChangedObject) -> Finding:
         snapshot,
         change.kind,
         change.name,
-        cause,
+        f"{problem} ({clause}).",
         remedy,
         where=change.namespace or None,
         command=build_repair_command(snapshot, change),
-        facts=Facts(is_image_changed=any(path.endswith(".image") for path in change.fields), change=clause),
+        facts=Facts(
+            is_image_changed=any(path.endswith(".image") for path in change.fields),
+            problem=f"{problem}.",
+            change=clause,
+        ),
         evidence=(
             *(f"changed: {describe_field(change, path)}" for path in change.fields[:8]),
             f"{change.by or 'somebody'} {change.when}".strip(),

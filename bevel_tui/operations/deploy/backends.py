@@ -4,19 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
 
 from bevel_tui.clusters.connect_clusters import Connect, connect_client
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.helm.chart_sources import parse
-from bevel_tui.clusters.helm.driver import HelmDriver
-from bevel_tui.clusters.helm.release_charts import ReleaseCharts
 from bevel_tui.clusters.interfaces import ChartProvider
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.backend_interface import MemberSource
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
-from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.running.ledger_members import LedgerMembers
+
+if TYPE_CHECKING:
+    from bevel_tui.clusters.helm.driver import HelmDriver
+    from bevel_tui.clusters.helm.release_charts import ReleaseCharts
 
 
 def choose_charts(network: Network, options: RunOptions, clusters: Mapping[str, ConnectedCluster]) -> ReleaseCharts:
@@ -25,6 +26,10 @@ def choose_charts(network: Network, options: RunOptions, clusters: Mapping[str, 
     They come from the sources of the command line or the preset. Otherwise real clusters get the default sources, and
     simulated clusters get cached charts or placeholders. Raises BevelError(USAGE).
     """
+    from bevel_tui.clusters.helm.chart_sources import parse
+    from bevel_tui.clusters.helm.release_charts import ReleaseCharts
+    from bevel_tui.plan.chart_manifests import manifests
+
     return ReleaseCharts(
         manifests=manifests,
         simulated={name: access.simulation is not None for name, access in clusters.items()},
@@ -42,7 +47,6 @@ async def _choose_driver(options: RunOptions, environ: Mapping[str, str]) -> Hel
 
 
 def _make_charts(network: Network, options: RunOptions, clusters: Mapping[str, ConnectedCluster]) -> ChartProvider:
-
     return choose_charts(network, options, clusters)
 
 

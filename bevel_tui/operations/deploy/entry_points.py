@@ -9,6 +9,7 @@ from collections.abc import AsyncGenerator
 from contextlib import aclosing
 
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.remembered_answers import WAITING_AGE, remember_answers
 from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.backends import Backends
@@ -51,9 +52,14 @@ async def deploy(
 ) -> AsyncGenerator[AnyEvent, None]:
     """Carry out `plan`: install missing releases, repair incomplete ones, and keep those that match the plan."""
     run = run_of("deploy", network, plan, options, cancel, parts, control)
-    async with aclosing(run.events(deploy_network)) as events:
+    async with aclosing(run.events(_deploy_in_one_reading)) as events:
         async for event in events:
             yield event
+
+
+async def _deploy_in_one_reading(run: Run) -> bool:
+    with remember_answers(WAITING_AGE):
+        return await deploy_network(run)
 
 
 async def destroy(

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Any, cast
+from typing import cast
 
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.helm import bevel_release
@@ -16,6 +15,7 @@ from bevel_tui.clusters.interfaces import ChartProvider
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.read_answers import Readers
+from bevel_tui.clusters.read_revisions import unpack_record
 from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.decide.steps.release_digests import LENGTH
 from bevel_tui.plan.decide.steps.step_actions import PlannedCharts
@@ -83,14 +83,6 @@ async def digest_patched_chart(charts: ChartProvider, step: ReleaseStep) -> str:
     if not isinstance(charts, ReleaseCharts):
         return "none"
     return (await charts.digest_patched(step)).removeprefix("sha256:")[:LENGTH]
-
-
-async def unpack_record(question: UnpackedRecord[Any]) -> Any:
-    """Answer the question in another thread, so that the run's other tasks go on."""
-    try:
-        return await asyncio.to_thread(question.unpack, question.record)
-    except ValueError as error:
-        return error
 
 
 def list_step_readers(tools: StepTools) -> Readers:

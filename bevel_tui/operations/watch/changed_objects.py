@@ -15,7 +15,8 @@ from itertools import chain
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.observe import evaluate
-from bevel_tui.operations.deploy.step_readers import unpack_record
+from bevel_tui.clusters.read_answers import Readers
+from bevel_tui.clusters.read_revisions import unpack_record
 from bevel_tui.plan.decide.steps.manual_changes import list_namespace_changes
 from bevel_tui.plan.running.running import Running
 from bevel_tui.plan.running.running_cluster import RunningCluster
@@ -56,7 +57,7 @@ class ClusterComparison:
             return
         with contextlib.suppress(BevelError):  # the diagnosis reports a cluster that does not answer
             rule = partial(_list_changes, access.name, namespace)
-            readers = {UnpackedRecord: unpack_record}
+            readers: Readers = {UnpackedRecord: unpack_record}
             self._changes[namespace] = await evaluate(rule, Running(""), {access.name: access}, readers)
             self._compared[namespace] = (version, time.monotonic())
 

@@ -12,18 +12,23 @@ import contextlib
 import time
 from collections.abc import AsyncGenerator, Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
+from functools import cache, partial
 from itertools import chain
 from typing import Any
 
+from bevel_tui.clusters.connect_clusters import simulation_of
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube import logins
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.guarded_client import GuardedClient
+from bevel_tui.clusters.kube.remembering_client import is_remembering
 from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.clusters.nodes.node_answers import NodeAnswers
+from bevel_tui.clusters.remembered_answers import forget_answers, remember_answers
 from bevel_tui.clusters.state.recorded_state import list_stopped_presets
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
 from bevel_tui.diagnosis.relations.network_presence import at_work, is_stopped
+from bevel_tui.diagnosis.rules.flux import KUSTOMIZE_API
 from bevel_tui.network.context_option import use_access_of
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
@@ -35,11 +40,12 @@ from bevel_tui.operations.watch.check_answers import CheckAnswers
 from bevel_tui.operations.watch.cluster_matching import ContextChoice, match_clusters, snapshot_names
 from bevel_tui.operations.watch.last_run import read_last_failure
 from bevel_tui.operations.watch.watch_one_cluster import ClusterFeed, Connect
-from bevel_tui.operations.watch.watched_kinds import API_VERSION
+from bevel_tui.operations.watch.watched_kinds import API_VERSION, KINDS
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.proposal import Planner, remember_plans
 from bevel_tui.plan.network_facts import build_network_facts, rename_clusters
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import get_mutable
 from bevel_tui.records.snapshot import LedgerFigures, ListedVoters, NetworkFacts, Snapshot
 from bevel_tui.records.steps import ObjectRef
@@ -100,7 +106,9 @@ class Watching:
         self._documents: dict[str, Network] = {network.name: network for network in wanted.networks}
         #: presets that were the deployed ones, and so follow later deployments
         self._followed: set[str] = set()
-        self._facts: dict[str, NetworkFacts] = {}
+        #: built on demand, because the recorded state that arrives a moment later changes the plan
+        self._facts: dict[str, Callable[[], NetworkFacts]] = {}
+        self._texts: dict[str, str] = {}
         self._shown_facts: dict[str, tuple[NetworkFacts, dict[str, str], dict[str, str], NetworkFacts]] = {}
         self._inventories: dict[str, str] = {}
         #: the recorded state of each network
@@ -129,6 +137,7 @@ class Watching:
                 for hidden in merged.hidden:  # another file of $KUBECONFIG has the same names, as those of k3s do
                     self._add_feed(hidden.name, str(hidden.file))
         if not self._is_single:
+            forget_answers(ends_reading=True)
             self._probers.append(asyncio.create_task(self._compare_for_ever()))
         if self.wanted.probe is not None:
             from bevel_tui.operations.watch.checks import ask_nodes_for_ever, probe_for_ever
@@ -188,6 +197,7 @@ class Watching:
 
     async def read_again(self, within: float) -> None:
         """List the objects of all clusters again, for at most `within` seconds."""
+        forget_answers()
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(within):
                 await asyncio.gather(*(feed.read_again() for feed in self._list_shown_feeds()))
@@ -352,7 +362,7 @@ class Watching:
             return
         feed = ClusterFeed(
             way,
-            self.wanted.connect,
+            self._connect_and_ask if self._is_single else self.wanted.connect,
             changed=self._changed.set,
             inventory=self._add_found_networks,
             follows_changes=not self._is_single,
@@ -361,16 +371,20 @@ class Watching:
         self.feeds[way] = feed
         self._tasks[way] = asyncio.create_task(feed.run(), name=f"feed {context}")
 
+    async def _connect_and_ask(self, context: str, kubeconfig: str | None) -> KubeClient:
+        """Send at once what a feed asks one after the other. The reading keeps the answers."""
+        client = await self.wanted.connect(context, kubeconfig)
+        if is_remembering(client):
+            self._probers.append(asyncio.create_task(_ask_first_questions(client)))
+        return client
+
     def _add_found_networks(self, inventories: dict[str, str], founding: dict[str, dict[str, str]]) -> None:
         """Add the networks whose inventories were found in a cluster. `founding` has their recorded states."""
         for name, recorded in founding.items():
             if self._founding.get(name) != recorded:
                 self._founding[name] = recorded
                 if name in self._documents:
-                    self._facts[name] = build_network_facts(
-                        self._documents[name], self._facts[name].document, recorded, self.planner
-                    )
-                    self._changed.set()
+                    self._renew_facts(name)
         unknown = {name: data for name, data in founding.items() if name not in self._facts and name not in inventories}
         for name, document in (list_stopped_presets(unknown) | inventories).items():
             preset_network = self._documents.get(name) if name in self._preset_names else None
@@ -381,7 +395,7 @@ class Watching:
                 network = parse_stored(document, source=f"the inventory of network {name}")
             except BevelError:  # written by a newer version; the network's objects can still be shown
                 if preset_network is None:
-                    self._facts[name] = NetworkFacts(name, document=document)
+                    self._facts[name] = cache(partial(NetworkFacts, name, document=document))
                     self._changed.set()
                 continue
             if preset_network is not None:
@@ -402,9 +416,8 @@ class Watching:
         from bevel_tui.clusters.kube.contexts import read
 
         self._documents[network.name] = network
-        self._facts[network.name] = build_network_facts(
-            network, document, self._founding.get(network.name), self.planner
-        )
+        self._texts[network.name] = document
+        self._renew_facts(network.name)
         for cluster in network.clusters:
             kubeconfig = cluster.kubeconfig or self.wanted.kubeconfig
             with contextlib.suppress(BevelError):
@@ -414,7 +427,10 @@ class Watching:
             ours = any(org.managed and org.cluster == cluster.name for org in network.organizations)
             if ours and self._is_from_preset(network):
                 self._add_feed(cluster.context, kubeconfig)  # the snapshot will report the missing context
-        self._update_feeds()
+
+    def _renew_facts(self, name: str) -> None:
+        facts = partial(build_network_facts, self._documents[name], self._texts[name], self._founding.get(name))
+        self._facts[name] = cache(partial(facts, self.planner))
         self._changed.set()
 
     def _is_from_preset(self, network: Network) -> bool:
@@ -461,10 +477,10 @@ class Watching:
                 for network, clusters in roles.items()
                 for cluster, home in clusters.items()
                 if home is feed
-                for place in self._facts[network].namespaces.get(cluster, ())
+                for place in self._facts[network]().namespaces.get(cluster, ())
                 if not self.wanted.namespaces
                 or place in self.wanted.namespaces
-                or place not in _organization_namespaces(self._facts[network])
+                or place not in _organization_namespaces(self._facts[network]())
             }
             feed.keep(frozenset(places) or self.wanted.namespaces or None)
 
@@ -489,7 +505,7 @@ class Watching:
 
         Without a change, it is the same object as before, because snapshots are compared.
         """
-        original, names = self._facts[network], self.names(network)
+        original, names = self._facts[network](), self.names(network)
         known_network = self._documents.get(network)
         contexts = (
             {cluster: feed.context for cluster, feed in self._match_feeds(known_network).items()}
@@ -505,6 +521,12 @@ class Watching:
                 rename_clusters(original, names, contexts),
             )
         return last_facts[3]
+
+
+async def _ask_first_questions(client: KubeClient) -> None:
+    kinds = [(each.api_version, each.kind, each.place) for each in KINDS if not each.metadata_only]
+    kinds += [("v1", "ConfigMap", HOME), (KUSTOMIZE_API, "Kustomization", None)]
+    await asyncio.gather(simulation_of(client), *(client.list(*kind) for kind in kinds), return_exceptions=True)
 
 
 def _organization_namespaces(facts: NetworkFacts) -> frozenset[str | None]:
@@ -555,6 +577,13 @@ async def take_snapshot(
 
     `show` gets incomplete snapshots in the meantime. Raises BevelError: CONTEXT_UNKNOWN, KUBECONFIG, or USAGE if no network is found.
     """
+    with remember_answers():
+        return await _read_once(wanted, within, probe, show)
+
+
+async def _read_once(
+    wanted: WatchScope, within: float, probe: bool, show: Callable[[Snapshot], None] | None
+) -> Snapshot:
     async with Watching(wanted, is_single=True) as watching, _show_meanwhile(watching, show):
         await watching.settled(within)
         from bevel_tui.operations.watch.checks import examine_once

@@ -68,6 +68,7 @@ PLATFORM = Platform(
         "bevel_yaml": "bevel_tui.platforms.ethereum.bevel_yaml",
     },
     change_charts=("bevel_tui.platforms.ethereum.validator_votes", "bevel_tui.platforms.besu.membership_chart"),
+    rewritten_config_maps=("besu-peers", "besu-bootnodes"),  # [besu-node/templates/node-hooks-pre-install.yaml]
     steady_blocks=True,
     shell_question=("eth_blockNumber", "[]"),
     narrows_rpc=True,

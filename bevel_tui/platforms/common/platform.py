@@ -132,6 +132,8 @@ class Platform(PlatformNaming):
     """Images of the Jobs that bevel-tui starts for checks, renewals and changes, besides the probe's."""
     job_values: Mapping[str, Sequence[str]] = field(default_factory=dict)
     """Chart -> dotted paths of the values that only its Jobs read. A change of them restarts no node."""
+    rewritten_config_maps: tuple[str, ...] = ()
+    """ConfigMaps of a release that the scripts of nodes rewrite. That is no manual change."""
     fixed_size_charts: tuple[str, ...] = ()
     """Charts whose pods and volumes do not depend on their values. A plan's footprint renders each of them once."""
     profiles_as_yaml: bool = False

@@ -68,6 +68,7 @@ PLATFORM = Platform(
         "ledger_reader": "bevel_tui.platforms.ethereum.ledger.ledger_reader",
         "bevel_yaml": "bevel_tui.platforms.ethereum.bevel_yaml",
     },
+    rewritten_config_maps=("quorum-peers",),  # [quorum-node/templates/node-hooks-pre-install.yaml]
     steady_blocks=True,
     shell_question=("eth_blockNumber", "[]"),
     narrows_rpc=True,

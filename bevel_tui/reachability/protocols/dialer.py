@@ -7,9 +7,12 @@ unprivileged ports and split networks use it. Evidence shows the redirection.
 from __future__ import annotations
 
 import asyncio
+import socket
 import ssl
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+
+from bevel_tui.reachability.gateway_addresses import is_ip
 
 
 @dataclass(frozen=True, slots=True)
@@ -17,6 +20,8 @@ class Dialer:
     """Opens TCP connections. `routes` maps ``host:port`` in the network to ``address:port``."""
 
     routes: Mapping[str, str] = field(default_factory=dict)
+    #: the names of simulated clusters must not reach this machine's resolver, which may know a real host of that name
+    is_simulated: bool = False
 
     def route(self, host: str, port: int) -> tuple[str, int]:
         """The target of a connection to ``host:port``."""
@@ -37,6 +42,8 @@ class Dialer:
     ) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
         """Open a connection, with a handshake if `tls` is given. Raises OSError, ssl.SSLError or TimeoutError."""
         address, mapped = self.route(host, port)
+        if self.is_simulated and not is_ip(address):
+            raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
         return await asyncio.wait_for(
             asyncio.open_connection(address, mapped, ssl=tls, server_hostname=server_name if tls is not None else None),
             timeout,

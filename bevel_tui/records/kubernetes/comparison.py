@@ -14,15 +14,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
-from bevel_tui.records.objects import Object, get_metadata, get_name
+from bevel_tui.records.objects import Object, get_metadata
 from bevel_tui.records.text.quantities import number
 
-#: A Job cannot be edited, and may be deleted when it has ended. A gateway completes its own definitions
-UNCOMPARED_KINDS = ("Job", "CustomResourceDefinition")
 #: kinds that bevel-tui changes without Helm: it renews certificates, expands volumes and hands off files
 RENEWED_KINDS = ("ConfigMap", "Secret", "PersistentVolumeClaim", "StorageClass")
-#: the nodes' scripts rewrite these lists [besu-node/templates/node-hooks-pre-install.yaml, and that of quorum-node]
-_LISTS_OF_NODES = frozenset({"besu-peers", "besu-bootnodes", "quorum-peers"})
 
 #: Helm's manager has the name of the program that runs Helm, so it is known by the annotation that it sets
 _HELM_MARK = ("f:metadata", "f:annotations", "f:meta.helm.sh/release-name")
@@ -105,12 +101,6 @@ class _Place:
     def describe(self, old: object, new: object) -> FieldChange:
         editor = self.editor
         return FieldChange(self.path, old, new, *(editor[:2] if editor else ("", "")))
-
-
-def is_compared(deployed: Object) -> bool:
-    """Whether an object of a manifest is expected to stay as it was deployed."""
-    kind = deployed.get("kind")
-    return kind not in UNCOMPARED_KINDS and not (kind == "ConfigMap" and get_name(deployed) in _LISTS_OF_NODES)
 
 
 def compare_object(deployed: Object, live: Object) -> list[FieldChange]:

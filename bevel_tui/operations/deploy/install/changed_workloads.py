@@ -11,14 +11,13 @@ from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.kube.transport import FIELD_MANAGER
 from bevel_tui.diagnosis.object_fields import containers, selects
-from bevel_tui.plan.decide.steps.manual_changes import KINDS, find_object, locate_object
+from bevel_tui.plan.decide.steps.manual_changes import KINDS, find_object, is_compared, locate_object
 from bevel_tui.platforms.common.pod_policy import qualify_image
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.changed_objects import list_undo_operations
 from bevel_tui.records.kubernetes.comparison import (
     RENEWED_KINDS,
     compare_object,
-    is_compared,
     list_editors,
     omit_deployed_fields,
 )

@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping
-from typing import Protocol
+from typing import TYPE_CHECKING, Protocol
 
 from bevel_tui.clusters.connect_clusters import Connect
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.helm.driver import HelmDriver
 from bevel_tui.clusters.interfaces import ChartProvider
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.plan.running.ledger_members import LedgerMembers
+
+if TYPE_CHECKING:
+    from bevel_tui.clusters.helm.driver import HelmDriver
 
 MemberSource = Callable[[Mapping[str, ConnectedCluster], LedgerMembers], Awaitable[Mapping[str, Mapping[str, str]]]]
 

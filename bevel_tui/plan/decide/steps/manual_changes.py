@@ -19,6 +19,7 @@ from bevel_tui.plan.decide.steps.adopted_release_values import KEPT
 from bevel_tui.plan.running.release_records import decode, objects, unpacked
 from bevel_tui.plan.running.running import Forbidden, apply_to_each
 from bevel_tui.plan.running.running_cluster import RunningCluster
+from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.kubernetes.changed_objects import (
     ADDED,
@@ -29,7 +30,7 @@ from bevel_tui.records.kubernetes.changed_objects import (
     name_object,
     record_changes,
 )
-from bevel_tui.records.kubernetes.comparison import UNCOMPARED_KINDS, compare_object, is_compared, list_editors
+from bevel_tui.records.kubernetes.comparison import compare_object, list_editors
 from bevel_tui.records.kubernetes.kinds import known_resource
 from bevel_tui.records.objects import (
     Object,
@@ -48,7 +49,9 @@ from bevel_tui.records.steps import ObjectRef, ReleaseStep
 KINDS = ("StatefulSet", "Deployment")
 #: the fields that decide which program runs: a container, or its image, command or arguments
 _PROGRAM = re.compile(r"template\.spec\.(initContainers|containers)\[[^]]+\](\.image|\.command|\.args)?( \(removed\))?")
-_UNCOMPARED_DOCUMENT = re.compile(rf"^kind: ({'|'.join(UNCOMPARED_KINDS)})$", re.MULTILINE)
+#: A Job cannot be edited, and may be deleted when it has ended. A gateway completes its own definitions
+_UNCOMPARED_KINDS = ("Job", "CustomResourceDefinition")
+_UNCOMPARED_DOCUMENT = re.compile(rf"^kind: ({'|'.join(_UNCOMPARED_KINDS)})$", re.MULTILINE)
 
 
 def list_changes(observed: RunningCluster, namespace: str, record: Record) -> tuple[ChangedObject, ...]:
@@ -105,6 +108,13 @@ def _read_compared_objects(stored: Object) -> tuple[Object, ...]:
     documents = str(unpacked(stored).get("manifest") or "").split("\n---\n")
     compared = "\n---\n".join(text for text in documents if not _UNCOMPARED_DOCUMENT.search(text))
     return tuple(obj for obj in objects(compared) if is_compared(obj) and get_name(obj))
+
+
+def is_compared(deployed: Object) -> bool:
+    """Whether an object of a manifest is expected to stay as it was deployed."""
+    if deployed.get("kind") == "ConfigMap":
+        return not any(get_name(deployed) in each.rewritten_config_maps for each in PLATFORMS.values())
+    return deployed.get("kind") not in _UNCOMPARED_KINDS
 
 
 def _compare_with_live(

@@ -1,0 +1,113 @@
+"""One deployed network, read as `status` and an unchanged `deploy` read it: what that costs, and which changes it shows."""
+
+import runpy
+import time
+from collections import Counter
+from pathlib import Path
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.diagnosis.rules.manual_changes import list_suspects, summarize_changes
+from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.process import ClusterSpec, serve
+from tests.virtual import play
+
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
+
+move_away = runpy.run_path(str(Path(__file__).parents[3] / "benchmarks" / "distance.py"))["move_away"]
+#: virtual seconds of a round trip
+DISTANCE = 0.25
+NAMESPACE = "supplychain-net"
+PEER = ObjectRef("apps/v1", "StatefulSet", "fabric-peernode-peer0", NAMESPACE)
+SETTINGS = ObjectRef("v1", "ConfigMap", "peer0-config", NAMESPACE)
+GATEWAY = ObjectRef("v1", "Service", "haproxy-ingress", "ingress-controller")
+
+
+async def read_status(network, kubeconfig):
+    return await api.snapshot([network], kubeconfig=str(kubeconfig), probe=True)
+
+
+async def deploy(network, kubeconfig):
+    events = [event async for event in api.deploy(network, RunOptions(kubeconfig=str(kubeconfig), journal=False))]
+    assert events[-1].outcome == "ok", events[-1].error
+    return events
+
+
+async def count(command, network, sandbox, folder):
+    """Return the round trips that a command waits for, with those of TLS, and its reads of objects."""
+    reads, seconds = Counter(), []
+
+    def note(request):
+        if "watch" not in request.query and not request.path.endswith(("/portforward", "/version")):
+            reads[request.path_qs, request.headers.get("Accept")] += 1
+
+    (server,) = sandbox.clusters.values()
+    for distance in (0.0, DISTANCE):
+        async with move_away(sandbox.kubeconfig, folder / "moved", distance):
+            reads.clear()
+            server.faults.append(note)
+            began = time.monotonic()
+            await command(network, folder / "moved")
+            seconds.append(time.monotonic() - began)
+            server.faults.remove(note)
+    return round((seconds[1] - seconds[0]) / DISTANCE), reads
+
+
+async def check_costs(network, sandbox, folder):
+    """The search for the network adds two round trips to a command, and the aim is fifteen."""
+    for command in (read_status, deploy):
+        rounds, reads = await count(command, network, sandbox, folder)
+        assert [read for read, times in reads.items() if times > 1] == [], command
+        assert (0 < rounds <= 13, reads.total() <= 75) == (True, True), (command, rounds, reads.total())
+
+
+async def check_harmless_change(network, kubeconfig, client):
+    assert summarize_changes(await read_status(network, kubeconfig)) == ""
+    await client.patch(SETTINGS, {"data": {"CORE_PEER_KEEPALIVE_INTERVAL": "61s"}})
+    snapshot = await read_status(network, kubeconfig)
+    assert "61s" in summarize_changes(snapshot) and api.diagnose(snapshot).findings == ()
+    suspects = {node: list_suspects(snapshot, "east", NAMESPACE, node, "node") for node in ("peer0", "orderer1")}
+    assert suspects == {"peer0": [f"CHANGED/east/{NAMESPACE}/ConfigMap/peer0-config"], "orderer1": []}
+    preview = await api.preview(network, RunOptions(kubeconfig=str(kubeconfig)))
+    assert (preview.changes, preview.effects, len(preview.manual_changes)) == ((), (), 1)
+
+
+async def check_repair(network, kubeconfig, client):
+    containers = [{"name": "peer0", "image": "mirror.example.test/peer:1"}]
+    await client.patch(PEER, {"spec": {"template": {"spec": {"containers": containers}}}}, kind="strategic")
+    preview = await api.preview(network, RunOptions(kubeconfig=str(kubeconfig)))
+    assert {"nodes-restart", "value-overwritten"} <= {effect.code for effect in preview.effects}
+    await deploy(network, kubeconfig)
+    (cluster,) = (await read_status(network, kubeconfig)).clusters
+    assert [change.name for change in cluster.changed] == [SETTINGS.name]
+
+
+async def check_broken_gateway(network, kubeconfig, client):
+    async with api.watch([network], kubeconfig=str(kubeconfig)) as watching:
+        await watching.settled(10.0)
+        await client.patch(GATEWAY, {"spec": {"type": "ClusterIP"}})
+        async for snapshot in watching.snapshots():
+            if len(snapshot.clusters[0].changed) == 2:
+                break
+    first = api.diagnose(await read_status(network, kubeconfig)).roots[0]
+    assert (first.code, first.severity, first.name) == ("CHANGED", "error", GATEWAY.name)
+
+
+def test_one_reading_is_short_and_shows_manual_changes(tmp_path):
+    async def story():
+        network = api.load("fabric-one-cluster")
+        domains = [cluster.domain for cluster in network.clusters]
+        async with serve(
+            [ClusterSpec("bevel-east")], speed=40, state_dir=tmp_path / "state", domains=domains
+        ) as sandbox:
+            await deploy(network, sandbox.kubeconfig)
+            await check_costs(network, sandbox, tmp_path)
+            async with await KubeClient.connect("bevel-east", str(sandbox.kubeconfig)) as client:
+                client.manager = "kubectl-edit"
+                for check in (check_harmless_change, check_repair, check_broken_gateway):
+                    await check(network, sandbox.kubeconfig, client)
+
+    play(story())
