@@ -51,8 +51,8 @@ class Answer:
     async def read(self) -> bytes:
         return b"{}"
 
-    async def json(self, **_: object) -> dict[str, str]:
-        return {"gitVersion": "v1.34.4"}
+    async def text(self, **_: object) -> str:
+        return '{"gitVersion": "v1.34.4"}'
 
 
 class RecordedCluster:
@@ -70,6 +70,8 @@ class RecordedCluster:
 
     async def open(self, *_: object, **__: object) -> Answer:
         return Answer()
+
+    async def authorize(self) -> None: ...
 
     async def close(self) -> None: ...
 

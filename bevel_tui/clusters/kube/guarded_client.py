@@ -7,7 +7,8 @@ from __future__ import annotations
 
 from typing import Any, Literal
 
-from bevel_tui.clusters.kube.client import KubeClient, ref_of
+from bevel_tui.clusters.kube.client import ref_of
+from bevel_tui.clusters.kube.remembering_client import RememberingClient
 from bevel_tui.records.kubernetes.permit import require_permit
 from bevel_tui.records.network_record import FOUNDING_SUFFIX
 from bevel_tui.records.objects import Object, get_spec
@@ -20,7 +21,7 @@ _HELM_RECORD = "sh.helm.release.v1."
 _REGISTRY_LOGIN, _ACCOUNT = "kubernetes.io/dockerconfigjson", "bevel-account"
 
 
-class GuardedClient(KubeClient):
+class GuardedClient(RememberingClient):
     """Its `create` and `delete` also raise BevelError(DESTRUCTIVE) for a change without a permit."""
 
     async def create(self, obj: Object) -> dict[str, Any]:

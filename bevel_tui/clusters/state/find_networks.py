@@ -198,12 +198,13 @@ async def _read_places(
 async def _read_cluster(
     client: ClusterClient, place: ContextLocation, name: str | None
 ) -> list[tuple[str, RecordCopy]]:
-    if name is None:
-        histories = recorded_state.group_records(await client.list("v1", "ConfigMap", HOME))
-    else:  # this needs no permission to list
-        history = await recorded_state.read_history(client, name)
-        histories = {name: history} if history.inventory or history.founding else {}
-    uid = await _read_uid(client) if histories else ""
+    async def read_histories() -> Mapping[str, recorded_state.StoredHistory]:
+        if name is None:
+            return recorded_state.group_records(await client.list("v1", "ConfigMap", HOME))
+        history = await recorded_state.read_history(client, name)  # this needs no permission to list
+        return {name: history} if history.inventory or history.founding else {}
+
+    histories, uid = await asyncio.gather(read_histories(), _read_uid(client))
     return [
         (network, RecordCopy(place, uid, history.name_cluster(uid), history)) for network, history in histories.items()
     ]

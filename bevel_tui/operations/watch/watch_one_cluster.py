@@ -244,7 +244,8 @@ class ClusterFeed:
             self._refilter.clear()
             self._refused.clear()
             tasks = [asyncio.create_task(self._watch_kinds(client)), asyncio.create_task(self._read_details(client))]
-            tasks.append(asyncio.create_task(self._recheck_access(client)))
+            if self._follows_changes:
+                tasks.append(asyncio.create_task(self._recheck_access(client)))
             waits = [asyncio.create_task(self._broken.wait()), asyncio.create_task(self._refilter.wait())]
             try:
                 await asyncio.wait([*tasks, *waits], return_when=asyncio.FIRST_COMPLETED)

@@ -26,7 +26,6 @@ from bevel_tui.plan.decide.listener_names import name_listeners
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.decide.root_owned_volumes import warn_of_root_owned_volumes
 from bevel_tui.plan.decide.single_node_clusters import lift_budgets
-from bevel_tui.plan.decide.steps.decide_steps import decide_steps
 from bevel_tui.plan.decide.steps.staying_releases import describe_staying_releases
 from bevel_tui.plan.decide.unrecorded_nodes import list_forgotten_nodes
 from bevel_tui.plan.removal_order import removal_order
@@ -56,6 +55,8 @@ def decide(network: Network, running: Running, command: Command) -> Proposal:
         return proposal
     proposal = _judge_clusters(proposal)
     if goal.runs_preset:
+        from bevel_tui.plan.decide.steps.decide_steps import decide_steps  # `status` needs none of these rules
+
         return decide_steps(_decide_deployment(proposal))
     if goal.changes_releases and not proposal.refusals:
         return _decide_destroy(proposal)

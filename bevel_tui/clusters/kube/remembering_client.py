@@ -1,0 +1,142 @@
+"""A client that takes part in a reading: it sends equal requests once, and finds objects in the lists that it has.
+
+Answers are kept serialized, because callers change the objects that they get.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import marshal
+from collections import defaultdict
+from collections.abc import AsyncIterator, Awaitable, Callable, Hashable
+from functools import cached_property, partial
+from typing import Any, Literal, NamedTuple, TypeVar, cast
+
+from bevel_tui.clusters.kube.client import ApiError, KubeClient, Objects
+from bevel_tui.clusters.remembered_answers import forget_answers, get_remembered_answers
+from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, get_name, get_namespace
+from bevel_tui.records.steps import ObjectRef
+
+T = TypeVar("T")
+#: requests to this group change nothing, although they are no GET
+_REVIEWS = "/apis/authorization.k8s.io/"
+
+
+class _Selection(NamedTuple):
+    api_version: str
+    kind: str
+    namespace: str | None
+    labels: str | None = None
+    fields: str | None = None
+
+
+class _KeptList(NamedTuple):
+    """`items` are by namespace and name."""
+
+    items: dict[tuple[str | None, str], bytes]
+    version: str
+
+
+class RememberingClient(KubeClient):
+    """Outside a reading, it behaves as a `KubeClient`."""
+
+    @cached_property
+    def _turns(self) -> dict[Hashable, asyncio.Lock]:
+        """Equal requests wait for the first one."""
+        return defaultdict(asyncio.Lock)
+
+    async def request(self, method: str, path: str, **options: Any) -> Any:
+        """See `Transport.request`. Lists are remembered as a whole, and logs not at all."""
+        send, query = partial(super().request, method, path, **options), options.get("query") or {}
+        if method != "GET" and "dryRun" not in query and not path.startswith(_REVIEWS):
+            forget_answers(ends_reading=True)
+        if method != "GET" or query or options.get("raw") or get_remembered_answers() is None:
+            return await send()
+
+        async def read() -> bytes:
+            return marshal.dumps(await send())
+
+        return _restore(await self._ask_once(path, read))
+
+    async def get(self, ref: ObjectRef) -> dict[str, Any] | None:
+        """See `KubeClient.get`."""
+        # the list of Secrets that commands share lacks only Helm's records
+        is_listed_secret = ref.kind == "Secret" and not ref.name.startswith("sh.helm.")
+        fields = WITHOUT_HELM_RECORDS if is_listed_secret else None
+        kept = await self._find_list(_Selection(ref.api_version, ref.kind, ref.namespace, None, fields))
+        if kept is None:
+            return await super().get(ref)
+        item = kept.items.get((ref.namespace, ref.name)) or kept.items.get((None, ref.name))
+        return None if item is None else cast("dict[str, Any]", _restore(item))
+
+    async def _list(
+        self,
+        api_version: str,
+        kind: str,
+        namespace: str | None,
+        labels: str | None,
+        fields: str | None,
+        metadata_only: bool = False,
+    ) -> tuple[Objects, str]:
+        selection = _Selection(api_version, kind, namespace, labels, fields)
+        send = partial(super()._list, *selection, metadata_only)
+        if metadata_only or get_remembered_answers() is None:
+            return await send()
+
+        async def read() -> _KeptList:
+            items, version = await send()
+            return _KeptList({(get_namespace(item), get_name(item)): marshal.dumps(item) for item in items}, version)
+
+        kept = await self._find_list(selection)
+        if kept is None:
+            kept = await self._ask_once(selection, read)
+        items = [item for (place, _), item in kept.items.items() if not namespace or place in (None, namespace)]
+        return list(map(_restore, items)), kept.version
+
+    async def _follow(
+        self, *arguments: Any, **options: Any
+    ) -> AsyncIterator[tuple[Literal["ADDED", "MODIFIED", "DELETED"], dict[str, Any]]]:
+        async for event in super()._follow(*arguments, **options):
+            forget_answers()
+            yield event
+        forget_answers()  # the watch lists the objects again
+
+    async def _find_list(self, selection: _Selection) -> _KeptList | None:
+        """Return a list that has these objects, of their namespace or of all. One that is on its way is awaited."""
+        for key in dict.fromkeys((selection, selection._replace(namespace=None))):
+            answers = get_remembered_answers()
+            if answers is None:
+                break
+            async with self._turns[key]:
+                kept = answers.find((self.server, self.context, key))
+            if isinstance(kept, _KeptList):
+                return kept
+        return None
+
+    async def _ask_once(self, key: Hashable, read: Callable[[], Awaitable[T]]) -> T:
+        """A refusal and a missing object are answers, too. Other errors may pass."""
+        answers, full_key = get_remembered_answers(), (self.server, self.context, key)
+        if answers is None:
+            return await read()
+        async with self._turns[key]:
+            answer = answers.find(full_key)
+            if answer is None:
+                try:
+                    answer = await read()
+                except ApiError as error:
+                    if error.status not in {403, 404}:
+                        raise
+                    answer = error
+                answers.keep(full_key, answer)
+        if isinstance(answer, ApiError):
+            raise answer
+        return cast("T", answer)
+
+
+def is_remembering(client: object) -> bool:
+    """Whether it pays to ask this client early. Programs may bring their own clients, which remember nothing."""
+    return isinstance(client, RememberingClient) and get_remembered_answers() is not None
+
+
+def _restore(serialized: bytes) -> Any:
+    return marshal.loads(serialized)  # noqa: S302 - written by this process
