@@ -147,7 +147,8 @@ def test_next_run_continues_after_a_refusal_of_kubernetes(site: Site) -> None:
     """One network meets all of it, one after the other, and stands in the end."""
     for refusal in (_stuck, _full, _quoted, _hooked, _ranged):
         with refusal(site) as words:
-            code, told = site.deploy()
+            # a webhook may return, so the run tries several times
+            code, told = site.told(site.start("120s")) if refusal is _hooked else site.deploy()
             assert code in {1, 3, 4}, (refusal.__name__, code, told)
             assert all(word in told for word in words), (refusal.__name__, words, told)
     running = site.start("300s")

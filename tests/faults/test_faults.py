@@ -172,18 +172,14 @@ async def test_rotated_credentials_are_fetched_again(scene: Scene, tmp_path: Pat
     server.faults.append(expired)
 
     def when(event: Any) -> None:
-        # after Helm's end, so that no Helm process holds the old token
         if event.type == "step-finished" and event.step.endswith("/genesis"):
             token.write_text(new)
             server.store.close_watches()
 
     code, reasons = ended(await scene.deploy(when=when))
-    ours = calls.read_text().split().count(str(os.getpid()))
-    assert refused >= 2, "nothing met the old token: nothing was tested"
-    assert ours == 2, "once in the beginning, once when it had expired"
-    # a Helm operation that had started with the old token may have failed
-    assert code in {0, 1}, reasons
-    assert ended(await scene.deploy())[0] == 0
+    assert refused >= 1, "nothing met the old token: nothing was tested"
+    assert calls.read_text().split() == [str(os.getpid())] * 2, "once in the beginning, once when it had expired"
+    assert code == 0, reasons
 
 
 # ---------------------------------------------------------------- what breaks is told, and the next start finishes

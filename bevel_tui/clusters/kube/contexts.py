@@ -244,7 +244,7 @@ def _find_hidden_contexts(
 
 def _read_one(path: Path, *, required: bool) -> dict[str, Any] | None:
     try:
-        document = _parse_yaml(_read_source(path), path)
+        document = _parse_once(_read_source(path), path)
     except FileNotFoundError:
         if required:
             raise BevelError(Code.KUBECONFIG, f"The kubeconfig {path} does not exist.", remedy=_NAMED_IN) from None
@@ -258,6 +258,8 @@ def _read_one(path: Path, *, required: bool) -> dict[str, Any] | None:
         ) from None
     except ValueError as error:
         raise BevelError(Code.KUBECONFIG, f"The kubeconfig {path} is {error}, which is the limit.") from None
+    if isinstance(document, BevelError):
+        raise BevelError(document.code, document.message)
     if document is None:
         return {}
     if not isinstance(document, dict):
@@ -280,7 +282,15 @@ def _read_pipe(path: Path, _inode: int) -> str:
     return read_text(path, MAX_SIZE)
 
 
-@functools.lru_cache(maxsize=64)  # callers share the result, and must not change it
+@functools.lru_cache(maxsize=64)
+def _parse_once(text: str, path: Path) -> object:
+    """Return the document or its error. Callers share the result, and must not change it."""
+    try:
+        return _parse_yaml(text, path)
+    except BevelError as error:
+        return error
+
+
 def _parse_yaml(text: str, path: Path) -> Any:
     """Return the first document of a YAML text, as kubectl does. Raises BevelError(KUBECONFIG)."""
     import yaml  # 17 ms

@@ -90,6 +90,14 @@ async def test_an_auth_provider_without_a_name_is_refused(tmp_path: Path, provid
     assert str(tmp_path / "config") in caught.value.message
 
 
+def test_aliases_that_expand_are_refused(tmp_path: Path) -> None:
+    levels = [f"l{i}: &l{i} [{', '.join([f'*l{i - 1}'] * 8)}]" for i in range(1, 15)]
+    (tmp_path / "config").write_text("\n".join(["l0: &l0 []", *levels, "kind: *l14"]))
+    with pytest.raises(BevelError) as caught:
+        contexts.read(str(tmp_path / "config"))
+    assert caught.value.code is Code.KUBECONFIG
+
+
 async def test_a_context_needs_no_user(tmp_path: Path) -> None:
     document = yaml.safe_load(config("proxied", server="http://127.0.0.1:8001"))
     del document["contexts"][0]["context"]["user"], document["clusters"][0]["cluster"]["certificate-authority"]
@@ -164,3 +172,10 @@ def test_any_document_is_read_or_refused(tmp_path: Path, document: object) -> No
         contexts.read(str(path))
     except BevelError as error:
         assert error.code is Code.KUBECONFIG
+
+
+def test_unknown_user_without_home_gets_a_temporary_one(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delenv("HOME")
+    monkeypatch.setattr("os.getuid", lambda: 54321)
+    assert contexts.read().contexts == ()
+    assert Path.home().is_dir()

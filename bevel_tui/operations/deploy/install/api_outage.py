@@ -30,6 +30,8 @@ from bevel_tui.records.steps import ObjectRef, Step
 PATIENCE = 300.0
 #: maximum number of retries per step, in case the cluster responds to bevel-tui but never to Helm
 TIMES = 5
+#: the same if the server itself answers, so that a webhook that stays broken is reported soon
+_TIMES_IF_ANSWERED = 3
 #: seconds between two checks whether the cluster responds; the pause grows by this value with each retry
 PAUSE = 2.0
 #: timeout in seconds for one check
@@ -94,6 +96,15 @@ def remedy_for(error: ApiError, otherwise: str) -> str:
     return f"{LOG_IN_AGAIN} The next run continues where this one stopped." if error.status == 401 else otherwise
 
 
+def _count_retries(error: ApiError | BevelError) -> int:
+    """Return how often a step may start again with this error."""
+    if isinstance(error, ApiError) and error.reason == _HELM_LOGIN:
+        return _TIMES_IF_ANSWERED
+    if not is_silence(error):
+        return 0
+    return _TIMES_IF_ANSWERED if isinstance(error, ApiError) and error.status == 500 else TIMES
+
+
 async def retry_after_outage(
     where: RunClusters, step: Step, cancel: Cancellation, attempt: Callable[[bool], Awaitable[Result]]
 ) -> Result:
@@ -105,8 +116,7 @@ async def retry_after_outage(
         try:
             return await attempt(times > 1)
         except (ApiError, BevelError) as error:
-            has_expired = isinstance(error, ApiError) and error.reason == _HELM_LOGIN and times <= 2
-            if not (is_silence(error) or has_expired) or times > TIMES or cancel.stopping.is_set():
+            if times > _count_retries(error) or cancel.stopping.is_set():
                 raise
             pause = PAUSE * times
             for cluster in acting_in(step):
