@@ -81,6 +81,8 @@ def state_answer(rows_by_origin: RowsByOrigin, *, is_running: bool = False) -> t
     if others:
         start = f"{plural(len(reached), 'host name')} can be reached, but " if reached else ""
         return "failed", f"{start}{plural(len(others), 'check')} failed"
+    if is_running and not names:
+        return "running", "The checks have not begun yet"
     if is_running:
         return "running", f"Checking: {len(reached)} of {plural(len(names), 'host name')} reached so far"
     if not reached:

@@ -33,7 +33,7 @@ class ReachabilityPanel(Lines):
     """Shows check results with one row for each host name. It selects the first failure until the user chooses."""
 
     help_text = (
-        "Left and Right choose where the checks ran. Enter shows all checks of a name.\n\n"
+        "\n\nLeft and Right choose where the checks ran. Enter shows all checks of a name.\n\n"
         "Each row follows a connection: DNS, TCP, TLS, then the answer of the node. ✓ passed, ✗ failed, ! warning, "
         "· not tested because an earlier stage failed. Route is the way from the gateway to the node's pods."
     )
@@ -70,6 +70,7 @@ class ReachabilityPanel(Lines):
         #: the first visible line of the table
         self._top = 0
         self._table_width = 0
+        self._usable_keys: tuple[bool | None, ...] = ()
         self._shown_key: tuple[str, ...] | None = None
         #: the lines right of the table; they begin at the line of its titles
         self._beside: list[Line] = []
@@ -89,6 +90,8 @@ class ReachabilityPanel(Lines):
     def toggle_problems(self) -> None:
         """Switch between all rows and those with a problem."""
         self._only_problems = not self._only_problems
+        if self._only_problems and not self.rows:  # another origin may have some
+            self._origin = None
         self._draw()
 
     def show_from_pods(self) -> None:
@@ -150,6 +153,9 @@ class ReachabilityPanel(Lines):
     def _draw(self) -> None:
         canvas, selected = Canvas(self.room, self.content_region.height), self.selected
         self._row_at, self._beside, self._shown_key = {}, [], selected.key if selected else None
+        if (usable_keys := (self.check_action("open", ()), self.check_action("switch", ()))) != self._usable_keys:
+            self._usable_keys = usable_keys
+            self.refresh_bindings()
         if not canvas.height:
             return
         if selected is None:
@@ -197,7 +203,7 @@ class ReachabilityPanel(Lines):
         if self.pattern:
             return "No host name matches the filter."
         if self._only_problems and self.rows_by_origin:
-            return "No problems."
+            return f"No problems from {host_table.name_origin(self.origin)}."
         return (
             "Host names appear here when their nodes have started."
             if self._source and self._source[1]
@@ -241,7 +247,11 @@ class ReachabilityPanel(Lines):
     # ------------------------------------------------------------ keys and mouse
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """A filter leaves only matches, so the keys for the next match stay with the screen."""
+        """Hide keys that do nothing. A filter leaves only matches, so the keys for the next match stay with the screen."""
+        if action == "open":
+            return (row := self.selected) is not None and bool(row.checks)
+        if action == "switch":
+            return len(self.rows_by_origin) > 1
         return action != "match" and super().check_action(action, parameters)
 
     def action_move(self, by: int) -> None:

@@ -11,16 +11,16 @@ from textual.binding import Binding, BindingType
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
-from bevel_tui.ui.help import with_help
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.checks import cells, ledger, ordered
 from bevel_tui.views.deployment.run_drawing import describe_reachability
 from bevel_tui.views.deployment.run_panels import ledger_line
+from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.endpoint_commands import call
 from bevel_tui.views.host_table import draw_paths, state_answer
-from bevel_tui.views.problems import draw_problem, from_run
+from bevel_tui.views.problems import draw_problem
 from bevel_tui.views.reachability import draw_connection_help
 from bevel_tui.views.run_parts import DONE
 from bevel_tui.views.state_labels import Line
@@ -130,8 +130,8 @@ class ReachScreen(_SessionScreen):
         lines = draw_headline(canvas, state, sentence, badge=badge)
         has_failed = any(row.state == "failed" for rows in rows_by_origin.values() for row in rows)
         lines += ledger_line(line, canvas, is_explained=has_failed)
-        if view.finished is not None and view.finished.error and not view.checks:
-            lines += draw_problem(from_run(view.finished), canvas)
+        for problem in list_run_problems(view)[:1]:  # the drawing marks its nodes
+            lines += draw_problem(problem, canvas, evidence=False)
         if view.finished is None and (nodes := [step for step in view.steps.values() if step.is_node]):
             started = f"  {sum(step.state in DONE for step in nodes)} of {len(nodes)} nodes have started."
             lines += wrap(canvas, (f"{started} Then a pod in each cluster repeats the checks.", "dim"))
@@ -154,7 +154,7 @@ class ReachScreen(_SessionScreen):
             return deployment is not None and deployment.watch is not None and view.finished is not None
         if action in ("copy", "connect"):
             return bool(view.endpoints)
-        if action == "every":
+        if action in ("every", "problems"):
             return bool(self._checked.view.checks)
         return super().check_action(action, parameters)
 
@@ -195,7 +195,7 @@ class EndpointsScreen(_SessionScreen):
     BINDINGS: ClassVar[list[BindingType]] = [_COPY]
 
     def body(self) -> ComposeResult:
-        yield with_help(Lines(id="endpoints", classes="panel"), "Press y to copy the addresses or the example calls.")
+        yield Lines(id="endpoints", classes="panel")
 
     def on_mount(self) -> None:
         self.query_one("#endpoints").focus()

@@ -339,6 +339,7 @@ class Form(VerticalScroll, can_focus=False):
 
     def on_mount(self) -> None:
         """Show existing errors."""
+        self.call_after_refresh(self.refresh_bindings)
         self.judge()
 
     async def show(self, groups: Sequence[FieldGroup]) -> None:
@@ -362,6 +363,7 @@ class Form(VerticalScroll, can_focus=False):
         with self.app.batch_update():
             await self.remove_children()
             await self.mount_all(self._make_widgets())
+        self.refresh_bindings()
         if focused:
             for widget in self.query(f"#{focused}"):
                 _resume_typing(widget)
@@ -378,7 +380,7 @@ class Form(VerticalScroll, can_focus=False):
         ]
         shown = self._skip | self._revealed
         hidden = [f for group in self._groups for f in group.fields if f.advanced and f.path not in shown]
-        if hidden or self._opened:
+        if hidden or (self._opened and widgets):
             widgets.append(More(len(hidden), self._opened))
         return widgets
 

@@ -132,8 +132,8 @@ class ClustersScreen(StepScreen):
             # a cursor that nobody has moved stays at the top
             is_followed = current in order and (table.cursor_row > 0 or current in self.draft.contexts)
             table.clear(columns=True)
-            for name in columns:
-                table.add_column(name, key=name)
+            for name, width in columns.items():  # Textual would measure later, and draw cut cells until then
+                table.add_column(name, key=name, width=width)
             for context in order:
                 table.add_row(*self._cells_of(context), key=context)
             table.move_cursor(row=order.index(str(current)) if is_followed else 0)
@@ -204,7 +204,7 @@ class ClustersScreen(StepScreen):
             shown_cells = table.get_row(context)
             for name, old_cell, cell in zip(self._widths, shown_cells, self._cells_of(context), strict=True):
                 if cell != old_cell:
-                    table.update_cell(context, name, cell, update_width=True)
+                    table.update_cell(context, name, cell)
         if self.current in news:
             self._show_context()
         if any(self.setup.rows[context].complete and context in self.draft.contexts for context in news):
@@ -335,6 +335,7 @@ class ClustersScreen(StepScreen):
 
     def action_again(self) -> None:
         """Ask all clusters again."""
+        self.notify("Asking all clusters again.", timeout=2)
         self.survey()
 
     def complaint(self) -> str | None:

@@ -15,11 +15,11 @@ from textual.widget import Widget
 from textual.widgets import Static
 
 from bevel_tui.network.wizard import questions
-from bevel_tui.network.wizard.answers import Draft
-from bevel_tui.records.preset_problem import YamlPath
+from bevel_tui.network.wizard.answers import Draft, place
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.palette import PaletteCommand
-from bevel_tui.ui.widgets.form import Form
+from bevel_tui.ui.widgets.form import Form, More
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.wizard.preview import BESIDE_FROM, NetworkPreview
 from bevel_tui.ui.wizard.saving import PresetSaver
@@ -133,6 +133,7 @@ class StepScreen(BaseScreen):
         self.set_class(self.app.size.width >= BESIDE_FROM, "-beside", update=False)
         with Vertical(id="page"):
             yield Steps(self.section_id)
+            yield Static(id="other-error")
             with Vertical(id="columns"):
                 preview = NetworkPreview("Your network" if self.section_id == "review" else "Your network, as proposed")
                 preview.can_focus = self.section_id == "review"  # elsewhere, Tab goes from question to question
@@ -164,9 +165,26 @@ class StepScreen(BaseScreen):
         """Update everything outside the forms after a change."""
         self.header.network = str(self.draft.get(("name",))) if self.draft.clusters else ""
         self.header.simulated = self.setup.is_simulated
-        errors = self.draft.judge().errors
-        self.query_one(Steps).mark_wrong({questions.section_of(error, self.draft).id for error in errors})
+        errors = [(questions.section_of(error, self.draft), error) for error in self.draft.judge().errors]
+        self.query_one(Steps).mark_wrong({section.id for section, _ in errors})
+        self._show_other_error(errors)
         self._draw_network()
+
+    def _show_other_error(self, errors: list[tuple[questions.Section, PresetProblem]]) -> None:
+        """Name an error that the steps or the drawing mark, and that no field of this step shows. The review lists all."""
+        earlier = questions.SECTIONS[: questions.SECTIONS.index(self.section)]
+        texts = [
+            f"✗ {section.title}, {format_path(place(error))}: {error.message}"
+            for section, error in errors
+            if section in earlier or (section != self.section and self._is_answered(error))
+        ]
+        line = self.query_one("#other-error", Static)
+        line.display = bool(texts) and self.section_id != "review"
+        line.update(Content.styled("".join(texts[:1]), "$error"))
+
+    def _is_answered(self, error: PresetProblem) -> bool:
+        """A missing answer is no error before its question was asked."""
+        return len(error.path) > 2 and error.code != "missing" and self.draft.find_answer(error.path) is not None
 
     def _draw_network(self) -> None:
         self.set_class(self.app.size.width >= BESIDE_FROM, "-beside")
@@ -294,6 +312,12 @@ class StepScreen(BaseScreen):
             self.dismiss()
         else:
             super().action_back()
+
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        """Offer the advanced settings only where there are some."""
+        if action == "more":
+            return self.is_mounted and bool(self.query(More))
+        return super().check_action(action, parameters)
 
     async def action_more(self) -> None:
         """Show or hide advanced settings."""

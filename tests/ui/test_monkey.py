@@ -1,0 +1,163 @@
+"""The monkey on every screen and in every state. By default, each scene gets one short walk with a fixed seed.
+
+    BEVEL_TUI_MONKEY_MINUTES=60 BEVEL_TUI_MONKEY_SEED=1000 .venv/bin/pytest tests/ui/test_monkey.py
+
+The scenes share the minutes, and each walk takes the next seed. A failure names its seed and its actions.
+"""
+
+from __future__ import annotations
+
+import os
+import time
+import traceback
+from functools import partial
+from random import Random
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.cli.dashboard import build_screen
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.ui.app import BevelApp
+from bevel_tui.ui.dashboard import ledger_screen
+from bevel_tui.ui.deployment.reachability_screen import ReachScreen
+from bevel_tui.ui.deployment.run_screen import DeployScreen
+from bevel_tui.ui.wizard.session import Hooks, Setup
+from bevel_tui.ui.wizard.settings import SettingsScreen
+from bevel_tui.ui.wizard.step import screen_of
+from bevel_tui.ui.wizard.task_screen import TaskScreen
+from tests.stories import T0
+from tests.ui import runs
+from tests.ui.dashboard import recorded
+from tests.ui.dashboard.test_ledger_screen import play
+from tests.ui.monkey import SIZES, Monkey
+from tests.ui.snapshot import picture, running
+from tests.ui.test_deploy import REACHED, STATES, Home
+from tests.ui.test_editing import edit_running_network
+from tests.ui.wizard import EAST, WEST, wizard
+
+MINUTES = float(os.environ.get("BEVEL_TUI_MONKEY_MINUTES", "0"))
+FIRST_SEED = int(os.environ.get("BEVEL_TUI_MONKEY_SEED", "0"))
+ACTIONS = 60 if MINUTES else 8
+
+pytestmark = [pytest.mark.long, pytest.mark.timeout(600 + 60 * MINUTES)]
+
+
+def show_run(app, events, screen=DeployScreen):
+    app.sessions.append(runs.Played(events))
+    app.push_screen(screen(app.sessions[-1]))
+
+
+def make_hooks(snapshot=recorded.healthy):
+    return Hooks(
+        deploy=lambda app, _network, _setup: show_run(app, STATES["running"]()),
+        dashboard=lambda app, setup, _network: app.push_screen(make_dashboard(snapshot, setup)),
+        watch=lambda _kubeconfig: recorded.Played(snapshot()),
+    )
+
+
+def make_dashboard(snapshot, setup):
+    return build_screen(recorded.Played(snapshot()), probe=None, setup=setup)
+
+
+# A scene returns the application, and the function that opens its screen once the application runs.
+
+
+def at_start(snapshot, monkeypatch, folder):
+    hooks = make_hooks(snapshot) if snapshot else make_hooks()._replace(watch=None)
+    return wizard(monkeypatch, folder, hooks=hooks)[0], lambda: None
+
+
+def at_step(step, ledger, monkeypatch, folder):
+    app, setup = wizard(monkeypatch, folder, hooks=make_hooks()._replace(watch=None))
+    setup.draft.pick((EAST.context, WEST.context))
+    setup.draft.set(("platform", "type"), ledger)
+    setup.draft.set(("clusters", 0, "domain"), "east.example.org")
+    return app, lambda: app.push_screen(screen_of(step, setup))
+
+
+def at_settings(preset, monkeypatch, folder):
+    app, setup = edit_running_network(monkeypatch, folder, preset)
+    setup.hooks = make_hooks()._replace(watch=None)
+    return app, lambda: app.push_screen(SettingsScreen(setup))
+
+
+def at_run(screen, make_events, _monkeypatch, _folder):
+    events = make_events()
+    now = max(event.time for event in events)
+    app = BevelApp(Home(), clock=lambda: now)
+    return app, lambda: show_run(app, events, screen)
+
+
+def at_dashboard(snapshot, _monkeypatch, _folder):
+    return BevelApp(make_dashboard(snapshot, Setup(hooks=make_hooks(snapshot))), clock=lambda: T0), lambda: None
+
+
+def at_failed_task(_monkeypatch, _folder):
+    async def work(task):
+        task.tell("carrier: 12 keys")
+        raise BevelError(Code.USAGE, "The folder backups is not writable.", remedy="Choose another folder.")
+
+    app = BevelApp(Home())
+    return app, lambda: app.push_screen(TaskScreen("Backup", "besu-haproxy", "bevel-tui backup", work))
+
+
+STEPS = {"clusters": "besu", "platform": "besu", "gateway": "quorum", "organizations": "fabric", "services": "indy", "review": "fabric"}  # fmt: skip
+SNAPSHOTS = (
+    recorded.healthy, recorded.image_gone, recorded.job_failed, recorded.cluster_dead, recorded.checked, recorded.partitioned,
+    recorded.unasked, recorded.unfinished, recorded.stopped,
+)  # fmt: skip
+SCENES = {
+    "start": partial(at_start, None),
+    "start-with-network": partial(at_start, recorded.image_gone),
+    **{f"wizard-{step}": partial(at_step, step, ledger) for step, ledger in STEPS.items()},
+    **{f"settings-{preset}": partial(at_settings, preset) for preset in ("besu-haproxy", "fabric-two-clusters")},
+    **{f"run-{name}": partial(at_run, DeployScreen, events) for name, events in STATES.items()},
+    **{f"reach-{name}": partial(at_run, ReachScreen, events) for name, events in REACHED.items()},
+    **{f"dashboard-{snapshot.__name__}": partial(at_dashboard, snapshot) for snapshot in SNAPSHOTS},
+    "task": at_failed_task,
+}
+
+
+async def walk(scene, seed, monkeypatch, folder):
+    """One walk. Returns a report for each broken rule."""
+    app, open_screen = SCENES[scene](monkeypatch, folder)
+    size, reports, monkey = Random(seed).choice(SIZES[:5]), {}, None
+
+    def report(fault, details):
+        reports.setdefault(fault, f"{fault}\n{scene}, seed {seed}, {size}: {', '.join(monkey.history)}\n{details}")
+
+    try:
+        async with running(app, size) as pilot:
+            monkey = Monkey(pilot, f"{scene} {seed}")
+            open_screen()
+            await monkey.settle()
+            while len(monkey.history) < ACTIONS and not monkey.has_left:
+                if isinstance(app.screen, Home):
+                    open_screen()
+                    await monkey.settle()
+                for fault in await monkey.act():
+                    report(fault, picture(app))
+                if reports:
+                    break
+    except Exception as error:
+        report(f"crash: {error!r}"[:200], "".join(traceback.format_exception(error, limit=-8)))
+    return reports
+
+
+@pytest.mark.parametrize("scene", SCENES)
+async def test_random_input_breaks_no_rule(scene, monkeypatch, tmp_path):
+    async def find_no_charts(_network):  # the monkey may have typed the name of a repository
+        return ()
+
+    monkeypatch.setattr(api, "missing_charts", find_no_charts)
+    monkeypatch.setattr(ledger_screen, "follow_ledger", lambda network, query, **_options: play(network, query))
+    seed, end, reports = FIRST_SEED, time.monotonic() + 60 * MINUTES / len(SCENES), {}
+    while seed == FIRST_SEED or time.monotonic() < end:
+        (folder := tmp_path / str(seed)).mkdir()
+        with monkeypatch.context() as patch:
+            patch.chdir(folder)
+            reports = await walk(scene, seed, patch, folder) | reports
+        seed += 1
+    if reports:
+        pytest.fail("\n\n".join(reports.values()), pytrace=False)
