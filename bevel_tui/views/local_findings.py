@@ -18,10 +18,8 @@ def adapt_findings(diagnosis: Diagnosis, snapshot: Snapshot, *, preset_option: s
     findings = []
     for finding in complete_findings(diagnosis, snapshot).findings:
         command, remedy = finding.command, finding.remedy
-        if command and command.startswith("helm ") and not has_helm:
-            deploy_command = _deploy_command(finding, snapshot)
-            if deploy_command is not None:
-                command, remedy = deploy_command, "Deploy again to restore the release's objects."
+        if command and not has_helm:
+            command, remedy = _advise_without_helm(finding, snapshot) or (command, remedy)
         if command:
             command = use_own_preset(command, snapshot, preset_option)
         findings.append(
@@ -30,15 +28,23 @@ def adapt_findings(diagnosis: Diagnosis, snapshot: Snapshot, *, preset_option: s
     return diagnosis.model_copy(update={"findings": tuple(findings)})
 
 
-def _deploy_command(finding: Finding, snapshot: Snapshot) -> str | None:
-    """The deployment that restores the objects of the network, as a rollback by Helm would.
+def _advise_without_helm(finding: Finding, snapshot: Snapshot) -> tuple[str, str] | None:
+    """The command and the remedy that restore the objects of a network, as a rollback by Helm would.
 
-    None outside a network, and among adopted releases, which a deployment does not repair.
+    None if the finding needs no Helm, and outside a network. A deployment repairs no adopted release, and few manual changes.
     """
     cluster = snapshot.cluster(finding.cluster)
-    if cluster is not None and any(r.namespace == finding.namespace and r.network is None for r in cluster.releases):
+    network = next(
+        (one for one in snapshot.networks if finding.namespace in one.namespaces.get(finding.cluster, ())), None
+    )
+    command = finding.command or ""
+    if cluster is None or network is None:
         return None
-    for network in snapshot.networks:
-        if cluster is not None and finding.namespace in network.namespaces.get(finding.cluster, ()):
-            return bevel_tui_command(network.name)
-    return None
+    if finding.code == "CHANGED" and not finding.facts.is_image_changed and "helm --kube-context" in command:
+        return bevel_tui_command(
+            network.name, "dashboard"
+        ), "Select this finding in the dashboard, and undo the change."
+    is_adopted = any(release.namespace == finding.namespace and release.network is None for release in cluster.releases)
+    if is_adopted or not command.startswith("helm "):
+        return None
+    return bevel_tui_command(network.name), "Deploy again to restore the release's objects."

@@ -3,8 +3,10 @@
 import shutil
 from dataclasses import replace
 
+import pytest
+
 from bevel_tui.diagnosis.finding import bevel_tui_command
-from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.findings import Diagnosis, Facts, Finding
 from bevel_tui.views.local_findings import adapt_findings
 from bevel_tui.views.own_preset import shorten_command, use_own_preset
 from tests.ui.dashboard.recorded import healthy
@@ -26,7 +28,8 @@ def test_dialogs_show_one_short_command():
     assert shorten_command("kubectl delete pod a") == "kubectl delete pod a"
 
 
-def test_without_helm_a_deployment_restores_changed_objects(monkeypatch):
+@pytest.mark.parametrize(("is_image", "verb"), [(True, "deploy"), (False, "dashboard")])
+def test_without_helm_our_own_command_restores_changed_objects(monkeypatch, is_image, verb):
     finding = Finding(
         code="CHANGED",
         cluster="east",
@@ -36,11 +39,10 @@ def test_without_helm_a_deployment_restores_changed_objects(monkeypatch):
         cause="x",
         remedy="x",
         command="helm --kube-context bevel-east -n supplychain-bes rollback validator-1 1",
-    )
+    ).with_facts(Facts(is_image_changed=is_image))
     diagnosis = Diagnosis(findings=(finding,))
     monkeypatch.setattr(shutil, "which", lambda _: "/usr/bin/helm")
     assert adapt_findings(diagnosis, healthy()) == diagnosis
     monkeypatch.setattr(shutil, "which", lambda _: None)
     adapted = adapt_findings(diagnosis, healthy())
-    assert adapted.findings[0].command == "bevel-tui deploy besu-two-clusters"
-    assert adapted.findings[0].remedy.startswith("Deploy again to restore")
+    assert adapted.findings[0].command == f"bevel-tui {verb} besu-two-clusters"

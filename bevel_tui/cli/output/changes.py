@@ -44,7 +44,8 @@ def text(network: str, preview: Preview) -> str:
         lines = ["Effects:", *(f"  {line}" for line in list_effect_lines(preview)), *_change_lines(preview.changes)]
     else:
         lines += [f"Warning: {effect}" for effect in preview.effects]
-    lines += preview.manual_changes
+    if preview.manual_changes:
+        lines += [*preview.manual_changes, f"To undo a change, act on its object in: bevel-tui dashboard {network}"]
     if preview.corrections:
         lines.append("Available corrections (add --corrections to apply them; nodes restart one at a time):")
     for each in preview.corrections:
