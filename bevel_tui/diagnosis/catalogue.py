@@ -51,6 +51,7 @@ _WITHIN = {
     "LEDGER-BEHIND": 4,
     "LEDGER-FINAL": 5,
     "LEDGER-CHECK": 6,
+    "LEDGER-REQUESTS": 7,
 }
 
 

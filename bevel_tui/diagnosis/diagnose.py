@@ -9,7 +9,6 @@ import re
 
 from bevel_tui.diagnosis.causes.circumstances import add_circumstances
 from bevel_tui.diagnosis.causes.more_evidence import add_evidence
-from bevel_tui.diagnosis.causes.passed_checks import is_disproved
 from bevel_tui.diagnosis.causes.root_causes import link_causes, order_findings
 from bevel_tui.diagnosis.causes.server_errors import add_server_errors
 from bevel_tui.diagnosis.causes.shared_causes import find_shared_causes
@@ -44,7 +43,7 @@ def diagnose(snapshot: Snapshot, kubeconfig: str | None = None) -> Diagnosis:
             cluster_findings = add_circumstances(cluster, cluster_findings)
             context = cluster.context or cluster.cluster
             cluster.memo[key] = tuple(insert_context(finding, context) for finding in cluster_findings)
-        all_findings += (finding for finding in cluster.memo[key] if not is_disproved(snapshot, finding))
+        all_findings += cluster.memo[key]
     contexts = {cluster.cluster: cluster.context or cluster.cluster for cluster in snapshot.clusters}
     all_findings += (
         insert_context(finding, contexts.get(finding.cluster, finding.cluster))

@@ -18,6 +18,8 @@ from bevel_tui.records.snapshot_file import load
         ("fabric-wrong-tls-secret", {"supplychain", "carrier"}, "TLS-SERVED"),
         ("fabric-wrong-tls-secret-after-start", {"supplychain", "carrier"}, "TLS-SERVED"),
         ("fabric-blocked-port", {"supplychain", "carrier"}, "NET-ANSWER"),
+        ("fabric-broadcast-timeout", {"carrier"}, "CHANGED"),
+        ("fabric-wrong-package-id", {"supplychain", "carrier"}, "CHANGED"),
         ("besu-deleted-routes", {"carrier"}, "HELM-GONE"),
         ("besu-wrong-tls-secret", {"carrier"}, "SHARED"),
         ("besu-blocked-port", {"carrier"}, "NET-ANSWER"),

@@ -254,7 +254,9 @@ def test_an_answer_does_not_outlive_a_restart():
 @pytest.mark.parametrize(("since", "line"), [(4.0, ("failed", "yes", "carrier")), (1.0, ("ok", "yes", ""))])
 def test_a_peer_that_stays_behind_shows_a_cut(since, line):
     snapshot = take(describe(*TWO), HEALTHY)
-    figures = tuple(replace(f, height=7, since=since) if f.cluster == "west" else f for f in snapshot.ledgers)
+    figures = tuple(
+        replace(f, height=7, since=since, asked=NOW + since) if f.cluster == "west" else f for f in snapshot.ledgers
+    )
     snapshot = replace(snapshot, ledgers=figures)
     assert read_line(snapshot) == line
     assert judge_links(snapshot) == {("west", "east"): line[0], ("east", "west"): "ok"}

@@ -7,13 +7,8 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 
-from bevel_tui.platforms.fabric.health.channel_agreement import (
-    compare,
-    describe_channels,
-    is_synchronized,
-    read_consenters,
-    read_heights,
-)
+from bevel_tui.platforms.fabric.health.channel_agreement import compare, describe_channels, is_synchronized
+from bevel_tui.platforms.fabric.health.node_figures import read_page
 from bevel_tui.platforms.fabric.health.probes import fabric_operations
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
@@ -53,10 +48,15 @@ def found(*results: CheckResult) -> list[tuple[str, str, str | None]]:
 
 
 def test_metrics_are_read_as_fabric_writes_them() -> None:
-    assert read_heights(PEER) == "allchannel:1234 other:12500000"
-    assert read_consenters(ORDERER) == "allchannel:1/2/3"
-    assert read_heights(ORDERER) == "allchannel:1234"
-    assert read_consenters(PEER) == ""
+    heights = [(one.channel, one.height, one.voters) for one in read_page(PEER)]
+    assert heights == [("allchannel", 1233, None), ("other", 12499999, None)]
+    (orderer,) = read_page(ORDERER)
+    assert (orderer.height, orderer.is_leader, orderer.active_voters, orderer.voters) == (1233, True, 2, 3)
+
+
+def test_a_follower_is_not_judged_by_stale_raft_metrics() -> None:
+    (follower,) = read_page(ORDERER + 'participation_consensus_relation{channel="allchannel"} 2\n')
+    assert (follower.height, follower.has_leader) == (1233, None)
 
 
 def test_peers_of_a_busy_channel_are_in_step() -> None:

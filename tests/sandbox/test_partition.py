@@ -3,17 +3,24 @@
 from __future__ import annotations
 
 import asyncio
-from contextlib import asynccontextmanager
+import base64
+from contextlib import asynccontextmanager, suppress
 
 import pytest
 
 from bevel_tui import api
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.save import dump
 from bevel_tui.operations.watch.checks import ask_nodes_once
 from bevel_tui.operations.watch.repair_actions import offer_deployment
+from bevel_tui.records.contracts import ContractCall
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.faults.inject import activate_fault
+from bevel_tui.sandbox.ledger_certificates import self_signed
 from bevel_tui.sandbox.process import ClusterSpec, serve
+from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
 
@@ -78,6 +85,84 @@ async def test_each_fault_of_fabric_has_one_root_cause(tmp_path):
 
         async with strike(world, watching, "partition") as (health, (root,)):
             assert (health.answer, root.code) == ("no", "NET-PARTITION")
+
+        east, west = [await KubeClient.connect(cluster.context, options.kubeconfig) for cluster in network.clusters]
+        async with east, west:
+            west.manager = "kubectl-edit"
+            await break_name_lookups(west, watching)
+            await change_package_id(west, watching, network, options)
+            await break_broadcasts(west, watching, network, options)
+            await reissue_orderer(east, watching)
+            await wipe_peer(west, watching)
+
+
+CARRIER = "carrier-net"
+PEER = ObjectRef("v1", "Pod", "fabric-peernode-peer0-0", CARRIER)
+
+
+async def wait_for_roots(watching, is_reached):
+    await wait_for_health(watching, is_reached)
+    await watching.investigate(30.0)
+    return [(root.code, root.name) for root in api.diagnose(watching.now()).roots]
+
+
+def has_link(name):
+    return lambda health: any(broken.link == name and not broken.is_doubt for broken in health.broken_links)
+
+
+async def break_name_lookups(west, watching):
+    inside = ObjectRef("v1", "ConfigMap", INSIDE, INSIDE_NAMESPACE)
+    await west.patch(inside, {"data": {"names": "*.supplychain-net.*"}})
+    assert await wait_for_roots(watching, lambda health: health.cuts) == [("POD-RESOLVE", PEER.name)]
+    await west.patch(inside, {"data": {"names": ""}})
+    await wait_for_health(watching, lambda health: not health.reason)
+
+
+async def change_package_id(west, watching, network, options):
+    server = ObjectRef("apps/v1", "Deployment", "cc-assets", CARRIER)
+    (container,) = (await west.get(server))["spec"]["template"]["spec"]["containers"]
+
+    async def set_variables(variables):
+        former = {state.start for state in (await wait_for_health(watching, bool)).nodes}
+        await west.patch(server, {"spec": {"template": {"spec": {"containers": [container | {"env": variables}]}}}})
+        await wait_for_health(watching, lambda health: not health.reason and {s.start for s in health.nodes} != former)
+
+    await set_variables(
+        [one | {"value": "assets_1:0"} if one["name"] == "CHAINCODE_ID" else one for one in container["env"]]
+    )
+    line = find_line([event async for event in api.check(network, options)])
+    assert (line.status, line.facts["answer"]) == ("failed", "no")
+    await set_variables(container["env"])
+
+
+async def break_broadcasts(west, watching, network, options):
+    settings = ObjectRef("v1", "ConfigMap", "peer0-config", CARRIER)
+    await west.patch(settings, {"data": {"CORE_PEER_GATEWAY_BROADCASTTIMEOUT": "45"}})
+    former = {state.start for state in (await wait_for_health(watching, bool)).nodes}
+    await west.delete(PEER)
+    await wait_for_health(watching, lambda health: not health.reason and {s.start for s in health.nodes} != former)
+    for _ in range(2):
+        with suppress(BevelError):
+            await api.invoke_contract(network, ContractCall(organization="carrier"), kubeconfig=options.kubeconfig)
+    assert await wait_for_roots(watching, has_link("requests")) == [("CHANGED", settings.name)]
+    await west.patch(settings, {"data": {"CORE_PEER_GATEWAY_BROADCASTTIMEOUT": None}})
+    await west.delete(PEER)
+
+
+async def reissue_orderer(east, watching):
+    pair = (base64.b64encode(pem).decode() for pem in self_signed("orderer3"))
+    secret = ObjectRef("v1", "Secret", "orderer3-tls", "supplychain-net")
+    await east.patch(secret, {"data": dict(zip(("servercrt", "serverkey"), pair, strict=True))})
+    await east.delete(ObjectRef("v1", "Pod", "fabric-orderernode-orderer3-0", secret.namespace))
+    assert ("LEDGER-VOTE", "orderer3") in await wait_for_roots(watching, has_link("vote"))
+
+
+async def wipe_peer(west, watching):
+    for claim in await west.list("v1", "PersistentVolumeClaim", CARRIER):
+        if claim["metadata"]["name"].endswith(PEER.name):
+            await west.delete(ObjectRef("v1", "PersistentVolumeClaim", claim["metadata"]["name"], CARRIER))
+    await west.delete(PEER)
+    assert ("LEDGER-CHANNEL", "peer0") in await wait_for_roots(watching, has_link("channel"))
 
 
 async def test_each_fault_of_besu_has_one_root_cause(tmp_path):

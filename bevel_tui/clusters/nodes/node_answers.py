@@ -3,7 +3,7 @@
 An open port proves nothing, because the kernel accepts connections for a program that hangs. So each program gets a request
 in its own protocol. The requests use forwarded ports. That way needs no pod, no write and no gateway, and NetworkPolicies do
 not close it. It therefore proves the program, and not the way to it. Nodes that pass a request on prove the way
-between organizations.
+between organizations, and their counters show what real clients meet.
 """
 
 from __future__ import annotations
@@ -13,18 +13,21 @@ import base64
 import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import AsyncExitStack
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
+from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.port_forward import forward_port
-from bevel_tui.diagnosis.health.partitions import STUCK, count_missing_blocks, list_suspect_pools
+from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.health.partitions import count_missing_blocks, list_suspect_pools
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
-from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, Relay
+from bevel_tui.platforms.common.block_lag import STUCK
+from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, ReadOutcome, Relay, RelayedRead
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.http import http
 from bevel_tui.reachability.protocols.streams import ProbeError, Target, connected
-from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, ProgramAnswer, ProgramState, Snapshot
+from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, ProgramAnswer, ProgramState, RequestCounts, Snapshot
 from bevel_tui.records.steps import ObjectRef
 
 _AT_ONCE = 64
@@ -32,6 +35,14 @@ _AT_ONCE = 64
 _HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes.fromhex("000000040000000000")
 #: seconds between two readings of a node that may be stuck
 _AGAIN = 0.5
+#: seconds between two readings of the counters, which must hold a request of a client that sends one each second
+_RECOUNT = 1.2
+#: seconds for which a failed request counts if no other follows. A client may wait 30 s for each failure
+_RECENT = 45.0
+#: a peer may first have to start a contract, so a contract gets several timeouts
+_CONTRACT_TIMEOUTS = 3
+#: the organization, the release and the start of a node. Counters begin anew with each start
+_Start = tuple[str, str, str]
 
 
 class ProgramReply(NamedTuple):
@@ -48,6 +59,9 @@ class NodeAnswers(NamedTuple):
 
     answers: tuple[ProgramAnswer, ...] = ()
     figures: tuple[LedgerFigures, ...] = ()
+
+
+NO_ANSWERS = NodeAnswers()
 
 
 async def ask_program(client: KubeClient, namespace: str, pod: str, program: Program, seconds: float) -> ProgramReply:
@@ -87,45 +101,139 @@ async def _send_request(target: Target, program: Program) -> str:
     return ""
 
 
-async def ask_nodes(snapshot: Snapshot, network: NetworkFacts, clients: Mapping[str, KubeClient]) -> NodeAnswers:
-    """Ask every program in the running pods of a network. `clients` are by the names of the snapshot's clusters."""
-    shape = read_shape(network.document)
-    if shape is None or shape.metrics is None:
-        return NodeAnswers()
-    seconds = shape.network.probe.timeout
-    states = [state for state in list_node_states(snapshot, network) if state.pod and state.cluster in clients]
+async def ask_nodes(
+    snapshot: Snapshot,
+    network: NetworkFacts,
+    clients: Mapping[str, KubeClient],
+    earlier: NodeAnswers = NO_ANSWERS,
+    *,
+    relays: bool = True,
+) -> NodeAnswers:
+    """Ask every program in the running pods of a network. `clients` are by the names of the snapshot's clusters.
+
+    Counters are compared with the `earlier` answers. Without `relays`, a node that has passed a read on is not asked for
+    another, because both sides log each of them.
+    """
+    if (asker := _Asker.create(network, clients, earlier)) is None:
+        return NO_ANSWERS
+    states = asker.list_states(snapshot)
+    starts = {_identify_start(state) for state in states}
+    kept = [one for one in earlier.answers if one.partner and not relays and _identify_answer(one) in starts]
+    relaying = [state for state in states if _identify_start(state) not in map(_identify_answer, kept)]
     # one slow moment must not hide a hung program
     for _ in range(2):
-        asker = _Asker(network.name, shape.metrics, clients, seconds)
-        answers, slow = await _ask_all(asker, states)
+        answers, slow = await _ask_all(asker, states, relaying)
         judged = [_doubt_silence(answer, slow) for answer in answers]
         if judged == answers:
             break
-    return NodeAnswers(tuple(judged), tuple(one for several in asker.figures.values() for one in several))
+    return NodeAnswers((*kept, *judged), tuple(one for several in asker.figures.values() for one in several))
 
 
-async def _ask_all(asker: _Asker, states: Sequence[NodeState]) -> tuple[list[ProgramAnswer], dict[str, str]]:
+async def recount_requests(
+    snapshot: Snapshot, network: NetworkFacts, clients: Mapping[str, KubeClient], nodes: NodeAnswers
+) -> NodeAnswers:
+    """Return the answers with what clients meet now, for a caller that asks only once.
+
+    A counter does not tell when it has grown. So the nodes are read again if any request has ever failed or is waiting, until
+    requests pass, none comes, or one timeout is over.
+    """
+    suspects = [one for answer in nodes.answers for one in answer.requests if one.failed or one.refused or one.waiting]
+    if not suspects or (asker := _Asker.create(network, clients, nodes)) is None:
+        return nodes
+    counting = {_identify_answer(answer) for answer in nodes.answers if any(map(_has_requests, answer.requests))}
+    states = [state for state in asker.list_states(snapshot) if _identify_start(state) in counting]
+    began = asked = max(counts.asked for counts in suspects)
+    while suspects and asked <= began + asker.seconds:
+        await asyncio.sleep(asked + _RECOUNT - time.time())
+        asked = time.time()
+        await gather_all(map(asker.read_metrics, states))
+        all_counts = (counts for several in asker.requests.values() for counts in several)
+        suspects = [
+            counts for counts in all_counts if counts.recent_failed or counts.waited or counts.recent_refused == 1
+        ]
+    answers = (
+        replace(one, requests=asker.requests[_identify_answer(one)]) if one.requests else one for one in nodes.answers
+    )
+    return nodes._replace(answers=tuple(answers))
+
+
+async def ask_contracts(
+    health: Health, network: NetworkFacts, clients: Mapping[str, KubeClient]
+) -> tuple[ProgramAnswer, ...]:
+    """Send one read to each contract in each organization that endorses it, unless `health` shows that way as broken.
+
+    A peer commits no block until the contract has answered, which takes minutes if it never does. So ask last, and only once.
+    """
+    asker = _Asker.create(network, clients, NO_ANSWERS)
+    if asker is None or asker.metrics.relay is None:
+        return ()
+    relay, broken = asker.metrics.relay, {link.state.node.organization for link in health.broken_links}
+    senders = [s for s in health.nodes if s.node.role == relay.role and s.has_answered and s.cluster in clients]
+    reads: dict[NodeState, list[RelayedRead]] = {}
+    for read in _list_contract_reads(network, health):
+        members = [state for state in senders if state.find_figures(read.channel)]
+        sender = next((state for state in members if state.node.organization == read.organization), None)
+        if members and read.organization not in broken:
+            reads.setdefault(sender or members[0], []).append(read)
+    seconds = _CONTRACT_TIMEOUTS * asker.seconds
+    answers = await gather_all(asker.pass_on(state, relay, own_reads, seconds) for state, own_reads in reads.items())
+    return tuple(answer for several in answers for answer in several)
+
+
+def _list_contract_reads(network: NetworkFacts, health: Health) -> list[RelayedRead]:
+    """The reads of the contracts that may work, and of which nothing is still to be installed."""
+    shape, absent = read_shape(network.document), {state.node for state in health.nodes if state.state == "absent"}
+    reads = []
+    for service in shape.services if shape else ():
+        nodes = list(service.quorum.list_nodes())
+        if service.contract and service.name not in health.stopped and absent.isdisjoint(nodes):
+            reads += [RelayedRead(node.organization, service.channel, service.contract) for node in nodes]
+    return list(dict.fromkeys(reads))
+
+
+async def _ask_all(
+    asker: _Asker, states: Sequence[NodeState], relaying: Sequence[NodeState]
+) -> tuple[list[ProgramAnswer], dict[str, str]]:
     """The answers, and the cluster of each organization where an answer took over half of the timeout."""
     questions = [(state, program) for state in states for program in state.programs]
-    tasks = [asyncio.ensure_future(asker.ask(state, program)) for state, program in questions]
-    relays = [asyncio.ensure_future(asker.ask_partners(state)) for state in states]
-    try:
+    async with asyncio.TaskGroup() as group:
+        tasks = [group.create_task(asker.ask(state, program)) for state, program in questions]
+        relays = [group.create_task(asker.ask_partners(state)) for state in relaying]
         # a program that hangs must not delay the second reading of the others
         if tasks:
             await asyncio.wait(tasks, timeout=1.0)
         await asker.follow_suspects(states)
-        replies, relayed = await asyncio.gather(*tasks), await asyncio.gather(*relays)
-    finally:
-        for task in (*tasks, *relays):
-            task.cancel()
-        await asyncio.gather(*tasks, *relays, return_exceptions=True)
-    answers, slow_clusters = [answer for several in relayed for answer in several], set()
-    for (state, program), reply in zip(questions, replies, strict=True):
-        names = (asker.network, state.node.organization, state.node.release, program.name)
-        answers.append(ProgramAnswer(*names, state=reply.state, detail=reply.detail, start=state.start))
-        if reply.seconds > asker.seconds / 2:
+    answers, slow_clusters = [answer for relay in relays for answer in relay.result()], set()
+    for (state, program), task in zip(questions, tasks, strict=True):
+        answers.append(asker.make_answer(state, program, task.result()))
+        if task.result().seconds > asker.seconds / 2:
             slow_clusters.add(state.cluster)
     return answers, {state.node.organization: state.cluster for state in states if state.cluster in slow_clusters}
+
+
+def _identify_start(state: NodeState) -> _Start:
+    return state.node.organization, state.node.release, state.start
+
+
+def _identify_answer(answer: ProgramAnswer) -> _Start:
+    return answer.organization, answer.node, answer.start
+
+
+def _has_requests(counts: RequestCounts) -> bool:
+    return bool(counts.passed or counts.failed or counts.refused or counts.waiting)
+
+
+def add_recent_counts(counts: RequestCounts, earlier: RequestCounts) -> RequestCounts:
+    """Add what has happened since the last request that passed, from an earlier reading of the same counters."""
+    if counts.passed > earlier.passed:
+        return replace(counts, is_passing=True)
+    failed, refused = counts.failed - earlier.failed, counts.refused - earlier.refused
+    if counts.waiting and earlier.waiting and not refused:
+        counts = replace(counts, waited=earlier.waited + counts.asked - earlier.asked)
+    failed_at = counts.asked if failed or refused else earlier.failed_at
+    if counts.asked - earlier.failed_at <= _RECENT:
+        failed, refused = failed + earlier.recent_failed, refused + earlier.recent_refused
+    return replace(counts, recent_failed=failed, recent_refused=refused, failed_at=failed_at)
 
 
 def _doubt_silence(answer: ProgramAnswer, slow: Mapping[str, str]) -> ProgramAnswer:
@@ -148,49 +256,99 @@ def _add_durations(figures: LedgerFigures, earlier: LedgerFigures | None) -> Led
     return figures
 
 
+@dataclass(slots=True)
 class _Asker:
-    """Collects the newest figures of each node, by the id of the node."""
+    """Collects the newest figures of each node by its id, and its newest counts."""
 
-    def __init__(self, network: str, metrics: NodeMetrics, clients: Mapping[str, KubeClient], seconds: float) -> None:
-        self.network, self._metrics, self._clients, self.seconds = network, metrics, clients, seconds
-        self._limit = asyncio.Semaphore(_AT_ONCE)
-        self.figures: dict[str, tuple[LedgerFigures, ...]] = {}
+    network: NetworkFacts
+    metrics: NodeMetrics
+    clients: Mapping[str, KubeClient]
+    seconds: float
+    requests: dict[_Start, tuple[RequestCounts, ...]]
+    figures: dict[str, tuple[LedgerFigures, ...]] = field(default_factory=dict)
+    _limit: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_AT_ONCE))
+
+    @classmethod
+    def create(cls, network: NetworkFacts, clients: Mapping[str, KubeClient], earlier: NodeAnswers) -> _Asker | None:
+        """None if the nodes of this ledger cannot be asked."""
+        shape = read_shape(network.document)
+        if shape is None or shape.metrics is None:
+            return None
+        requests = {_identify_answer(answer): answer.requests for answer in earlier.answers if answer.requests}
+        return cls(network, shape.metrics, clients, shape.network.probe.timeout, requests)
+
+    def list_states(self, snapshot: Snapshot) -> list[NodeState]:
+        return [
+            state for state in list_node_states(snapshot, self.network) if state.pod and state.cluster in self.clients
+        ]
 
     async def ask(self, state: NodeState, program: Program) -> ProgramReply:
-        node = state.node
         async with self._limit:
             asked = time.time()
-            reply = await ask_program(self._clients[state.cluster], node.namespace, state.pod, program, self.seconds)
-        if reply.page and program.port == self._metrics.port:
-            blank = LedgerFigures(state.cluster, node.organization, node.release, network=self.network, asked=asked)
-            earlier = {one.channel: one for one in self.figures.get(node.id, ())}
-            current = self._metrics.read_page(reply.page, blank)
-            self.figures[node.id] = tuple(_add_durations(one, earlier.get(one.channel)) for one in current)
+            reply = await ask_program(
+                self.clients[state.cluster], state.node.namespace, state.pod, program, self.seconds
+            )
+        if reply.page and program.port == self.metrics.port:
+            self._store_page(state, reply.page, asked)
         return reply
+
+    async def read_metrics(self, state: NodeState) -> None:
+        await self.ask(state, next(program for program in state.programs if program.port == self.metrics.port))
+
+    def _store_page(self, state: NodeState, page: str, asked: float) -> None:
+        node, start = state.node, _identify_start(state)
+        blank = LedgerFigures(state.cluster, node.organization, node.release, network=self.network.name, asked=asked)
+        earlier = {one.channel: one for one in self.figures.get(node.id, ())}
+        current = self.metrics.read_page(page, blank)
+        self.figures[node.id] = tuple(_add_durations(one, earlier.get(one.channel)) for one in current)
+        earlier_counts = {(one.step, one.channel, one.contract): one for one in self.requests.get(start, ())}
+        all_counts = [replace(counts, asked=asked) for counts in self.metrics.read_requests(page)]
+        self.requests[start] = tuple(
+            add_recent_counts(one, earlier_counts.get((one.step, one.channel, one.contract), one)) for one in all_counts
+        )
+
+    def make_answer(self, state: NodeState, program: Program, reply: ProgramReply) -> ProgramAnswer:
+        names = (self.network.name, state.node.organization, state.node.release, program.name)
+        answer = ProgramAnswer(*names, reply.state, reply.detail, state.start)
+        if program.port != self.metrics.port or reply.state != "answers":
+            return answer
+        requests = self.requests[_identify_start(state)] if reply.page else ()
+        return replace(answer, has_metrics=bool(reply.page), requests=requests)
 
     async def ask_partners(self, state: NodeState) -> list[ProgramAnswer]:
         """What the other organizations answer through a node. Empty if the node does not pass requests on."""
-        relay, node = self._metrics.relay, state.node
-        if relay is None or node.role != relay.role or not (partners := relay.list_partners(node.organization)):
+        relay = self.metrics.relay
+        if (
+            relay is None
+            or state.node.role != relay.role
+            or not (reads := relay.list_partners(state.node.organization))
+        ):
             return []
-        blank = ProgramAnswer(self.network, node.organization, node.release, node.role, "unasked", start=state.start)
+        return await self.pass_on(state, relay, reads, self.seconds)
+
+    async def pass_on(
+        self, state: NodeState, relay: Relay, reads: Sequence[RelayedRead], seconds: float
+    ) -> list[ProgramAnswer]:
+        """The answers to reads that a node passes on."""
+        node = state.node
         try:
-            failures = await self._pass_on(state, relay)
+            outcomes = await self._send_reads(state, relay, reads, seconds)
         except ApiError as error:
             is_denied = error.status == 403
             detail = f"you lack the right to get Secrets in namespace {node.namespace}" if is_denied else error.message
+            outcomes = dict.fromkeys(reads, ReadOutcome("unasked", detail))
         except (ProbeError, OSError) as error:
-            detail = str(error) or f"no answer within {self.seconds:g} s"
-        else:
-            return [
-                replace(blank, partner=name, state="silent" if failure else "answers", detail=failure)
-                for name, failure in failures.items()
-            ]
-        return [replace(blank, partner=name, detail=detail) for name in partners]
+            outcomes = dict.fromkeys(
+                reads, ReadOutcome("unasked", str(error) or f"no answer within {self.seconds:g} s")
+            )
+        names = (self.network.name, node.organization, node.release, node.role)
+        return [ProgramAnswer(*names, *outcome, state.start, *read) for read, outcome in outcomes.items()]
 
-    async def _pass_on(self, state: NodeState, relay: Relay) -> Mapping[str, str]:
+    async def _send_reads(
+        self, state: NodeState, relay: Relay, reads: Sequence[RelayedRead], seconds: float
+    ) -> Mapping[RelayedRead, ReadOutcome]:
         """Empty if the node has no usable Secret, or if ports cannot be forwarded, which its programs report."""
-        node, client = state.node, self._clients[state.cluster]
+        node, client = state.node, self.clients[state.cluster]
         async with self._limit, AsyncExitStack() as stack:
             async with asyncio.timeout(self.seconds):
                 try:
@@ -199,17 +357,19 @@ class _Asker:
                     return {}
                 ref = ObjectRef("v1", "Secret", relay.secret.format(release=node.release), node.namespace)
                 data = (await client.get(ref) or {}).get("data") or {}
-            target = Target(f"{node.release}.{node.namespace}", port, "127.0.0.1", Dialer(), self.seconds)
+            target = Target(f"{node.release}.{node.namespace}", port, "127.0.0.1", Dialer(), seconds)
             try:
-                return await relay.ask(node, {key: base64.b64decode(value) for key, value in data.items()}, target)
+                return await relay.ask(
+                    node, {key: base64.b64decode(value) for key, value in data.items()}, target, reads
+                )
             except (KeyError, ValueError):
                 return {}
 
     async def follow_suspects(self, states: Sequence[NodeState]) -> None:
         """Read nodes again whose first reading may show a standstill, until they move on or count as stuck."""
         states = [replace(state, figures=self.figures.get(state.node.id, ())) for state in states]
-        longest_wait = self._metrics.longest_wait
-        if not self._metrics.block_period:
+        longest_wait = self.metrics.longest_wait
+        if not self.metrics.block_period:
             lagging = [s for s in states if count_missing_blocks(s, states) and s.settled <= time.time()]
             await asyncio.gather(*(self._follow(state, STUCK, lambda one: one.since) for state in lagging))
         elif longest_wait is not None and longest_wait <= self.seconds:
@@ -218,10 +378,9 @@ class _Asker:
 
     async def _follow(self, state: NodeState, seconds: float, read_duration: Callable[[LedgerFigures], float]) -> None:
         """Read a node until a duration in its figures has begun again, or has reached `seconds`."""
-        program = next(program for program in state.programs if program.port == self._metrics.port)
         deadline = time.monotonic() + seconds + _AGAIN
         while time.monotonic() < deadline:
             await asyncio.sleep(_AGAIN)
-            await self.ask(state, program)
+            await self.read_metrics(state)
             if not all(map(read_duration, self.figures[state.node.id])):
                 return

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.finding import extend_cause
-from bevel_tui.diagnosis.logs.access_logs import FAILED_REQUEST
+from bevel_tui.diagnosis.logs.access_logs import FAILED_REQUEST, LOST_BACKEND
 from bevel_tui.diagnosis.logs.log_lines import (
     CALM,
     is_calm,
@@ -29,12 +29,10 @@ from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.diagnosis.relations.rollouts import WRONG_CERTIFICATE
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, locate_finding
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
+from bevel_tui.records.snapshot import Snapshot
 
 #: maximum number of other pods that a finding quotes
 _PODS = 2
-#: HAProxy reports that a backend does not answer
-_LOST_BACKEND = re.compile(r"has no server available|Server \S+ is DOWN")
 _ABOUT_TLS = re.compile(r"cert|tls|ssl|secret|x509|\bkey|\bpem\b|\bcrt\b", re.IGNORECASE)
 #: By the code of a failed check or of a finding: what a log must mention to explain it. None: an object shows the cause.
 #: A server that presents a certificate runs, so its other complaints are about something else.
@@ -89,13 +87,7 @@ def _is_contradicted(needs: DependencyGraph, log: Finding, failure: Finding) -> 
 
 def is_about_lost_backend(finding: Finding) -> bool:
     """Whether a finding quotes a gateway which reports that a backend does not answer."""
-    return finding.code == "POD-LOG" and _LOST_BACKEND.search(find_main_error(finding.evidence)) is not None
-
-
-def has_logged_lost_backend(cluster: ClusterSnapshot, namespace: str, release: str) -> bool:
-    """Whether a gateway has logged the loss of a release's backend. HAProxy Ingress names it NAMESPACE_SERVICE_PORT."""
-    lines = (line for log in cluster.logs.values() for line in log if f"{namespace}_" in line and f"{release}_" in line)
-    return any(map(_LOST_BACKEND.search, lines))
+    return finding.code == "POD-LOG" and LOST_BACKEND.search(find_main_error(finding.evidence)) is not None
 
 
 def add_other_logs(

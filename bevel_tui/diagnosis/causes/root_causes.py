@@ -3,7 +3,8 @@
 Every finding belongs to an object, a host, a release or a cluster. Causes are only searched along known dependencies:
 a pod depends on its claims and its node, a missing Secret on the Job that creates it, a Job on its pods, a host on
 the Service and pods behind it, and a release on those before it in the plan. The closest dependency with a problem of
-its own is the cause.
+its own is the cause. Where objects show none, the broken links of a ledger are (`ledger_causes`). Each finding gets its
+cause once.
 """
 
 from __future__ import annotations
@@ -11,16 +12,11 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Iterable, Iterator
 from itertools import takewhile
-from typing import NamedTuple
 
 from bevel_tui.diagnosis.catalogue import BY_CODE, LAST_RESORT, ONLY_AS_CAUSE, rank_as_cause
-from bevel_tui.diagnosis.causes.broken_links import (
-    NETWORK_CODES,
-    is_past_complaint,
-    link_by_health,
-    list_causes_on_paths,
-)
-from bevel_tui.diagnosis.causes.log_relevance import add_other_logs, is_noise_for
+from bevel_tui.diagnosis.causes.ledger_causes import LedgerCauses, belongs_to, is_complaint
+from bevel_tui.diagnosis.causes.log_relevance import add_other_logs, is_about_lost_backend, is_noise_for
+from bevel_tui.diagnosis.causes.past_complaints import is_past_complaint
 from bevel_tui.diagnosis.causes.shared_causes import has_silent_gateway
 from bevel_tui.diagnosis.check_outcomes import CONNECTED, is_timed_out, is_unreached_address, is_unreached_backend
 from bevel_tui.diagnosis.command_effects import find_effect
@@ -31,7 +27,7 @@ from bevel_tui.diagnosis.relations.rollouts import WRONG_CERTIFICATE
 from bevel_tui.diagnosis.rules.all_rules import is_possible_cause
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, DependencyNode, locate_finding, parse_key
 from bevel_tui.diagnosis.rules.fallback_rules import CODES as UNNAMED
-from bevel_tui.diagnosis.rules.outages import OUTAGE, PARTITION
+from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, is_unreached_pod
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
 
@@ -42,85 +38,213 @@ _NODE_INDEPENDENT_GROUPS = {"images", "configuration", "vault", "scripts"}
 #: exceptions: connections that fail if the node has no network
 _CUT_OFF = {"POD-IMG-TIMEOUT", "VLT-NET", "POD-EGRESS", "POD-CONNECT", "POD-RESOLVE"}
 GRAVITY = {"error": 0, "warning": 1, "info": 2}
-#: problems of a ledger node that other nodes do not cause
-_OWN = {"LEDGER-GENESIS", "LEDGER-CHANNEL"}
+#: the findings about a whole network, and about links of nodes whose objects are all in order
+_OF_NETWORKS = frozenset({PARTITION, ROUNDS, OUTAGE})
+_OF_LINKS = frozenset({"LEDGER-CHANNEL", "LEDGER-VOTE", "LEDGER-REQUESTS"})
+#: what Kubernetes and the pod's own log say about a program that hangs
+_SIGNS_OF_HANG = frozenset({"POD-PROBE", "POD-LIVENESS", "POD-LOG", "POD-CONNECT", "POD-STALLED"})
 #: number of characters from which the last clause of a message shows that another finding repeats it
 _CLAUSE = 15
 #: deliberate changes by users, which have no cause
 BY_HAND = ONLY_AS_CAUSE | {"GW-CONFLICT", "JOB-SUSPENDED", "NET-POLICY", "NODE-CORDONED", "WL-ZERO"}
-
-
-class _RankKey(NamedTuple):
-    layer: int
-    gravity: int
-    id: str
+#: kinds of objects whose problems a finding of last resort may explain
+_EXPLAINED = frozenset(
+    {"Certificate", "Domain", "HelmRelease", "Host", "Ingress", "Ledger", "PersistentVolumeClaim", "Pod", "Service"}
+)
 
 
 def link_causes(snapshot: Snapshot, found: Iterable[Finding]) -> Diagnosis:
     """Connect findings with their causes, and put each root cause before its consequences. Normal waits without a
     cause are left out."""
-    unique: dict[str, Finding] = {}
-    for finding in found:
-        if not is_past_complaint(snapshot, finding):
-            unique.setdefault(finding.id, finding)
-    outages = [unique.pop(key) for key in tuple(unique) if unique[key].code in NETWORK_CODES]
-    findings_by_subject: dict[DependencyNode, list[Finding]] = {}
-    for finding in unique.values():
-        findings_by_subject.setdefault(locate_finding(finding), []).append(finding)
-        for node_key in finding.blames if finding.kind == "Node" else ():  # nodes with the same problem share a finding
-            findings_by_subject.setdefault(parse_key(finding.cluster, node_key), []).append(finding)
-    for several in findings_by_subject.values():
-        several.sort(key=_rank_finding)
     needs = DependencyGraph(snapshot)
-    causes: dict[str, str] = {}
-    has_last_resort = any(finding.code in LAST_RESORT for finding in unique.values())
-    for finding in sorted(unique.values(), key=_rank_finding):
-        cause = _find_cause(finding, findings_by_subject, needs, causes, has_last_resort=has_last_resort)
-        if cause is not None:
-            causes[finding.id] = cause.id
-    spare = {
-        key
-        for key, finding in unique.items()
-        if finding.code in UNNAMED and _repeats_other_finding(finding, findings_by_subject, causes)
-    }
-    kept_findings = {
-        key: finding.model_copy(
+    search = _CauseSearch(needs, _select_present(snapshot, found))
+    search.choose_causes()
+    reported = {
+        finding.id: finding.model_copy(
             update={
-                "caused_by": _reported_cause(key, causes, spare),
+                "caused_by": search.find_reported_cause(finding),
                 "effect": find_effect(finding.command) if finding.command else None,
             }
         )
-        for key, finding in unique.items()
-        if key not in spare and (finding.severity != "info" or _has_problem_as_cause(key, causes, unique))
+        for finding in search.list_reported()
     }
-    followed = {finding.caused_by for finding in kept_findings.values()}
-    reported_findings = {
-        key: finding
-        for key, finding in kept_findings.items()
-        if key in followed
-        or _is_other_program(finding)
-        or not (finding.code in ONLY_AS_CAUSE or _is_about_system_program(snapshot, finding))
-    }
-    unreported_logs = [
-        finding for key, finding in kept_findings.items() if finding.code == "POD-LOG" and key not in reported_findings
+    logs = [
+        f for f in search.findings.values() if (f.code, f.id in reported) == ("POD-LOG", False) and f.severity != "info"
     ]
-    reported_findings = link_by_health(needs, reported_findings, outages)
-    ordered_findings = tuple(order_findings(needs, _raise_warnings(_inherit_remedies(reported_findings))))
-    return Diagnosis(findings=tuple(add_other_logs(needs, ordered_findings, unreported_logs)))
+    ordered_findings = tuple(order_findings(needs, _raise_warnings(_inherit_remedies(reported))))
+    return Diagnosis(findings=tuple(add_other_logs(needs, ordered_findings, logs)))
 
 
-def _is_other_program(finding: Finding) -> bool:
-    """Whether a workload runs another image than its release says. A deployment would change it back."""
-    return finding.code == "CHANGED" and finding.facts.is_image_changed
+def _select_present(snapshot: Snapshot, found: Iterable[Finding]) -> dict[str, Finding]:
+    """The findings by id, without past complaints. A hang that is only inferred yields to any other problem of its pod."""
+    present: dict[str, Finding] = {}
+    for finding in found:
+        if not is_past_complaint(snapshot, finding):
+            present.setdefault(finding.id, finding)
+    vague = {HUNG, "POD-LOG", *UNNAMED}
+    explained = {locate_finding(f) for f in present.values() if f.code not in vague and f.severity != "info"}
+    return {
+        key: finding
+        for key, finding in present.items()
+        if not (finding.code == HUNG and finding.facts.is_guess and locate_finding(finding) in explained)
+    }
 
 
-def _is_about_system_program(snapshot: Snapshot, finding: Finding) -> bool:
-    """Whether a finding is about one of the cluster's own programs. These are only reported as causes."""
-    if finding.kind == "Kustomization":  # it belongs to a network, whose releases show no sign of its failure
+class _CauseSearch:
+    """`causes` has the id of each finding's cause."""
+
+    def __init__(self, needs: DependencyGraph, findings: dict[str, Finding]) -> None:
+        self.findings, self._needs = findings, needs
+        self.causes: dict[str, str] = {}
+        self._ranked = sorted(findings.values(), key=lambda f: (rank_as_cause(f.code), GRAVITY[f.severity], f.id))
+        self._has_last_resort = any(finding.code in LAST_RESORT for finding in self._ranked)
+        self._ledgers = [LedgerCauses(needs, network, findings, self._find_root) for network in needs.snapshot.networks]
+        self._by_subject: dict[DependencyNode, list[Finding]] = {}
+        for finding in self._ranked:
+            if finding.code not in _OF_NETWORKS and not is_unreached_pod(finding):
+                # nodes with the same problem share a finding
+                nodes = [parse_key(finding.cluster, key) for key in finding.blames if finding.kind == "Node"]
+                for subject in (locate_finding(finding), *nodes):
+                    self._by_subject.setdefault(subject, []).append(finding)
+        self._redundant: set[str] = set()
+
+    def choose_causes(self) -> None:
+        """An outage needs the root causes of the objects, and a complaint without another cause needs the outage."""
+        for finding in self._ranked:
+            self._choose(finding, self._list_nearest(finding))
+        self._redundant = {f.id for f in self._ranked if f.code in UNNAMED and self._repeats_other_finding(f)}
+        standing = [finding for finding in self.list_reported() if finding.code not in _OF_NETWORKS]
+        for ledger in self._ledgers:
+            outage = ledger.find_outage(PARTITION, OUTAGE)
+            has_error = any(f.severity == "error" and belongs_to(ledger.network, f) for f in standing)
+            if outage is not None and outage.code == OUTAGE and has_error and not ledger.health.stopped:
+                self._redundant.add(outage.id)  # it only stands in for a broken link that is not reported yet
+            elif outage is not None:
+                self._choose(outage, ledger.list_outage_causes(outage, standing))
+            self._explain_complaints(
+                ledger, standing, None if outage is None or outage.id in self._redundant else outage
+            )
+
+    def _explain_complaints(self, ledger: LedgerCauses, standing: list[Finding], outage: Finding | None) -> None:
+        """A link that the ledger can do without does not explain a log that has consequences of its own."""
+        links = (ledger.find_link_cause(broken, standing) for broken in ledger.health.broken_links)
+        if (cause := outage or next(filter(None, links), None)) is None:
+            return
+        explaining = set() if outage else set(self.causes.values())
+        for finding in filter(is_complaint, standing):
+            if finding.id not in {*self.causes, *explaining} and belongs_to(ledger.network, finding):
+                self._choose(finding, [cause])
+
+    def _choose(self, finding: Finding, candidates: Iterable[Finding]) -> None:
+        if cause := next((one for one in candidates if not self._leads_to(one, finding)), None):
+            self.causes[finding.id] = cause.id
+
+    def _list_chain(self, finding: Finding) -> Iterator[Finding]:
+        """The finding, its cause, the cause of that, and so on."""
+        yield finding
+        while finding.id in self.causes:
+            finding = self.findings[self.causes[finding.id]]
+            yield finding
+
+    def _leads_to(self, candidate: Finding, finding: Finding) -> bool:
+        return any(one is finding for one in self._list_chain(candidate))
+
+    def _find_root(self, finding: Finding) -> Finding:
+        return [finding, *(one for one in self._list_chain(finding) if one.id not in self._redundant)][-1]
+
+    def find_reported_cause(self, finding: Finding) -> str | None:
+        """The id of the closest cause that does not only repeat another finding."""
+        return next((f.id for f in self._list_chain(finding) if f is not finding and f.id not in self._redundant), None)
+
+    def list_reported(self) -> list[Finding]:
+        """The findings without repetitions, normal waits, and those that only count as causes and explain nothing."""
+        problems = [f for f in self.findings.values() if any(one.severity != "info" for one in self._list_chain(f))]
+        kept = [finding for finding in problems if finding.id not in self._redundant]
+        followed = set(map(self.find_reported_cause, kept))
+        return [f for f in kept if f.id in followed or not _is_only_a_cause(self._needs.snapshot, f)]
+
+    def _repeats_other_finding(self, finding: Finding) -> bool:
+        """Whether a finding with the cluster's own message repeats the finding of a specific rule."""
+        return finding.id in self.causes or any(
+            f.code not in UNNAMED for f in self._by_subject[locate_finding(finding)]
+        )
+
+    def _list_nearest(self, finding: Finding) -> Iterator[Finding]:
+        """The candidates among the objects: clear problems, changes on a broken link, and last the logs and guesses."""
+        neighbours = self._by_subject.get(locate_finding(finding), ())
+        hangs = [one for one in neighbours if one.code == HUNG and finding.code in _SIGNS_OF_HANG]
+        changes = (change for ledger in self._ledgers for change in ledger.list_changes(finding))
+        if finding.code == "WL-ZERO":  # the same hand may have changed other fields of the workload
+            yield from (one for one in neighbours if one.code == "CHANGED")
+        elif finding.code in _OF_LINKS:
+            yield from changes
+        elif finding.code not in {*BY_HAND, *_OF_NETWORKS, "EXPOSED"} and not is_unreached_pod(finding):
+            yield from self._search(finding, is_last=False)
+            yield from changes
+            yield from hangs
+            yield from self._list_last_resorts(finding)
+        else:
+            yield from hangs
+
+    def _list_last_resorts(self, finding: Finding) -> Iterator[Finding]:
+        """A gateway that logs the loss of a node which answers is a witness. If it has lost all nodes, it is the suspect."""
+        pods = [pod for ledger in self._ledgers if (pod := ledger.find_unreached_pod(finding))]
+        pods = [] if has_silent_gateway(self._needs.snapshot, finding) else pods
+        names_server = finding.kind == "Job" and any(key.startswith("Service/") for key in finding.blames)
+        if self._has_last_resort and (finding.kind in _EXPLAINED or finding.code == "NODE-UNINIT" or names_server):
+            for candidate in self._search(finding, is_last=True):
+                yield from pods if candidate.facts.is_guess or is_about_lost_backend(candidate) else ()
+                yield candidate
+        yield from pods
+
+    def _search(self, finding: Finding, *, is_last: bool) -> Iterator[Finding]:
+        """The possible causes among the findings of last resort, or among all others, the closest first."""
+        here = locate_finding(finding)
+        for candidate in self._by_subject[here]:
+            if (candidate.code in LAST_RESORT) == is_last and _can_explain_own_object(candidate, finding):
+                yield candidate
+        # in an outage, every node lacks the same blocks, and none of them is the cause for another
+        is_in_outage = is_complaint(finding) and any(
+            belongs_to(ledger.network, finding) and ledger.is_interrupted for ledger in self._ledgers
+        )
+        for dependency in _walk_dependencies(self._needs, finding):
+            for candidate in self._by_subject.get(dependency, ()):
+                if is_in_outage and candidate.kind == "Ledger" and is_complaint(candidate):
+                    continue
+                if (candidate.code in LAST_RESORT) == is_last and _can_explain(self._needs, candidate, finding):
+                    yield candidate
+
+
+def _walk_dependencies(needs: DependencyGraph, finding: Finding) -> Iterator[DependencyNode]:
+    """What a finding's object depends on, the closest first. Other nodes do not cause a wrong genesis block."""
+    here = locate_finding(finding)
+    ignores_nodes = BY_CODE[finding.code].group in _NODE_INDEPENDENT_GROUPS and finding.code not in _CUT_OFF
+    first = _possible_causes(finding, here, needs)
+    if finding.code == "LEDGER-GENESIS":
+        first = takewhile(lambda dependency: dependency.kind != "Ledger", first)
+    queue, visited = deque((dependency, 1) for dependency in first), {here}
+    while queue:
+        dependency, far = queue.popleft()
+        if dependency in visited or (dependency.kind == "Node" and ignores_nodes):
+            continue
+        visited.add(dependency)
+        yield dependency
+        if far < _FAR:
+            queue.extend((further, far + 1) for further in needs.of(dependency))
+
+
+def _is_only_a_cause(snapshot: Snapshot, finding: Finding) -> bool:
+    """Whether a finding is only reported if it explains another one, like those about the cluster's own programs."""
+    if finding.code == "CHANGED" and finding.facts.is_image_changed:  # a deployment would change the image back
         return False
+    if finding.code in ONLY_AS_CAUSE or finding.code == ROUNDS or is_unreached_pod(finding):
+        return True
     cluster = snapshot.cluster(finding.cluster)
-    is_about_program = is_possible_cause(finding) and BY_CODE[finding.code].group != "cluster"
-    return is_about_program and cluster is not None and not cluster.covers(finding.namespace)
+    # a Kustomization belongs to a network, whose releases show no sign of its failure
+    is_program = (
+        is_possible_cause(finding) and BY_CODE[finding.code].group != "cluster" and finding.kind != "Kustomization"
+    )
+    return is_program and cluster is not None and not cluster.covers(finding.namespace)
 
 
 def _inherit_remedies(findings_by_id: dict[str, Finding]) -> dict[str, Finding]:
@@ -157,109 +281,6 @@ def _raise_warnings(findings_by_id: dict[str, Finding]) -> dict[str, Finding]:
     }
 
 
-def _repeats_other_finding(
-    finding: Finding, findings_by_subject: dict[DependencyNode, list[Finding]], causes: dict[str, str]
-) -> bool:
-    """Whether a finding with the cluster's own message repeats the finding of a specific rule."""
-    return finding.id in causes or any(
-        other_finding.code not in UNNAMED for other_finding in findings_by_subject[locate_finding(finding)]
-    )
-
-
-def _reported_cause(key: str, causes: dict[str, str], spare: set[str]) -> str | None:
-    """The closest cause that is reported."""
-    cause = causes.get(key)
-    while cause in spare:
-        cause = causes.get(cause)
-    return cause
-
-
-def _has_problem_as_cause(key: str, causes: dict[str, str], unique: dict[str, Finding]) -> bool:
-    """Whether the chain of causes contains a problem other than a normal wait."""
-    while key in causes:
-        key = causes[key]
-        if unique[key].severity != "info":
-            return True
-    return False
-
-
-def _rank_finding(finding: Finding) -> _RankKey:
-    return _RankKey(rank_as_cause(finding.code), GRAVITY[finding.severity], finding.id)
-
-
-#: kinds of objects whose problems a finding of last resort may explain
-_EXPLAINED = frozenset(
-    {"Certificate", "Domain", "HelmRelease", "Host", "Ingress", "Ledger", "PersistentVolumeClaim", "Pod", "Service"}
-)
-
-
-def _find_cause(
-    finding: Finding,
-    findings_by_subject: dict[DependencyNode, list[Finding]],
-    needs: DependencyGraph,
-    causes: dict[str, str],
-    *,
-    has_last_resort: bool,
-) -> Finding | None:
-    if finding.code == "WL-ZERO":  # the same hand may have changed other fields of the workload
-        return next((one for one in findings_by_subject[locate_finding(finding)] if one.code == "CHANGED"), None)
-    if finding.code in BY_HAND or finding.code in LAST_RESORT or finding.code == "EXPOSED":
-        return None
-    cause = _search_cause(finding, findings_by_subject, needs, causes, is_last=False)
-    names_server = finding.kind == "Job" and any(key.startswith("Service/") for key in finding.blames)
-    is_explainable = finding.kind in _EXPLAINED or finding.code == "NODE-UNINIT" or names_server
-    if cause is None and has_last_resort and is_explainable:
-        cause = _search_cause(finding, findings_by_subject, needs, causes, is_last=True)
-    return cause
-
-
-def _search_cause(
-    finding: Finding,
-    findings_by_subject: dict[DependencyNode, list[Finding]],
-    needs: DependencyGraph,
-    causes: dict[str, str],
-    *,
-    is_last: bool,
-) -> Finding | None:
-    """Search the closest cause among the findings of last resort, or among all others."""
-    here = locate_finding(finding)
-    for candidate in findings_by_subject[here]:
-        if (
-            candidate.id != finding.id
-            and (candidate.code in LAST_RESORT) == is_last
-            and rank_as_cause(candidate.code) < rank_as_cause(finding.code)
-            and not _has_cause(candidate.id, finding.id, causes)
-            and not (candidate.facts.is_guess and finding.facts.tls_secret)  # the Secret itself shows that problem
-        ):
-            return candidate
-    ignores_nodes = BY_CODE[finding.code].group in _NODE_INDEPENDENT_GROUPS and finding.code not in _CUT_OFF
-    first = _possible_causes(finding, here, needs)
-    if finding.code in _OWN:
-        first = takewhile(lambda dependency: dependency.kind != "Ledger", first)
-    queue = deque([(dependency, 1) for dependency in first])
-    visited = {here}
-    while queue:
-        dependency, far = queue.popleft()
-        if dependency in visited:
-            continue
-        visited.add(dependency)
-        if dependency.kind == "Node" and ignores_nodes:
-            continue
-        for candidate in findings_by_subject.get(dependency, ()):
-            if (
-                candidate.id != finding.id
-                and (candidate.code in LAST_RESORT) == is_last
-                and not _has_cause(candidate.id, finding.id, causes)
-                and _can_explain(candidate, finding)
-                and not (candidate.facts.is_guess and _rules_out_guesses(needs.snapshot, finding))
-                and not is_noise_for(needs, candidate, finding)
-            ):
-                return candidate
-        if far < _FAR:
-            queue.extend((further, far + 1) for further in needs.of(dependency))
-    return None
-
-
 def _rules_out_guesses(snapshot: Snapshot, finding: Finding) -> bool:
     """Whether all hosts of the gateway fail alike, or the gateway serves others and this one has a wrong certificate."""
     has_wrong_certificate = finding.facts.check_code in WRONG_CERTIFICATE
@@ -269,23 +290,35 @@ def _rules_out_guesses(snapshot: Snapshot, finding: Finding) -> bool:
     return has_silent_gateway(snapshot, finding) or (has_wrong_certificate and serves_others)
 
 
-def _can_explain(candidate: Finding, finding: Finding) -> bool:
+def _can_explain_own_object(candidate: Finding, finding: Finding) -> bool:
+    if finding.code == HUNG and candidate.code in _SIGNS_OF_HANG:
+        return False
+    if candidate.facts.is_guess and finding.facts.tls_secret:
+        return False  # the Secret itself shows that problem
+    return rank_as_cause(candidate.code) < rank_as_cause(finding.code)
+
+
+def _can_explain(needs: DependencyGraph, candidate: Finding, finding: Finding) -> bool:
     """Whether a problem of another object can be the cause. Between two ledgers the cause must have a lower or equal
     layer. A wrong genesis block only affects its own node."""
-    if candidate.code == "DNS-NOEXT" and (finding.kind == "Ledger" or finding.code in CONNECTED):
-        return False  # the node or its gateway has answered, so its name resolves
-    if candidate.code == "ING-IGNORED" and (is_unreached_backend(finding) or is_timed_out(finding)):
-        return False  # a gateway without the route still accepts connections, and answers with 404
-    is_own_pod = candidate.facts.is_from_ready_pod and candidate.namespace == finding.namespace
-    if is_own_pod and finding.code in {"SVC-NOEP", "SVC-SELECTOR"}:
-        return False  # a ready pod is an endpoint, whatever it logs
-    if candidate.code == "POD-LOG" and finding.facts.check_code == "external-dns-error":
-        return False  # the check has read the same log, and knows the remedy
+    if {candidate.kind, finding.kind} == {"Ledger"}:
+        return rank_as_cause(candidate.code) <= rank_as_cause(finding.code) and candidate.code != "LEDGER-GENESIS"
+    if candidate.facts.is_guess and _rules_out_guesses(needs.snapshot, finding):
+        return False
+    return not _is_ruled_out(candidate, finding) and not is_noise_for(needs, candidate, finding)
+
+
+def _is_ruled_out(candidate: Finding, finding: Finding) -> bool:
+    if candidate.code == "DNS-NOEXT":  # the node or its gateway has answered, so its name resolves
+        return finding.kind == "Ledger" or finding.code in CONNECTED
+    if candidate.code == "ING-IGNORED":  # a gateway without the route still accepts connections, and answers with 404
+        return is_unreached_backend(finding) or is_timed_out(finding)
     if candidate.code == "SVC-NOTRAFFIC":
-        return is_unreached_address(finding)
-    if {candidate.kind, finding.kind} != {"Ledger"}:
-        return True
-    return rank_as_cause(candidate.code) <= rank_as_cause(finding.code) and candidate.code != "LEDGER-GENESIS"
+        return not is_unreached_address(finding)
+    if candidate.code == "POD-LOG" and finding.facts.check_code == "external-dns-error":
+        return True  # the check has read the same log, and knows the remedy
+    is_own_pod = candidate.facts.is_from_ready_pod and candidate.namespace == finding.namespace
+    return is_own_pod and finding.code in {"SVC-NOEP", "SVC-SELECTOR"}  # a ready pod is an endpoint, whatever it logs
 
 
 def _possible_causes(finding: Finding, here: DependencyNode, needs: DependencyGraph) -> Iterator[DependencyNode]:
@@ -300,18 +333,22 @@ def _possible_causes(finding: Finding, here: DependencyNode, needs: DependencyGr
         yield from needs.list_name_servers(finding.cluster)
 
 
-def _has_cause(start: str, goal: str, causes: dict[str, str]) -> bool:
-    """Whether `goal` is already a cause of `start`, to prevent circular causes."""
-    while start in causes:
-        start = causes[start]
-        if start == goal:
-            return True
-    return False
+def _list_causes_on_paths(needs: DependencyGraph, findings: dict[str, Finding]) -> set[str]:
+    """The ids of the root causes that have broken a link of a ledger."""
+
+    def find_root(finding: Finding) -> Finding:
+        return find_root(findings[finding.caused_by]) if finding.caused_by in findings else finding
+
+    standing = list(findings.values())
+    roots: list[Finding | None] = [find_root(finding) for finding in standing if finding.code in _OF_NETWORKS]
+    for ledger in (LedgerCauses(needs, network, findings, find_root) for network in needs.snapshot.networks):
+        roots += (ledger.find_link_cause(broken, standing) for broken in ledger.health.broken_links)
+    return {root.id for root in roots if root is not None}
 
 
 def order_findings(needs: DependencyGraph, findings_by_id: dict[str, Finding]) -> Iterator[Finding]:
     """Yield each root cause, followed by its consequences."""
-    on_paths = list_causes_on_paths(needs, findings_by_id)
+    on_paths = _list_causes_on_paths(needs, findings_by_id)
     under: dict[str | None, list[Finding]] = {}
     for finding in findings_by_id.values():
         parent = finding.caused_by if finding.caused_by in findings_by_id else None

@@ -234,8 +234,7 @@ def _add_error(
         ):  # Vault gives the same answer to all that it denies, so its own error is more specific
             return replace_remedy(extended, f"Check the error in the log of {pod_name} first. " + get_advice(finding))
         return extended
-    again = " Then deploy again." if finding.code == "JOB-BACKOFF" else ""
-    remedy = NO_REMEDY + f" Check the lines around this error in the log of {pod_name}.{again}"
+    remedy = NO_REMEDY + f" Check the lines around this error in the log of {pod_name}."
     return replace_remedy(extended, remedy, kubectl(pod_namespace, f"logs {pod_name} -c {container} --tail=100"))
 
 

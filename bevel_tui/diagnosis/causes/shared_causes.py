@@ -13,8 +13,7 @@ from typing import NamedTuple
 
 from bevel_tui.diagnosis.finding import get_advice, kubectl, make_finding
 from bevel_tui.diagnosis.object_fields import has_ended, has_ready_containers, list_mounted_objects
-from bevel_tui.diagnosis.rules.reachability import split_target
-from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.findings import Finding, Severity
 from bevel_tui.records.objects import Object, get_namespace, get_spec, get_status
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot

@@ -8,9 +8,7 @@ from itertools import permutations
 
 from bevel_tui.diagnosis.health.model import (
     BrokenLink,
-    Direction,
     Health,
-    Partners,
     Verdict,
     describe_failures,
     join_names,
@@ -34,13 +32,17 @@ from bevel_tui.records.snapshot import NetworkFacts, ProgramAnswer, Snapshot
 
 #: ids of checks
 WORKS, TRANSACTION = "ledger-works", "ledger-transaction"
+#: the fact of a check that names its network
+NETWORK_FACT = "network"
+#: the steps after which a client has sent its transaction
+_LAST_STEPS = frozenset({"ordering", "pool"})
 
 
 def judge_health(snapshot: Snapshot, network: NetworkFacts) -> Health:
     """The health of one network. The answer is no as soon as one channel or contract works for nobody."""
     key = ("health", network.name)
     if key not in snapshot.memo:
-        snapshot.memo[key] = _judge_network(snapshot, network)
+        snapshot.memo[key] = _judge_network(_select_network(snapshot, network), network)
     health: Health = snapshot.memo[key]
     return health
 
@@ -60,6 +62,16 @@ def judge_links(snapshot: Snapshot) -> dict[tuple[str, str], str]:
     return dict.fromkeys(working, "ok") | dict.fromkeys(broken, "failed")
 
 
+def _select_network(snapshot: Snapshot, network: NetworkFacts) -> Snapshot:
+    """The snapshot without what was asked of other networks. Checks name their network if a watch has several."""
+    checks = [c for c in snapshot.checks if c.cluster in network.clusters or not network.clusters]
+    return replace(
+        snapshot,
+        checks=tuple(check for check in checks if check.facts.get(NETWORK_FACT, network.name) == network.name),
+        answers=tuple(answer for answer in snapshot.answers if answer.network == network.name),
+    )
+
+
 def _judge_network(snapshot: Snapshot, network: NetworkFacts) -> Health:
     shape, states = read_shape(network.document), tuple(list_node_states(snapshot, network))
     if shape is None or not states:
@@ -72,7 +84,10 @@ def _judge_network(snapshot: Snapshot, network: NetworkFacts) -> Health:
     shape = replace(shape, services=tuple(_use_listed_voters(network, shape, service) for service in shape.services))
     health = _apply_checks(snapshot, network, shape, _judge_paths(snapshot, network, shape, states))
     if is_changing and (health.answer != "yes" or health.cuts or health.unreached or health.blocked):
-        return Health("unknown", "a run of bevel-tui is changing the network", states)
+        return Health("unknown", "a run of bevel-tui is changing the network", states, is_changing=True)
+    is_unasked = any(state.unasked and not state.answers for state in states)
+    if is_unasked and health.answer == "unknown" and not (health.broken_links or health.cuts or health.stuck_pools):
+        return replace(health, reason="its nodes have not been asked yet", is_asking=True)
     return health
 
 
@@ -93,8 +108,11 @@ def _judge_paths(
     # a link that is broken for this machine, too, is nearer to the ledger than the network between the clusters
     obstructed = {broken.state.node.organization for broken in links if broken.host}
     unreached = find_unreached(snapshot, states, obstructed)
-    cuts, unexplained = _find_separations(snapshot, shape, states, unreached, obstructed)
-    judge = ServiceJudge(snapshot, shape, states, cuts, unreached)
+    unexplained = frozenset((source, target) for source, target in unreached if target not in obstructed)
+    cuts = find_cuts(shape, states, links) | find_unreached_clusters(states, unexplained)
+    if has_two_ledgers := bool(list_other_ledgers(snapshot)):  # their nodes refuse each other over a link that works
+        cuts = unexplained = frozenset()
+    judge = ServiceJudge(snapshot, shape, states, links, cuts, unreached)
     services = [(service, judge.judge_service(service)) for service in judge.list_services()]
     organizations = {
         name: _judge_organization(judge, services, entries, links)
@@ -102,25 +120,11 @@ def _judge_paths(
     }
     health = Health("yes", "", states, organizations, links, cuts=cuts, unreached=unexplained)
     if refusals := [(service, verdict) for service, verdict in services if verdict.answer == "no"]:
-        return _add_stopped_services(health, refusals, judge, has_two_ledgers=bool(list_other_ledgers(snapshot)))
+        return _add_stopped_services(health, refusals, judge, has_two_ledgers=has_two_ledgers)
     if organizations and len(health.blocked) == len(organizations):
         return _block_everybody(health, has_failed_relay=bool(unreached))
     health = replace(health, stuck_pools=judge.stuck_pools)
     return _add_doubts(health, [verdict.reason for _, verdict in services if verdict.answer == "unknown"])
-
-
-def _find_separations(
-    snapshot: Snapshot,
-    shape: LedgerShape,
-    states: Sequence[NodeState],
-    unreached: frozenset[Partners],
-    obstructed: set[str],
-) -> tuple[frozenset[Direction], frozenset[Partners]]:
-    """The fields `cuts` and `unreached` of `Health`."""
-    if list_other_ledgers(snapshot):  # nodes of different ledgers refuse each other over a link that works
-        return frozenset(), frozenset()
-    unexplained = frozenset((source, target) for source, target in unreached if target not in obstructed)
-    return find_cuts(snapshot, shape, states) | find_unreached_clusters(states, unexplained), unexplained
 
 
 def _add_stopped_services(
@@ -141,8 +145,8 @@ def _add_stopped_services(
 
 def _block_everybody(health: Health, *, has_failed_relay: bool) -> Health:
     """The services work, but no organization reaches them. A failed relay shows that other nodes meet the broken links, too."""
-    links = {broken.link for broken in health.broken_links}
-    if links and has_failed_relay:
+    links = {broken.link for broken in health.broken_links if not broken.is_doubt}
+    if links - {"requests"} and has_failed_relay:
         return replace(health, answer="no", reason=_describe_fault(health))
     reason = health.organizations[health.blocked[0]].reason
     if links and links <= LOCAL_LINKS:
@@ -153,12 +157,13 @@ def _block_everybody(health: Health, *, has_failed_relay: bool) -> Health:
 def _add_doubts(health: Health, doubts: Sequence[str]) -> Health:
     """The answer is unknown if a service is in doubt, or if all organizations that are not blocked are."""
     verdicts = health.organizations.values()
-    if health.blocked and all(verdict.answer != "yes" for verdict in verdicts):
+    if (health.blocked or any(broken.is_doubt for broken in health.broken_links)) and all(
+        verdict.answer != "yes" for verdict in verdicts
+    ):
         doubts = [*doubts, *(verdict.reason for verdict in verdicts if verdict.answer == "unknown")]
     if not doubts:
         return replace(health, reason=_describe_restriction(health))
-    reasons = (doubts[0], _describe_fault(health)) if health.cuts or health.broken_links else doubts[:1]
-    return replace(health, answer="unknown", reason="; ".join(reasons))
+    return replace(health, answer="unknown", reason="; ".join(filter(None, (doubts[0], _describe_fault(health)))))
 
 
 def _list_entries(judge: ServiceJudge, shape: LedgerShape) -> dict[str, list[NodeState]]:
@@ -188,8 +193,12 @@ def _judge_organization(
         else min(judge.judge_sender(service, organization, cluster), verdict, key=rank_verdict)
         for service, verdict in services
     ]
-    broken = {one.state.node: one for one in links}
+    broken = {one.state.node: one for one in links if not one.is_doubt}
     usable = [state for state in entries if state.node not in broken]
+    # clients stay with the node that they know, so another one only helps if requests pass there
+    if not any(counts.is_passing and counts.step in _LAST_STEPS for state in usable for counts in state.requests):
+        met = [one for one in links if one.link == "requests" and one.state.node.organization == organization]
+        verdicts += [Verdict("unknown" if one.is_doubt else "no", one.reason) for one in met]
     if not usable:
         is_down = all(state.state == "down" for state in entries)
         verdicts.append(Verdict("no", describe_failures(entries) if is_down else broken[entries[0].node].reason))
@@ -212,23 +221,25 @@ def _describe_restriction(health: Health) -> str:
     """What follows "takes transactions, but". Empty if nothing is wrong."""
     if health.blocked:
         return f"not from {join_names(health.blocked)}: {health.organizations[health.blocked[0]].reason}"
-    if health.cuts or health.unreached or health.broken_links:
-        return _describe_fault(health)
+    if fault := _describe_fault(health):
+        return fault
     for name, verdict in health.organizations.items():
         is_ours = any(s.node.organization == name and s.node.managed and s.state != "absent" for s in health.nodes)
         if verdict.answer == "unknown" and is_ours:
             return f"perhaps not from {name}: {verdict.reason}"
-    return ""
+    return next((broken.reason for broken in health.broken_links), "")
 
 
 def _describe_fault(health: Health) -> str:
-    """The cuts, or else the broken links that are nearest to the ledger."""
+    """The cuts, or else the broken links that are nearest to the ledger. Empty if none is proved."""
     if health.cuts:
         return describe_cuts(health.cuts)
     if health.unreached:
         return describe_unreached(health.unreached)
     down = [state for state in health.nodes if state.state == "down"]
-    return describe_failures(down) if down else health.broken_links[0].reason
+    return (
+        describe_failures(down) if down else next((one.reason for one in health.broken_links if not one.is_doubt), "")
+    )
 
 
 def _apply_checks(snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, health: Health) -> Health:

@@ -7,6 +7,7 @@ the ledger takes transactions. Views take the sign from the fact ``answer``.
 from __future__ import annotations
 
 from bevel_tui.diagnosis.health.judge import WORKS, judge_health
+from bevel_tui.diagnosis.health.requests import CHECK_CHAINCODE
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
@@ -36,7 +37,10 @@ def _write_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
     changes: dict[str, object] = {"summary": summary, "facts": facts}
     if health.needs_repair:
         remedy = line.remedy or "To find the cause, run bevel-tui diagnose."
-        changes |= {"status": "failed", "code": "ledger-not-everywhere", "remedy": remedy}
+        if any(broken.link == "chaincode" for broken in health.broken_links):  # `diagnose` does not ask chaincodes
+            remedy = f"{CHECK_CHAINCODE} To list manual changes, run bevel-tui plan {network.name} --diff."
+        evidence = (*dict.fromkeys(broken.error for broken in health.broken_links if broken.error), *line.evidence)
+        changes |= {"status": "failed", "code": "ledger-not-everywhere", "remedy": remedy, "evidence": evidence}
     elif line.status == "ok" and health.answer != "yes":
         changes["status"] = "skipped"
     elif line.status == "ok" and health.reason:

@@ -14,9 +14,14 @@ from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.records.checks import CheckResult
 
 Answer = Literal["yes", "no", "unknown"]
-#: from the client to the ledger. ``blocks``: the node runs, but does not get the new blocks.
-#: ``download``: it gets the old ones first, which needs no repair
-Link = Literal["name", "load balancer", "gateway", "route", "Service", "pod", "program", "blocks", "download"]
+#: from the client to the ledger. ``requests``: those of clients fail at a node that works otherwise. ``blocks``: the node does not
+#: get the new blocks. ``download``: it gets the old ones first, which needs no repair. ``vote``: a voter only follows the others
+Link = Literal[
+    "name", "load balancer", "gateway", "route", "Service", "pod", "program",
+    "requests", "chaincode", "channel", "blocks", "download", "vote",
+]  # fmt: skip
+#: the links with which a running node does not count for a service
+DISABLING = frozenset[Link]({"chaincode", "channel", "vote"})
 #: connections from the pods of one cluster to another cluster
 Direction = tuple[str, str]
 
@@ -29,11 +34,21 @@ _NAMED = 3
 
 @dataclass(frozen=True, slots=True)
 class BrokenLink:
-    """The broken link on the path to a node. `reason` is a clause. `host` and `check` are set if a check has found it."""
+    """The broken link on the path to a node. `reason` is a clause. `host` and `check` are set if a check has found it.
+
+    - `channels`, `contract`: only these are affected. Empty: all.
+    - `far_ends`: the nodes to which the link leads from this one. `error`: the evidence, in the node's words or numbers.
+    - `is_doubt`: the evidence is no proof.
+    """
 
     link: Link
     state: NodeState = field(repr=False)
     reason: str
+    channels: tuple[str, ...] = ()
+    contract: str = ""
+    far_ends: tuple[NodeState, ...] = field(default=(), repr=False)
+    error: str = ""
+    is_doubt: bool = False
     host: str = ""
     check: CheckResult | None = field(default=None, repr=False)
 
@@ -59,6 +74,8 @@ class Health:
     - `stuck_pools`: the nodes whose transactions get into no block, although the chain has recent blocks.
     - `lacks_consensus`: one of the `stopped` services orders transactions.
     - `has_grown_rounds`: enough voters work and see each other, but they wait in different rounds.
+    - `is_asking`: the answer is only unknown because running nodes have not been asked yet.
+    - `is_changing`: it is unknown because a run holds the Lease.
     """
 
     answer: Answer
@@ -73,6 +90,8 @@ class Health:
     stuck_pools: tuple[NodeState, ...] = field(default=(), repr=False)
     lacks_consensus: bool = False
     has_grown_rounds: bool = False
+    is_asking: bool = False
+    is_changing: bool = False
 
     @property
     def sentence(self) -> str:
@@ -92,8 +111,9 @@ class Health:
     def needs_repair(self) -> bool:
         """Whether something is broken that does not end by itself."""
         waiting = {broken.state.node.organization for broken in self.broken_links if broken.link == "download"}
-        has_hung_node = any(state.silent_programs for state in self.nodes)
-        return bool(self.stopped or self.cuts or self.unreached or set(self.blocked) - waiting or has_hung_node)
+        lasting = {*DISABLING, "program", "requests"}
+        has_broken_node = any(broken.link in lasting and not broken.is_doubt for broken in self.broken_links)
+        return bool(self.stopped or self.cuts or self.unreached or set(self.blocked) - waiting or has_broken_node)
 
 
 def rank_verdict(verdict: Verdict) -> int:

@@ -12,17 +12,11 @@ from collections.abc import Container, Iterable, Iterator, Sequence
 from itertools import permutations, product
 from typing import NamedTuple
 
-from bevel_tui.diagnosis.health.model import Direction, Partners, join_names
+from bevel_tui.diagnosis.health.model import BrokenLink, Direction, Partners, join_names
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
+from bevel_tui.platforms.common.block_lag import LATENESS, count_gap
 from bevel_tui.platforms.common.quorums import Service
 from bevel_tui.records.snapshot import LedgerFigures, Snapshot
-
-#: seconds that a block may be late, for slow nodes and clocks that differ
-LATENESS = 10.0
-#: seconds without a new block after which a peer that lacks blocks counts as stuck. A full block can take two
-STUCK = 3.0
-#: the checks read a peer twice within a second. That only counts if it lacks this many blocks
-_FAR_BEHIND = 3
 
 
 class NodeReport(NamedTuple):
@@ -69,42 +63,8 @@ def read_block_age(snapshot: Snapshot, report: NodeReport) -> float | None:
 
 
 def count_missing_blocks(state: NodeState, states: Sequence[NodeState]) -> int:
-    """The most blocks that a node lacks in one of its channels. 0 for a voter with a leader, which clients do not ask."""
-    return max((_count_gap(figures, states) for figures in state.figures), default=0)
-
-
-def _count_gap(figures: LedgerFigures, states: Sequence[NodeState]) -> int:
-    if figures.height is None or figures.has_leader is not None:
-        return 0
-    return max(report.figures.height or 0 for report in list_reports(states, figures.channel)) - figures.height
-
-
-def stays_behind(snapshot: Snapshot, shape: LedgerShape, state: NodeState, states: Sequence[NodeState]) -> bool:
-    """Whether a node lacks blocks that others have, and gets no new ones."""
-    for report in (NodeReport(state, figures) for figures in state.figures):
-        if shape.metrics is None or not report.is_settled:
-            continue
-        if shape.metrics.block_period:
-            # a node that downloads the chain has peers
-            is_late = (read_block_age(snapshot, report) or 0.0) > shape.metrics.longest_pause + LATENESS
-            is_stuck, gap = is_late and report.figures.peers == 0, 1
-        elif any(answer.state == "answers" for answer in state.answers):
-            is_stuck, gap = report.figures.since >= STUCK, 1
-        else:
-            is_stuck, gap = report.figures.since > 0, _FAR_BEHIND
-        if is_stuck and _count_gap(report.figures, states) >= gap:
-            return True
-    return False
-
-
-def is_catching_up(snapshot: Snapshot, shape: LedgerShape, state: NodeState, states: Sequence[NodeState]) -> bool:
-    """Whether a node has peers, but lacks so many blocks that it refuses transactions."""
-    figures = state.find_figures("")
-    if shape.metrics is None or shape.metrics.tolerated_lag is None or figures is None or not figures.peers:
-        return False
-    # nodes are read at different moments, so a gap alone proves nothing
-    is_late = (read_block_age(snapshot, NodeReport(state, figures)) or 0.0) > shape.metrics.block_period + LATENESS
-    return is_late and _count_gap(figures, states) > shape.metrics.tolerated_lag
+    """The most blocks that a node lacks in one of its channels, whether or not it had time to get them."""
+    return max((count_gap(own, one) for own in state.figures for other in states for one in other.figures), default=0)
 
 
 def list_suspect_pools(states: Sequence[NodeState]) -> list[NodeState]:
@@ -124,14 +84,14 @@ def list_stuck_pools(shape: LedgerShape, states: Sequence[NodeState]) -> list[No
     return [state for state in suspects if limit is not None and any(one.waited >= limit for one in state.figures)]
 
 
-def find_cuts(snapshot: Snapshot, shape: LedgerShape, states: Sequence[NodeState]) -> frozenset[Direction]:
+def find_cuts(shape: LedgerShape, states: Sequence[NodeState], links: Sequence[BrokenLink]) -> frozenset[Direction]:
     """The directions in which clusters cannot connect."""
     cuts: set[Direction] = set()
     for service in shape.services:
         if service.kind == "consensus":
             pairs = (*_find_among_peers(shape, states, service.channel), *_find_among_voters(states, service))
             cuts.update((source, target) for pair in pairs for source, target in permutations(pair, 2))
-            cuts.update(_find_one_way_cuts(snapshot, shape, states, service.channel))
+            cuts.update(_find_one_way_cuts(states, links, service.channel))
     return frozenset(cuts)
 
 
@@ -188,14 +148,13 @@ def describe_cuts(cuts: Iterable[Direction]) -> str:
     return f"clusters {join_names(clusters)} cannot reach each other"
 
 
-def _find_one_way_cuts(
-    snapshot: Snapshot, shape: LedgerShape, states: Sequence[NodeState], channel: str
-) -> Iterator[Direction]:
+def _find_one_way_cuts(states: Sequence[NodeState], links: Sequence[BrokenLink], channel: str) -> Iterator[Direction]:
     """A peer fetches its blocks from the orderers. If all peers of a cluster without orderers are stuck, it reaches none."""
     ordering = {report.source.cluster for report in list_reports(states, channel) if report.figures.has_leader}
     peers = [report for report in list_reports(states, channel) if report.figures.has_leader is None]
+    stuck = {broken.state.node for broken in links if broken.link == "blocks"}
     for cluster in {report.source.cluster for report in peers} - ordering if ordering else ():
-        if all(stays_behind(snapshot, shape, one.source, states) for one in peers if one.source.cluster == cluster):
+        if all(one.source.node in stuck for one in peers if one.source.cluster == cluster):
             yield from product([cluster], ordering)
 
 

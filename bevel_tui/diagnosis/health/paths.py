@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from bevel_tui.diagnosis.health.model import BrokenLink, Link, describe_failures, describe_unreached_pod
-from bevel_tui.diagnosis.health.partitions import count_missing_blocks, is_catching_up, stays_behind
-from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, read_host
-from bevel_tui.records.checks import CheckResult
+from bevel_tui.diagnosis.health.model import BrokenLink, Link, describe_failures, describe_unreached_pod, join_names
+from bevel_tui.diagnosis.health.requests import find_request_link
+from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
+from bevel_tui.platforms.common.block_lag import find_lag
+from bevel_tui.platforms.common.node_metrics import NodeMetrics
+from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.snapshot import NetworkFacts, PlannedEndpoint, Snapshot
 
 #: the link that each check tests, the nearest to the ledger first. A request can fail anywhere behind the load balancer
@@ -35,42 +37,86 @@ def find_broken_links(
     for state in states:
         if state.state == "down" or state.silent_programs:
             yield BrokenLink("program" if state.silent_programs else "pod", state, describe_failures([state]))
-        elif stays_behind(snapshot, shape, state, states):
-            yield BrokenLink("blocks", state, _describe_lag(snapshot, state, states))
-        elif is_catching_up(snapshot, shape, state, states):
-            clause = f"{state.node} is downloading the chain, and lacks {count_missing_blocks(state, states)} blocks"
-            yield BrokenLink("download", state, clause)
-        elif failures and state.state != "absent":
+        elif shape.metrics is not None and state.state != "absent":
             endpoints = list_client_endpoints(network, shape, state)
-            tests = ((check, endpoint) for check in failures for endpoint in endpoints if _is_test_of(check, endpoint))
-            if test := next(tests, None):
-                check, endpoint = test
-                yield _describe_failed_check(state, check, endpoint.host)
+            tests = ((check, one.host) for check in failures for one in endpoints if _is_test_of(check, one))
+            link = (
+                _find_missing_channels(snapshot, network, shape.metrics, state, states)
+                or _find_missing_vote(snapshot, state)
+                or _find_lag(snapshot, shape.metrics, state, states)
+                or next((_describe_failed_check(state, *test) for test in tests), None)
+                or find_request_link(snapshot, state, states, shape.network.probe.timeout)
+            )
+            yield from filter(None, [link])
+
+
+def _find_missing_channels(
+    snapshot: Snapshot, network: NetworkFacts, metrics: NodeMetrics, state: NodeState, states: Sequence[NodeState]
+) -> BrokenLink | None:
+    """Nodes of bevel-tui 0.1 have no metrics. Earlier snapshots do not say that, so there the other nodes must have some."""
+    answer = next((one for one in state.answers if one.program == state.node.role and one.state == "answers"), None)
+    if answer is None or state.node.role not in metrics.roles or state.settled > snapshot.taken:
+        return None
+    has_metrics = any(other.figures for other in states) if answer.has_metrics is None else answer.has_metrics
+    missing = tuple(name for name in metrics.list_channels(state.node) if not state.find_figures(name))
+    if not (has_metrics and missing) or _has_open_steps(snapshot, network):
+        return None
+    return BrokenLink("channel", state, f"{state.node} is not in channel {join_names(missing)}", missing)
+
+
+def _has_open_steps(snapshot: Snapshot, network: NetworkFacts) -> bool:
+    """Whether Helm has not installed all releases yet, so that a join may still come."""
+    installed = {(one.cluster, r.namespace, r.name) for one in snapshot.clusters for r in one.releases}
+    planned = {(s.cluster, s.namespace, s.release) for s in network.steps if s.release and s.organization and s.managed}
+    seen = {cluster for cluster, _, _ in planned & installed}
+    return any(cluster in seen for cluster, _, _ in planned - installed)
+
+
+def _find_missing_vote(snapshot: Snapshot, state: NodeState) -> BrokenLink | None:
+    followed = tuple(figures.channel for figures in state.figures if figures.has_leader is None)
+    if state.node.role != "orderer" or not followed or state.settled > snapshot.taken:
+        return None
+    return BrokenLink("vote", state, f"{state.node} does not vote in channel {join_names(followed)}", followed)
+
+
+def _find_lag(
+    snapshot: Snapshot, metrics: NodeMetrics, state: NodeState, states: Sequence[NodeState]
+) -> BrokenLink | None:
+    all_figures = [figures for other in states for figures in other.figures]
+    for figures in state.figures:
+        lag = find_lag(figures, all_figures, metrics.longest_pause)
+        if lag is None:
+            continue
+        if lag.is_stuck and state.settled <= figures.asked:
+            # the blocks of two ledgers cannot be compared
+            others = (
+                f"cannot follow the chain ({c.summary})"
+                for c in list_other_ledgers(snapshot)
+                if c.cluster == state.cluster
+            )
+            clause = next(others, f"stays {lag.blocks} block{'s' * (lag.blocks != 1)} behind")
+            return BrokenLink("blocks", state, f"{state.node} {clause}")
+        if figures.peers and metrics.tolerated_lag is not None and lag.blocks > metrics.tolerated_lag:
+            return BrokenLink(
+                "download", state, f"{state.node} is downloading the chain, and lacks {lag.blocks} blocks"
+            )
+    return None
 
 
 def _describe_failed_check(state: NodeState, check: CheckResult, host: str) -> BrokenLink:
     if check.code == "protocol-backend" and state.has_answered:
         # the gateway has answered, and so has the program
-        return BrokenLink("Service", state, describe_unreached_pod(state), host, check)
+        return BrokenLink("Service", state, describe_unreached_pod(state), host=host, check=check)
     link = _LINKS[check.id]
     clause = f"the {link} of {state.node} fails"
     if link == "gateway":
         clause = f"{state.node} cannot be reached through its gateway"
-    return BrokenLink(link, state, f"{clause} ({check.summary.rstrip('.')})", host, check)
+    return BrokenLink(link, state, f"{clause} ({check.summary.rstrip('.')})", host=host, check=check)
 
 
 def list_other_ledgers(snapshot: Snapshot) -> list[CheckResult]:
     """The checks that have found a node with another genesis block or chain id."""
     return [check for check in snapshot.checks if check.code in {"ledger-other-genesis", "ledger-other-chain"}]
-
-
-def _describe_lag(snapshot: Snapshot, state: NodeState, states: Sequence[NodeState]) -> str:
-    """The blocks of two ledgers cannot be compared, so a different ledger is the cause and the lag is not."""
-    for check in list_other_ledgers(snapshot):
-        if check.cluster == state.cluster:
-            return f"{state.node} cannot follow the chain ({check.summary})"
-    count = count_missing_blocks(state, states)
-    return f"{state.node} stays {count} block{'s' * (count != 1)} behind"
 
 
 def list_client_endpoints(network: NetworkFacts, shape: LedgerShape, state: NodeState) -> list[PlannedEndpoint]:
@@ -92,4 +138,4 @@ def _is_test_of(check: CheckResult, endpoint: PlannedEndpoint) -> bool:
         return check.target == endpoint.gateway
     if check.id in {"port-on-service", "tcp-connect"}:
         return bool(endpoint.gateway) and check.target.endswith(f":{endpoint.port}")
-    return read_host(check) == endpoint.host
+    return split_target(check.target)[0] == endpoint.host

@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 from bevel_tui.diagnosis.health.model import (
+    DISABLING,
+    BrokenLink,
     Direction,
     Partners,
     Verdict,
@@ -18,7 +20,6 @@ from bevel_tui.diagnosis.health.model import (
     rank_verdict,
 )
 from bevel_tui.diagnosis.health.partitions import (
-    LATENESS,
     NodeReport,
     count_seen,
     describe_cuts,
@@ -30,6 +31,7 @@ from bevel_tui.diagnosis.health.partitions import (
     read_block_age,
 )
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
+from bevel_tui.platforms.common.block_lag import LATENESS
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.snapshot import Snapshot
 
@@ -44,10 +46,11 @@ class ServiceJudge:
         snapshot: Snapshot,
         shape: LedgerShape,
         states: Sequence[NodeState],
+        links: Sequence[BrokenLink],
         cuts: frozenset[Direction],
         unreached: frozenset[Partners],
     ) -> None:
-        self._unreached = unreached
+        self._unreached, self._links = unreached, [link for link in links if link.link in DISABLING]
         self._snapshot, self._shape, self._states, self._cuts = snapshot, shape, states, cuts
         self.stuck_pools = tuple(list_stuck_pools(shape, states))
         self._by_node = {state.node: state for state in states}
@@ -70,11 +73,18 @@ class ServiceJudge:
 
     def judge_service(self, service: Service) -> Verdict:
         """Whether the service works for any organization."""
-        if not service.quorum.is_met(self._possible):
+        disabled, doubted = self._list_disabled(service), self._list_disabled(service, is_doubt=True)
+        if not service.quorum.is_met(self._possible - disabled.keys()):
             down = [state for state in self.list_states(service) if state.state == "down"]
             subject = f"{service.name} lacks {'endorsers' if service.kind == 'endorsement' else 'its quorum'}"
-            cause = describe_failures(down) if down else "voters that it still lists were removed"
-            return Verdict("no", f"{cause}, so {subject}", tuple(down))
+            cause = (
+                describe_failures(down)
+                if down
+                else next(iter(disabled.values()), "voters that it still lists were removed")
+            )
+            return Verdict("no", f"{cause}, so {subject}", (*down, *map(self._by_node.__getitem__, disabled)))
+        if not service.quorum.is_met(self._possible - disabled.keys() - doubted.keys()):
+            return Verdict("unknown", next(iter(doubted.values())))
         if service.kind == "consensus":
             return self._judge_consensus(service)
         senders = {state.node.organization: state.cluster for state in self._list_peers(service)}
@@ -84,7 +94,7 @@ class ServiceJudge:
 
     def judge_sender(self, service: Service, organization: str, cluster: str) -> Verdict:
         """Whether a service that works also does so for one organization. Yes if the organization does not use it."""
-        reachable = self._list_reachable(cluster)
+        reachable = self._list_reachable(cluster) - self._list_disabled(service).keys()
         own_cuts = [cut for cut in self._cuts if cluster in cut]
         if service.kind == "consensus":
             is_cut_off = not service.channel and own_cuts and not service.quorum.is_met(reachable)
@@ -130,8 +140,19 @@ class ServiceJudge:
     def _list_peers(self, service: Service) -> list[NodeState]:
         """The peers of a contract's channel that may work."""
         peers = {report.source.node: report.source for report in list_peer_reports(self._states, service.channel)}
-        peers |= {s.node: s for s in self.list_states(service) if s.node.role == "peer" and s.state != "down"}
+        possible = self._possible - self._list_disabled(service).keys()
+        peers |= {s.node: s for s in self.list_states(service) if s.node.role == "peer" and s.node in possible}
         return list(peers.values())
+
+    def _list_disabled(self, service: Service, *, is_doubt: bool = False) -> dict[LedgerNode, str]:
+        """The running nodes that do not count for a service, or perhaps do not, each with the reason."""
+        nodes = set(service.quorum.list_nodes())
+        return {
+            link.state.node: link.reason
+            for link in self._links
+            if link.state.node in nodes and link.is_doubt == is_doubt
+            if service.channel in (link.channels or [service.channel]) and link.contract in {"", service.contract}
+        }
 
     def _list_reachable(self, cluster: str) -> set[LedgerNode]:
         """The nodes that may work, and to which the pods of a cluster can connect."""

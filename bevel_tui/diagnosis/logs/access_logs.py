@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import re
 
+#: HAProxy reports that a backend does not answer
+LOST_BACKEND = re.compile(r"has no server available|Server \S+ is DOWN")
 #: [Envoy: access logging, RESPONSE_FLAGS]
 _FLAGS = {
     "DC": "the client closed the connection",

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from functools import lru_cache
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.records.findings import Finding
@@ -53,6 +53,15 @@ def find_failed_lookup(finding: Finding) -> FailedLookup | None:
         return None
     host = next((match["host"] for match in matches if match["host"]), "")
     return FailedLookup(host, _NO_NAME_SERVER.search(finding.facts.quotation) is not None)
+
+
+def find_stage(error: str) -> Literal["name", "connection", "TLS", "answer"]:
+    """How far a gRPC request has come, by its error [grpc-go: transport/http2_client.go]. A mere timeout does not tell that."""
+    if _FAILED_LOOKUP.search(error) or "no such host" in error:
+        return "name"
+    if "x509:" in error or " tls:" in error:
+        return "TLS"
+    return "connection" if "dial tcp" in error else "answer"
 
 
 def states_protocol_error(text: str) -> bool:

@@ -18,7 +18,7 @@ from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
 from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.checks import split_target
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import (
@@ -36,6 +36,7 @@ from bevel_tui.records.snapshot import (
     LedgerFigures,
     NetworkFacts,
     ProgramAnswer,
+    RequestCounts,
     Snapshot,
     SnapshotStep,
 )
@@ -99,6 +100,11 @@ class NodeState:
         """The names of the programs that hang."""
         return tuple(answer.program for answer in self.answers if answer.state == "silent")
 
+    @property
+    def requests(self) -> tuple[RequestCounts, ...]:
+        """What its clients have met."""
+        return tuple(counts for answer in self.answers for counts in answer.requests)
+
     def find_figures(self, channel: str) -> LedgerFigures | None:
         """What the node reports about a channel; "" on a ledger without channels."""
         return next((figures for figures in self.figures if figures.channel == channel), None)
@@ -127,7 +133,7 @@ def list_node_states(snapshot: Snapshot, network: NetworkFacts) -> list[NodeStat
     answers: dict[tuple[str, str, str], list[ProgramAnswer]] = {}
     for answer in (answer for answer in snapshot.answers if answer.network == network.name):
         answers.setdefault((answer.organization, answer.node, answer.start), []).append(answer)
-    answering_hosts = {read_host(check) for check in snapshot.checks if (check.id, check.status) == ("protocol", "ok")}
+    answering_hosts = {split_target(c.target)[0] for c in snapshot.checks if (c.id, c.status) == ("protocol", "ok")}
     states = []
     for node in shape.nodes:
         name = network.organizations.get(node.organization, node.cluster)
@@ -136,7 +142,7 @@ def list_node_states(snapshot: Snapshot, network: NetworkFacts) -> list[NodeStat
         state = replace(
             state,
             answers=tuple(answer for answer in own_answers if not answer.partner),
-            relayed=tuple(answer for answer in own_answers if answer.partner),
+            relayed=tuple(answer for answer in own_answers if answer.partner and not answer.contract),
         )
         if set(state.silent_programs) - {program.name for program in state.programs if program.is_for_clients}:
             state = replace(state, state="down")
@@ -149,11 +155,6 @@ def list_node_states(snapshot: Snapshot, network: NetworkFacts) -> list[NodeStat
             state = replace(state, unasked=tuple(_list_unasked(network, state, answering_hosts)))
         states.append(state)
     return states
-
-
-def read_host(check: CheckResult) -> str:
-    """The host in the target of a check, which is a URL, ``host:port`` or a host."""
-    return check.target.rpartition("://")[2].partition("/")[0].partition(":")[0]
 
 
 def _list_unasked(network: NetworkFacts, state: NodeState, answering_hosts: Container[str]) -> Iterator[str]:
@@ -260,11 +261,15 @@ def _collect_figures(
         key: [one for one in several if one.channel or one.block_age is not None] for key, several in stored.items()
     }
     facts_by_host = {
-        read_host(check): check.facts for check in snapshot.checks if check.id == "protocol" and check.facts
+        split_target(check.target)[0]: check.facts
+        for check in snapshot.checks
+        if check.id == "protocol" and check.facts
     }
+    # a check may be older than the loss of a channel
+    read = {(one.organization, one.node) for one in snapshot.answers if one.has_metrics and one.network == network.name}
     for endpoint in network.endpoints:
         key = (endpoint.organization, endpoint.release)
-        if endpoint.host not in facts_by_host or (collected.get(key) and snapshot.answers):
+        if endpoint.host not in facts_by_host or key in read or (collected.get(key) and snapshot.answers):
             continue
         node = LedgerFigures(endpoint.cluster, *key, network=network.name, asked=snapshot.taken)
         checked = metrics.read_facts(facts_by_host[endpoint.host], stored.get(key, [node])[0])

@@ -1,38 +1,58 @@
-"""The findings that follow from `Health`: POD-HUNG, NET-PARTITION, LEDGER-ROUNDS, LEDGER-OUTAGE, and nodes that stay behind.
-
-`causes.broken_links` puts them in their place among the other findings.
-"""
+"""The findings that follow from `Health`: broken links that no Kubernetes object shows, and ledgers that have stopped."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
 from bevel_tui.diagnosis.finding import bevel_tui_command, kubectl, make_finding
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import BrokenLink, Health, describe_unreached_pod, join_names
 from bevel_tui.diagnosis.health.partitions import describe_cuts, describe_unreached
+from bevel_tui.diagnosis.health.requests import CHECK_CHAINCODE
 from bevel_tui.diagnosis.health.services import describe_stuck_pools
-from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_host
+from bevel_tui.diagnosis.logs.access_logs import LOST_BACKEND
+from bevel_tui.diagnosis.messages.failed_connections import find_stage
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.records.checks import split_target
 from bevel_tui.records.findings import Facts, Finding
-from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+from bevel_tui.records.snapshot import NetworkFacts, ProgramAnswer, Snapshot
 
 HUNG, PARTITION, ROUNDS, OUTAGE = "POD-HUNG", "NET-PARTITION", "LEDGER-ROUNDS", "LEDGER-OUTAGE"
 #: the most lines of evidence
 _QUOTED = 8
 _TIMEOUTS = frozenset({"protocol-timeout", "tls-timeout"})
+_TEST = "This command tests each name, connection and TLS handshake from a pod:"
+_RESTORE_KEY = "The channel does not list the orderer's TLS key. Restore its Secret from a backup."
+#: by link: the code, the remedy, and the command of bevel-tui
+_LINKS = {
+    "requests": ("LEDGER-REQUESTS", "Read the node's log for the error. This command sends a transaction:", "check --transaction"),
+    "chaincode": ("LEDGER-REQUESTS", f"{CHECK_CHAINCODE} This command asks each chaincode:", "check"),
+    "channel": ("LEDGER-CHANNEL", "The node has lost its volume, or its join has failed. A deployment lets it join again:", "deploy"),
+    "vote": ("LEDGER-VOTE", f"{_RESTORE_KEY} This command shows what a deployment would do:", "plan --diff"),
+    "blocks": ("LEDGER-BEHIND", f"Check whether its pod can connect to the nodes that make the blocks. {_TEST}", "check"),
+    "download": ("LEDGER-BEHIND", "Wait until it has caught up. If its height stays, read its log.", ""),
+}  # fmt: skip
+#: by the stage at which a request to another organization has failed: the code, the cause and the remedy
+_STAGES = {
+    "name": ("POD-RESOLVE", "cannot look up the name of", "Check the cluster's DNS, and the servers to which it forwards:"),
+    "TLS": ("CERT-UNKNOWN", "fails in the TLS handshake with", "Compare the certificate at that address with the channel's TLS CA."),
+}  # fmt: skip
 
 
 def report_health(snapshot: Snapshot) -> Iterator[Finding]:
     """Report the broken links that no Kubernetes object shows, and each ledger that takes no transactions."""
     for network in snapshot.networks:
         health = judge_health(snapshot, network)
+        is_explained = health.stopped or health.cuts or health.unreached
         for broken in health.broken_links:
-            if broken.link == "blocks":
-                yield _report_lagging_node(network, health, broken)
-            elif broken.link in {"pod", "program"} and broken.state.pod:
+            if broken.link in {"pod", "program"} and broken.state.pod:
                 yield from _report_hang(snapshot, network, broken.state)
+            elif broken.link in _LINKS and not (broken.link == "requests" and is_explained):
+                yield _report_link(network, health, broken)
+            elif _is_cut_from_gateway(snapshot, broken):
+                yield _report_unreached_pod(broken)
         if health.cuts or health.unreached:
-            yield _report_partition(network, health)
+            yield from _report_partition(network, health)
         elif health.stopped or (health.answer == "no" and health.broken_links):
             yield _report_outage(network, health)
         elif health.stuck_pools:
@@ -41,13 +61,25 @@ def report_health(snapshot: Snapshot) -> Iterator[Finding]:
             yield _report_rounds(network, health)
 
 
+def _report_at(
+    state: NodeState, code: str, name: str, clause: str, remedy: str, command: str | None, evidence: Iterable[str]
+) -> Finding:
+    """A finding about a node, or about a whole network in the namespace of that node."""
+    cause, lines = f"{clause[0].upper()}{clause[1:]}.", list(evidence)[:_QUOTED]
+    return make_finding(
+        code, state.cluster, "Ledger", name, cause, remedy, where=state.node.namespace, command=command, evidence=lines
+    )
+
+
 def _report_hang(snapshot: Snapshot, network: NetworkFacts, state: NodeState) -> Iterator[Finding]:
     """Without an answer of its own, a program counts as hung if its pod has lost its readiness and requests to it time out."""
     evidence = [f"{answer.program}: {answer.detail}" for answer in state.answers if answer.state == "silent"]
     if not state.silent_programs and all(answer.state == "unasked" for answer in state.answers):
         hosts = {endpoint.host for endpoint in network.list_endpoints(state.node.organization, state.node.release)}
         evidence = [
-            f"{c.target}: {c.summary}" for c in snapshot.checks if c.code in _TIMEOUTS and read_host(c) in hosts
+            f"{c.target}: {c.summary}"
+            for c in snapshot.checks
+            if c.code in _TIMEOUTS and split_target(c.target)[0] in hosts
         ]
     if evidence:
         yield make_finding(
@@ -64,8 +96,23 @@ def _report_hang(snapshot: Snapshot, network: NetworkFacts, state: NodeState) ->
         )
 
 
-def report_unreached_pod(broken: BrokenLink) -> Finding:
-    """The finding for a node that answers, but not to its gateway. It only counts if no object explains that."""
+def is_unreached_pod(finding: Finding) -> bool:
+    """Whether a finding is about a node that answers, but not to its gateway. It only counts if no object explains that."""
+    return (finding.code, finding.kind) == ("NET-ANSWER", "Pod")
+
+
+def _is_cut_from_gateway(snapshot: Snapshot, broken: BrokenLink) -> bool:
+    """With TLS passthrough, only the gateway's log says so. HAProxy Ingress names a backend NAMESPACE_SERVICE_PORT."""
+    node, cluster = broken.state.node, snapshot.cluster(broken.state.cluster)
+    if broken.check is None or cluster is None or not broken.state.has_answered:
+        return False
+    if broken.check.code != "tls-closed":
+        return broken.check.code == "protocol-backend"
+    lines = (line for log in cluster.logs.values() for line in log if f"{node.namespace}_" in line)
+    return any(f"{node.release}_" in line and LOST_BACKEND.search(line) for line in lines)
+
+
+def _report_unreached_pod(broken: BrokenLink) -> Finding:
     state = broken.state
     return make_finding(
         "NET-ANSWER",
@@ -80,88 +127,74 @@ def report_unreached_pod(broken: BrokenLink) -> Finding:
     )
 
 
-def _report_lagging_node(network: NetworkFacts, health: Health, broken: BrokenLink) -> Finding:
-    state = broken.state
-    return make_finding(
-        "LEDGER-BEHIND",
-        state.cluster,
-        "Ledger",
-        state.node.release,
-        f"Node {broken.reason}.",
-        "Check whether its pod can connect to the nodes that make the blocks. This command tests each connection from a pod:",
-        where=state.node.namespace,
-        command=bevel_tui_command(network.name, "check "),
-        evidence=_quote_figures(state),
-        severity="error" if state.node.organization in health.blocked else None,
+def _report_link(network: NetworkFacts, health: Health, broken: BrokenLink) -> Finding:
+    state, (code, remedy, words) = broken.state, _LINKS[broken.link]
+    clause = broken.reason if code == "LEDGER-REQUESTS" else f"Node {broken.reason}"
+    command = bevel_tui_command(network.name, words) if words else None
+    finding = _report_at(
+        state, code, state.node.release, clause, remedy, command, [broken.error, *_quote_figures([state])]
     )
+    if broken.link == "blocks" and state.node.organization in health.blocked:
+        return finding.model_copy(update={"severity": "error"})
+    return finding.model_copy(update={"severity": "warning"}) if broken.is_doubt else finding
 
 
-def _report_partition(network: NetworkFacts, health: Health) -> Finding:
+def _report_partition(network: NetworkFacts, health: Health) -> Iterator[Finding]:
+    """The stage at which requests have failed chooses the cause. Only a connection that has failed points to a firewall."""
     clusters = {state.node.organization: state.cluster for state in health.nodes}
     directions = health.cuts or {(clusters[source], clusters.get(target)) for source, target in health.unreached}
     nodes = [state for state in health.nodes if any(state.cluster in direction for direction in directions)]
+    failures = {
+        find_stage(one.detail): (state, one) for state in nodes for one in state.relayed if one.state == "silent"
+    }
+    yield from (_report_stage(stage, *failure) for stage, failure in failures.items() if stage in _STAGES)
     reporting = [state for state in reversed(nodes) if state.figures or state.relayed]
     place = max(reporting, key=lambda state: sum(state.cluster == source for source, _ in directions))
-    effect = "some clients cannot send transactions"
-    if health.answer == "no":
-        effect = "the ledger takes no transactions"
-    elif health.blocked:
-        effect = f"{join_names(health.blocked)} cannot send transactions"
+    effect = f"{join_names(health.blocked or ['some clients'])} cannot send transactions"
     clause = describe_cuts(health.cuts) if health.cuts else describe_unreached(health.unreached)
+    clause += f", so {'the ledger takes no transactions' if health.answer == 'no' else effect}"
     endpoints = (e for state in nodes for e in network.list_endpoints(state.node.organization, state.node.release))
-    ports = sorted({endpoint.port for endpoint in endpoints} - {80})
-    remedy = "Check the firewalls, security groups and routes between these clusters. The pods of each must reach the gateway of the other"
-    remedy += f" (TCP {', '.join(map(str, ports))})." if ports else "."
+    ports = ", ".join(map(str, sorted({endpoint.port for endpoint in endpoints} - {80})))
+    remedy = f"The pods of each cluster must reach the gateway of the other{f' (TCP {ports})' if ports else ''}."
+    if "connection" in failures:
+        remedy = f"Check the firewalls, security groups and routes between these clusters. {remedy}"
     if unseen := sorted({state.node.organization for state in nodes if state.state == "unseen"}):
-        remedy += f" Also ask whether the nodes of {', '.join(unseen)} are running."
+        remedy += f" Ask whether the nodes of {', '.join(unseen)} are running."
+    command = bevel_tui_command(network.name, "check")
+    yield _report_at(place, PARTITION, network.name, clause, f"{remedy} {_TEST}", command, _quote_figures(nodes))
+
+
+def _report_stage(stage: str, state: NodeState, answer: ProgramAnswer) -> Finding:
+    code, verb, remedy = _STAGES[stage]
+    cause = f"Node {state.node} {verb} a peer of {answer.partner}."
+    command = kubectl("kube-system", "logs -l k8s-app=kube-dns --tail=20") if stage == "name" else None
+    where = state.node.namespace
     return make_finding(
-        PARTITION,
-        place.cluster,
-        "Ledger",
-        network.name,
-        f"{clause[0].upper()}{clause[1:]}, so {effect}.",
-        f"{remedy} The nodes reconnect by themselves. This command tests each connection from a pod:",
-        where=place.node.namespace,
-        command=bevel_tui_command(network.name, "check "),
-        evidence=[line for state in nodes for line in _quote_figures(state)][:_QUOTED],
+        code, state.cluster, "Pod", state.pod, cause, remedy, where=where, command=command, evidence=[answer.detail]
     )
 
 
 def _report_lost_packets(network: NetworkFacts, health: Health) -> Finding:
-    place = health.stuck_pools[0]
-    return make_finding(
-        PARTITION,
-        place.cluster,
-        "Ledger",
-        network.name,
-        "The nodes lose their connections, and only empty blocks get through.",
+    clause = "The nodes lose their connections, and only empty blocks get through"
+    remedy = (
         "Check whether the way between the clusters drops large packets: compare the MTU of the pods with that of tunnels, "
-        "VPNs and load balancers, and allow ICMP. This command tests each connection from a pod:",
-        where=place.node.namespace,
-        command=bevel_tui_command(network.name, "check "),
-        evidence=[
-            describe_stuck_pools(health.stuck_pools),
-            *(line for s in health.nodes for line in _quote_figures(s)),
-        ][:_QUOTED],
+        f"VPNs and load balancers, and allow ICMP. {_TEST}"
     )
+    evidence = [describe_stuck_pools(health.stuck_pools), *_quote_figures(health.nodes)]
+    command = bevel_tui_command(network.name, "check")
+    return _report_at(health.stuck_pools[0], PARTITION, network.name, clause, remedy, command, evidence)
 
 
 def _report_rounds(network: NetworkFacts, health: Health) -> Finding:
     voters = [state for state in health.nodes if state.node.role == "validator"]
     place = next(state for state in voters if state.figures)
+    clause = "The validators see each other, but make no blocks: their round timeouts have grown"
     remedy = "Restart all validators at the same time, which resets their timeouts."
     if foreign := sorted({state.node.organization for state in voters if not state.node.managed}):
         remedy += f" Ask the operators of {join_names(foreign)} to restart theirs, too."
-    return make_finding(
-        ROUNDS,
-        place.cluster,
-        "Ledger",
-        network.name,
-        "The validators see each other, but make no blocks: their round timeouts have grown.",
-        f"{remedy} A deployment does that:",
-        where=place.node.namespace,
-        command=bevel_tui_command(network.name),
-        evidence=[line for state in voters for line in _quote_figures(state)][:_QUOTED],
+    remedy += " A deployment does that:"
+    return _report_at(
+        place, ROUNDS, network.name, clause, remedy, bevel_tui_command(network.name), _quote_figures(voters)
     )
 
 
@@ -170,25 +203,24 @@ def _report_outage(network: NetworkFacts, health: Health) -> Finding:
         place = (health.culprits or [state for state in health.nodes if state.figures] or health.nodes)[0]
     else:
         place = health.broken_links[0].state
-    remedy = "Check whether the nodes can reach each other. This command tests each connection from a pod:"
-    return make_finding(
-        OUTAGE,
-        place.cluster,
-        "Ledger",
-        network.name,
-        f"No transactions: {health.reason}.",
-        "Get these nodes running again. Their events and logs show why they are not." if health.culprits else remedy,
-        where=place.node.namespace,
-        command=None if health.culprits else bevel_tui_command(network.name, "check "),
-        evidence=[f"stopped: {name}" for name in health.stopped[:_QUOTED]],
-        blames=[f"@{state.cluster}/{key}" for state in health.culprits for key in state.workloads],
-    )
+    remedy, command = "Get these nodes running again. Their events and logs show why they are not.", None
+    if not health.culprits:
+        remedy, command = (
+            f"Check whether the nodes can reach each other. {_TEST}",
+            bevel_tui_command(network.name, "check"),
+        )
+    evidence = [f"stopped: {name}" for name in health.stopped]
+    finding = _report_at(place, OUTAGE, network.name, f"No transactions: {health.reason}", remedy, command, evidence)
+    blames = tuple(f"@{s.cluster}/{key}" for s in health.culprits if s.state == "down" for key in s.workloads)
+    return finding.model_copy(update={"blames": blames})
 
 
-def _quote_figures(state: NodeState) -> Iterator[str]:
-    for answer in (answer for answer in state.relayed if answer.state == "silent"):
-        yield f"{state.cluster}: {state.node} gets no answer from {answer.partner}: {answer.detail}"
-    for figures in state.figures:
+def _quote_figures(states: Sequence[NodeState]) -> Iterator[str]:
+    """The errors of requests come first, because they say the most."""
+    for state in states:
+        for answer in (answer for answer in state.relayed if answer.state == "silent"):
+            yield f"{state.cluster}: {state.node} gets no answer from {answer.partner}: {answer.detail}"
+    for state, figures in ((one, figures) for one in states for figures in one.figures):
         if figures.has_leader is False:
             yield f"{state.cluster}: {state.node} has no leader in channel {figures.channel}"
         elif figures.has_leader is None and figures.peers is not None:

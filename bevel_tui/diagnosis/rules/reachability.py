@@ -14,6 +14,7 @@ from bevel_tui.diagnosis.finding import (
     make_finding,
     replace_remedy,
 )
+from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.knowledge.advice import KEEP_IDENTITY, NO_REMEDY, UNKNOWN
 from bevel_tui.diagnosis.logs.log_lines import extract_message, is_complaint, is_failure
 from bevel_tui.diagnosis.messages.failed_connections import states_failed_connection
@@ -30,9 +31,10 @@ from bevel_tui.diagnosis.rules.dependencies import (
     locate_node,
 )
 from bevel_tui.diagnosis.rules.network_policies import report_blocked_gateway, report_closed_peer_port
+from bevel_tui.platforms.common.block_lag import find_lag
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
-from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.findings import Finding, Severity
 from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, Snapshot
 
@@ -79,9 +81,8 @@ _SEEN_ELSEWHERE = {"external-dns-absent", "external-dns-owner-shared"}
 _LASTING = frozenset({"external-dns-error", "external-dns-credentials"})
 #: codes of ledgers that have stopped, although their nodes run
 _STOPPED = frozenset({"LEDGER-HEIGHT", "LEDGER-PEERS"})
-#: seconds without a block after which a chain that creates blocks constantly counts as stopped; blocks that a node
-#: may be behind
-_STILL, _BEHIND = 120.0, 50
+#: seconds without a block after which a chain that creates blocks constantly counts as stopped
+_STILL = 120.0
 #: Besu: consensus/common/bft/RoundTimer
 _LATE_ROUND = re.compile(r"Moved to round \d+ which will expire in \d{3,} seconds")
 _CONSENSUS = re.compile(r"round|view.?change|election|leader|primary|quorum|validator|\b0 peers", re.IGNORECASE)
@@ -288,8 +289,11 @@ def find_lagging_nodes(snapshot: Snapshot) -> Iterator[Finding]:
 
 
 def report_lagging_nodes(snapshot: Snapshot) -> Iterator[Finding]:
-    """Report the nodes that are behind and whose logs have warnings or errors."""
+    """Report the nodes that are behind and whose logs have warnings or errors, unless `Health` names their link."""
+    links = [link for network in snapshot.networks for link in judge_health(snapshot, network).broken_links]
     for finding in find_lagging_nodes(snapshot):
+        if any((link.state.cluster, link.state.node.release) == (finding.cluster, finding.name) for link in links):
+            continue
         logs = _list_node_logs(snapshot, locate_finding(finding))
         if any(is_complaint(line) for lines in logs for line in lines):
             yield finding
@@ -388,13 +392,6 @@ def _subject_of_check(snapshot: Snapshot, result: CheckResult, code: str) -> tup
     return "Host", None, endpoint_hosts.pop()
 
 
-def split_target(target: str) -> tuple[str, int | None]:
-    """Host and port of a check's target, which is a URL, ``host:port`` or a host."""
-    without_scheme = target.partition("://")[2] or target
-    host, _, port = without_scheme.partition("/")[0].partition(":")
-    return host, int(port) if port.isdigit() else None
-
-
 def report_ledger_problems(snapshot: Snapshot) -> Iterator[Finding]:
     """Report LEDGER-* by comparing the nodes of each network."""
     by_network: dict[str, list[LedgerFigures]] = {}
@@ -405,8 +402,9 @@ def report_ledger_problems(snapshot: Snapshot) -> Iterator[Finding]:
         network = next((n for n in snapshot.networks if n.name == name), None)
         yield from _report_missing_peers(nodes)
         yield from _report_genesis_mismatch(network, nodes)
-        yield from _report_missing_channels(nodes)
-        yield from _report_heights(network, nodes)
+        yield from _report_halt(network, nodes)
+        if network is None or not any(state.figures for state in judge_health(snapshot, network).nodes):
+            yield from _report_lags(nodes)
 
 
 def _report_missing_peers(nodes: list[LedgerFigures]) -> Iterator[Finding]:
@@ -459,24 +457,7 @@ def _report_genesis_mismatch(network: NetworkFacts | None, nodes: list[LedgerFig
             )
 
 
-def _report_missing_channels(nodes: list[LedgerFigures]) -> Iterator[Finding]:
-    for node in nodes:
-        if node.channels is None:
-            continue
-        missing = [channel for channel in node.expected_channels if channel not in node.channels]
-        if missing:
-            yield make_finding(
-                "LEDGER-CHANNEL",
-                node.cluster,
-                "Ledger",
-                node.node,
-                f"Peer {node.node} of {node.organization} has not joined {', '.join(missing)}.",
-                "Run the peer's join Job again, or deploy again.",
-                evidence=(f"joined: {', '.join(node.channels) or 'none'}",),
-            )
-
-
-def _report_heights(network: NetworkFacts | None, nodes: list[LedgerFigures]) -> Iterator[Finding]:
+def _report_halt(network: NetworkFacts | None, nodes: list[LedgerFigures]) -> Iterator[Finding]:
     nodes_with_height = [node for node in nodes if node.height is not None]
     if not nodes_with_height:
         return
@@ -492,16 +473,18 @@ def _report_heights(network: NetworkFacts | None, nodes: list[LedgerFigures]) ->
             "Check the validators: more than two thirds of them must be running and connected to each other.",
             evidence=[f"{node.node}: height {node.height}" for node in nodes_with_height][:5],
         )
-        return
-    for node in nodes_with_height:
-        behind = (highest.height or 0) - (node.height or 0)
-        if behind > _BEHIND:
+
+
+def _report_lags(nodes: list[LedgerFigures]) -> Iterator[Finding]:
+    """For nodes without metrics, about which `Health` knows no heights."""
+    for node in nodes:
+        if lag := find_lag(node, nodes):
             yield make_finding(
                 "LEDGER-BEHIND",
                 node.cluster,
                 "Ledger",
                 node.node,
-                f"Node {node.node} of {node.organization} is {behind} blocks behind {highest.node}.",
+                f"Node {node.node} of {node.organization} is {lag.blocks} blocks behind {lag.front.node}.",
                 "If the node has just started, wait for it to catch up. Otherwise, check its peers.",
-                evidence=(f"height {node.height}, {highest.node}: {highest.height}",),
+                evidence=(f"height {node.height}, {lag.front.node}: {lag.front.height}",),
             )

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from bevel_tui.diagnosis.health.judge import NETWORK_FACT
 from bevel_tui.diagnosis.rules.reachability import is_outdated
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import Snapshot
@@ -49,7 +50,8 @@ class CheckAnswers:
         """Return all results. Failures and warnings that do not count in `snapshot` are skipped, with the reason."""
         current_results = []
         for (network, _), (began, results) in self._rounds.items():
-            for result in results:
+            # networks can share a cluster, and some checks have no other sign of theirs
+            for result in [_name_network(one, network) for one in results] if len(snapshot.networks) > 1 else results:
                 if result.status in {"ok", "skipped"}:
                     current_results.append(result)
                 elif began <= self._worked.get(network, float("-inf")):
@@ -59,6 +61,10 @@ class CheckAnswers:
                 else:
                     current_results.append(result)
         return tuple(current_results)
+
+
+def _name_network(result: CheckResult, network: str) -> CheckResult:
+    return result.model_copy(update={"facts": {**result.facts, NETWORK_FACT: network}})
 
 
 def _skip_result(result: CheckResult, reason: str) -> CheckResult:

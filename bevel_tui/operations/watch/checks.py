@@ -7,22 +7,21 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import re
 import time
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
+from itertools import count
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
 from bevel_tui.clusters.connect_clusters import simulation_of
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.nodes.node_answers import NodeAnswers, ask_nodes
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.nodes.node_answers import NO_ANSWERS, NodeAnswers, ask_nodes, recount_requests
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.partitions import count_missing_blocks
-from bevel_tui.diagnosis.relations.ledger_nodes import read_host
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.dns.addresses import locate_endpoints
 from bevel_tui.operations.deploy.probe.listed_voters import needs_listed_voters, read_listed_voters
@@ -32,7 +31,7 @@ from bevel_tui.operations.watch.check_answers import CheckAnswers
 from bevel_tui.plan.decide.proposal import Planner
 from bevel_tui.plan.network_facts import read_past
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.snapshot import LedgerFigures, ListedVoters, NetworkFacts, Snapshot
 from bevel_tui.records.steps import AddressStep, CheckStep, Endpoint
@@ -43,48 +42,26 @@ if TYPE_CHECKING:
 
 #: seconds between two questions to the nodes. A round of checks is too slow to show a partition within a minute
 _ASK_AGAIN = 10.0
-#: format of evidence from a probe without separate facts (`platforms.ethereum.probes`)
-_BLOCK = re.compile(r"eth_blockNumber (\d+)")
-_PEERS = re.compile(r"net_peerCount (\d+)")
+#: while all is well, only every so many rounds have reads between the organizations, which the nodes log
+_RELAY_ROUNDS = 5
 
 
 def read_ledger_figures(
     network: str, endpoints: Iterable[Endpoint], results: Iterable[CheckResult]
 ) -> tuple[LedgerFigures, ...]:
     """Return one entry for each endpoint whose ledger reported its state."""
-    results = tuple(results)
-    ledger_figures = []
+    facts_by_host: dict[tuple[str, str], dict[str, str]] = {}
+    for result in results:
+        facts = facts_by_host.setdefault((result.cluster, split_target(result.target)[0]), {})
+        facts |= {"peer-count": "0"} if result.code == "ledger-no-peers" else result.facts
+    all_figures = []
     for endpoint in endpoints:
-        facts: dict[str, str] = {}
-        for result in results:
-            if result.cluster == endpoint.cluster and read_host(result) == endpoint.host:
-                facts |= result.facts
-                match = next((m for line in result.evidence if (m := _BLOCK.search(line))), None)
-                if match:
-                    facts.setdefault("height", match[1])
-                match = next((m for line in result.evidence if (m := _PEERS.search(line))), None)
-                if match:
-                    facts.setdefault("peers", match[1])
-        height, peers = (
-            _read_number(facts, "height", "block", "block-number"),
-            _read_number(facts, "peers", "peer-count"),
-        )
-        genesis = facts.get("genesis") or facts.get("genesis-hash")
-        if height is not None or peers is not None or genesis:
-            ledger_figures.append(
-                LedgerFigures(
-                    endpoint.cluster, endpoint.organization, endpoint.release, height, peers, genesis, network
-                )
-            )
-    return tuple(ledger_figures)
-
-
-def _read_number(facts: dict[str, str], *names: str) -> int | None:
-    for name in names:
-        value = facts.get(name, "")
-        if value.isdigit():
-            return int(value)
-    return None
+        facts = facts_by_host.get((endpoint.cluster, endpoint.host), {})
+        height, peers = (int(facts[name]) if name in facts else None for name in ("block", "peer-count"))
+        if height is not None or peers is not None:
+            place = (endpoint.cluster, endpoint.organization, endpoint.release)
+            all_figures.append(LedgerFigures(*place, height, peers, facts.get("genesis"), network))
+    return tuple(all_figures)
 
 
 class CheckedClusters(Protocol):
@@ -140,18 +117,24 @@ async def probe_for_ever(watching: CheckedClusters, every: float) -> None:
 async def ask_nodes_for_ever(watching: CheckedClusters) -> None:
     """Ask all nodes every few seconds."""
     await watching.settled(5.0)
-    while True:
-        await asyncio.gather(*(ask_nodes_once(watching, network.name) for network in watching.now().networks))
+    healthy: set[str] = set()
+    for number in count():
+        names = [network.name for network in watching.now().networks]
+        quiet = healthy if number % _RELAY_ROUNDS else set()
+        healths = await asyncio.gather(*(ask_nodes_once(watching, name, relays=name not in quiet) for name in names))
+        healthy = {name for name, health in zip(names, healths, strict=True) if not health.reason}
         await asyncio.sleep(_ASK_AGAIN)
 
 
-async def ask_nodes_once(watching: CheckedClusters, network: str) -> Health:
-    """Ask the nodes of a network, and return its health with their answers."""
-    snapshot = watching.now()
+def _list_clients(watching: CheckedClusters, network: str) -> dict[str, KubeClient]:
     feeds = (watching.cluster_of(network, cluster) for cluster in watching.names(network))
-    clients = {feed.name: feed.client for feed in feeds if feed is not None and feed.client is not None}
-    facts = watching.describe(network)
-    nodes = await ask_nodes(snapshot, facts, clients)
+    return {feed.name: feed.client for feed in feeds if feed is not None and feed.client is not None}
+
+
+async def ask_nodes_once(watching: CheckedClusters, network: str, *, relays: bool = True) -> Health:
+    """Ask the nodes of a network, and return its health with their answers."""
+    snapshot, facts, earlier = watching.now(), watching.describe(network), watching.nodes.get(network, NO_ANSWERS)
+    nodes = await ask_nodes(snapshot, facts, _list_clients(watching, network), earlier, relays=relays)
     snapshot = replace(snapshot, checks=(), answers=nodes.answers, ledgers=nodes.figures)
     if needs_listed_voters(judge_health(snapshot, facts)) and (voters := await _read_voters(watching, network)):
         watching.voters[network] = voters
@@ -161,6 +144,19 @@ async def ask_nodes_once(watching: CheckedClusters, network: str) -> Health:
     watching.nodes[network] = nodes
     watching.touch()
     return judge_health(snapshot, facts)
+
+
+async def recount_once(watching: CheckedClusters, network: str) -> bool:
+    """Add what clients meet now to the answers of `ask_nodes_once`. Return whether their requests show no fault."""
+    nodes = watching.nodes.get(network, NO_ANSWERS)
+    counted = await recount_requests(
+        watching.now(), watching.describe(network), _list_clients(watching, network), nodes
+    )
+    if counted is nodes:
+        return True
+    watching.nodes[network] = counted
+    watching.touch()
+    return not judge_health(watching.now(), watching.describe(network)).broken_links
 
 
 async def _read_voters(watching: CheckedClusters, name: str) -> tuple[ListedVoters, ...]:
@@ -201,11 +197,15 @@ async def examine_once(watching: CheckedClusters, network: Network) -> bool:
         if _needs_no_block(health) and not is_quick and checking.cancel():
             await asyncio.wait([checking])
             checking = asyncio.ensure_future(probe_once(watching, network, is_quick=True))
+        are_requests_well = not any(state.requests for state in health.nodes) or await recount_once(
+            watching, network.name
+        )
         # without a quorum no block will come, and the checks would wait for one
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout_at(limit if health.culprits else None):
                 await checking
-        return _has_current_nodes(health) and all(result.status != "failed" for result in watching.now().checks)
+        has_failed_check = any(result.status == "failed" for result in watching.now().checks)
+        return _has_current_nodes(health) and are_requests_well and not has_failed_check
     finally:
         for task in filter(None, (asking, checking)):
             task.cancel()

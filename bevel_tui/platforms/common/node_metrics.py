@@ -2,12 +2,48 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Collection, Container, Mapping, Sequence
+import re
+from collections.abc import Awaitable, Callable, Container, Mapping, Sequence
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.reachability.protocols.streams import Target
-from bevel_tui.records.snapshot import LedgerFigures
+from bevel_tui.records.snapshot import LedgerFigures, ProgramState, RequestCounts, RequestStep
+
+_LABEL = re.compile(r'(\w{1,100})="([^"]*)"')
+
+
+class Sample(NamedTuple):
+    """One line of a page of metrics."""
+
+    name: str
+    labels: Mapping[str, str]
+    value: int
+
+    def has_labels(self, **labels: str) -> bool:
+        """Whether it has at least these labels."""
+        return labels.items() <= self.labels.items()
+
+
+def read_samples(page: str, *names: str) -> list[Sample]:
+    """The lines of these metrics in Prometheus' text format. Values that are negative or no numbers are left out."""
+    # a search for the line break is many times faster than one for the start of a line
+    line = rf"\n({'|'.join(names)})(?:\{{([^}}\n]*)\}})? (\d{{1,30}}(?:\.\d+)?(?:[eE]\+?\d\d?)?)(?!\S)"
+    matches = re.findall(line, f"\n{page}")
+    return [Sample(name, dict(_LABEL.findall(labels)), int(float(value))) for name, labels, value in matches]
+
+
+def count_outcomes(
+    step: RequestStep, passed: int, errors: Mapping[str, int], failures: Container[str], waiting: int = 0
+) -> RequestCounts:
+    """`errors` are numbers of requests by the node's name for their error. `failures` are the names that no client causes."""
+    failed = {name: count for name, count in errors.items() if name in failures}
+    refused = sum(errors.values()) - sum(failed.values())
+    names = tuple(sorted(failed or errors))
+    return RequestCounts(
+        step, passed=passed, failed=sum(failed.values()), refused=refused, waiting=waiting, errors=names
+    )
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,21 +65,38 @@ class Program:
     is_for_clients: bool = False
 
 
+class RelayedRead(NamedTuple):
+    """A read for the nodes of an organization. With a `contract`, these pass it on to that contract."""
+
+    organization: str
+    channel: str
+    contract: str = ""
+
+
+class ReadOutcome(NamedTuple):
+    """`detail` is the error of a read that got no answer."""
+
+    state: ProgramState
+    detail: str = ""
+
+
 @dataclass(frozen=True, slots=True)
 class Relay:
-    """How the nodes with a `role` pass a read to the nodes of other organizations, which tests the way to those.
+    """How the nodes with a `role` pass a read on, which tests the way to other organizations and to contracts.
 
     - `secret`: the name of the Secret with the node's identity. It contains ``{release}``.
-    - `list_partners`: the organizations that the nodes of an organization must reach.
-    - `ask`: gets the node, the Secret's data and the way to `port`. Returns the failure for each partner that was tried, or an
-      empty text for one that has answered. Raises ProbeError, or KeyError and ValueError for a Secret that it cannot use.
+    - `list_partners`: a read for each organization that the nodes of an organization must reach.
+    - `ask`: gets the node, the Secret's data, the way to `port` and the reads. Returns the outcomes that say something about the
+      way. Raises ProbeError, or KeyError and ValueError for a Secret that it cannot use.
     """
 
     role: str
     port: int
     secret: str
-    list_partners: Callable[[str], Collection[str]]
-    ask: Callable[[LedgerNode, Mapping[str, bytes], Target], Awaitable[Mapping[str, str]]]
+    list_partners: Callable[[str], Sequence[RelayedRead]]
+    ask: Callable[
+        [LedgerNode, Mapping[str, bytes], Target, Sequence[RelayedRead]], Awaitable[Mapping[RelayedRead, ReadOutcome]]
+    ]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -58,6 +111,10 @@ class NodeMetrics:
     read_page: Callable[[str, LedgerFigures], Sequence[LedgerFigures]]
     read_facts: Callable[[Mapping[str, str], LedgerFigures], Sequence[LedgerFigures]]
     """Reads the facts of the node's checks. They serve users who may not forward ports, and earlier snapshots."""
+    read_requests: Callable[[str], Sequence[RequestCounts]]
+    """Reads from the page what clients have met. Every page of a node gives the same steps."""
+    list_channels: Callable[[LedgerNode], Sequence[str]] = lambda node: ()
+    """The channels that a node with metrics must have joined."""
     block_period: float = 0.0
     """Seconds between the blocks of an idle chain. 0 if only transactions make blocks."""
     longest_pause: float = 0.0

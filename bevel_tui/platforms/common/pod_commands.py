@@ -7,7 +7,7 @@ prints, and says how it went:
     async def prove(network: Network, pods: Pods) -> CheckResult:
         answer = await pods.run(PodCommand(cluster="east", namespace="supply", role="ledger-transaction", ...))
         if problem := answer.problem:
-            return nothing_sent(network, "east", problem.cause, problem.remedy or None)
+            return report_pod_problem(network, "east", problem)
         ...
 
 It runs once per `bevel-tui check --transaction` and once after the first deployment of a network. In the sandbox the
@@ -28,6 +28,8 @@ from bevel_tui.records.restricted_job import JobVolume
 if TYPE_CHECKING:
     from bevel_tui.records.network import Network
 
+#: the code of the problem of a script that has started, and has not ended in its time
+UNFINISHED = "script-unfinished"
 #: a volume of the pod
 Mount = JobVolume
 
@@ -91,3 +93,12 @@ def nothing_sent(network: Network, cluster: str, reason: str, remedy: str | None
         summary=f"no transaction was sent: {reason}",
         remedy=remedy,
     )
+
+
+def report_pod_problem(network: Network, cluster: str, problem: Problem) -> CheckResult:
+    """The result for a sender's pod without output. If its script ran, the ledger has left it waiting, and that is a failure."""
+    result = nothing_sent(network, cluster, problem.cause, problem.remedy or None)
+    if problem.code != UNFINISHED:
+        return result
+    summary = f"the transaction was not committed: {problem.cause}"
+    return result.model_copy(update={"status": "failed", "code": "ledger-lost-transaction", "summary": summary})

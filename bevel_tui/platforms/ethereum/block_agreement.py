@@ -10,8 +10,10 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from bevel_tui.platforms.common.block_lag import find_lag
 from bevel_tui.reachability.ledger_questions import TRANSACTION
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.snapshot import LedgerFigures
 
 BLOCKS = "ledger-blocks"
 #: facts of `protocol`: "number:hash" of recent blocks, the newest block's age in seconds, and the longest time
@@ -20,8 +22,6 @@ RECENT, AGE, INTERVAL = "blocks", "newest-age", "longest-interval"
 #: number of newest blocks in a request; it also includes older blocks whose number is a multiple of one of `STEPS`
 NEWEST = 8
 STEPS = (16, 64, 256)
-#: blocks and seconds that a synchronous node may be behind another one
-LAG_BLOCKS, LAG_SECONDS = 3, 15.0
 
 
 def recent_numbers(newest: int) -> list[int]:
@@ -44,6 +44,11 @@ class NodeBlocks:
     def newest(self) -> int:
         """The number of its newest block."""
         return max(self.blocks)
+
+    @property
+    def figures(self) -> LedgerFigures:
+        """Its reading. The field `node` is the target of the check."""
+        return LedgerFigures(self.result.cluster, "", self.result.target, self.newest, block_age=self.age)
 
 
 def find_reporting_nodes(results: Iterable[CheckResult]) -> list[NodeBlocks]:
@@ -95,15 +100,17 @@ def _find_problem(node: NodeBlocks, chain_nodes: Sequence[NodeBlocks]) -> CheckR
             "volume before you restart or reconnect it (bevel-tui backup --volumes copy). If its blocks are the right ones, stop "
             "the other validators and restore their volumes. Only if they are not, delete its chain data (not its keys).",
         )
-    front = next((other_node for other_node in chain_nodes if _is_ahead(other_node, node)), None)
-    if front is None:
+    pause = 2 * max(other.interval for other in chain_nodes)
+    lag = find_lag(node.figures, (other.figures for other in chain_nodes), pause)
+    if lag is None:
         return None
+    front = lag.front
     return _make_result(
         node,
         "ledger-behind",
-        f"it is behind: its latest block is {node.newest}, but {front.result.target} is at block {front.newest}",
+        f"it is behind: its latest block is {node.newest}, but {front.node} is at block {front.height}",
         (
-            f"its latest block is {node.age:.0f} s old, but the latest block on {front.result.target} is only {front.age:.0f} s old",
+            f"its latest block is {node.age:.0f} s old, but the latest block on {front.node} is only {front.block_age:.0f} s old",
         ),
         "Check whether the node has peers (ledger-peers, ledger-mesh), and whether its log reports blocks that it cannot import. "
         "A node that has just started catches up automatically.",
@@ -118,13 +125,6 @@ def _find_fork(node: NodeBlocks, chain_nodes: Sequence[NodeBlocks]) -> tuple[int
         if usual_hash != own_hash and count > hash_counts[own_hash]:
             return number, usual_hash
     return None
-
-
-def _is_ahead(other: NodeBlocks, node: NodeBlocks) -> bool:
-    """Whether another node has blocks that this one should also have. Unlike block numbers, ages do not depend on the
-    time of the request."""
-    late = node.age - other.age
-    return other.newest >= node.newest + LAG_BLOCKS and late > LAG_SECONDS + 2 * other.interval
 
 
 def _make_result(node: NodeBlocks, code: str, summary: str, evidence: tuple[str, ...], remedy: str) -> CheckResult:

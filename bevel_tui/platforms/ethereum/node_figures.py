@@ -1,27 +1,29 @@
-"""The state of a Besu node: its newest block, the age of that block, and its peers. Pure.
+"""The state of a Besu node: its newest block, the age of that block, its peers, and what its clients have met. Pure.
 
 Besu drops a silent peer after about 30 seconds [hyperledger/besu: ethereum/p2p, WireKeepAlive.java].
 """
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from dataclasses import replace
 
-from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
+from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, count_outcomes, read_samples
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.block_agreement import AGE
 from bevel_tui.platforms.ethereum.consensus_limits import idle_period, longest_pause
 from bevel_tui.platforms.ethereum.rpc_interfaces import CONTAINER, TOKEN_PORT
 from bevel_tui.records.network import Network
-from bevel_tui.records.snapshot import LedgerFigures
+from bevel_tui.records.snapshot import LedgerFigures, RequestCounts
 
 _HEIGHT, _PEERS, _TIME = "ethereum_blockchain_height", "ethereum_peer_count", "besu_blockchain_chain_head_timestamp"
-_WAITING = 'besu_transaction_pool_number_of_transactions{layer="prioritized"}'
+_WAITING = "besu_transaction_pool_number_of_transactions"
 _COMMITTED = "besu_blockchain_chain_head_transaction_count_counter_total"
-_NAMES = "|".join(map(re.escape, (_HEIGHT, _PEERS, _TIME, _WAITING, _COMMITTED)))
-_LINE = re.compile(rf"^({_NAMES}) (\d+(?:\.\d+)?(?:[eE]\+?\d\d?)?)\s*$", re.MULTILINE)
+#: calls and errors of JSON-RPC [hyperledger/besu: TimedJsonRpcProcessor.java, TracedJsonRpcProcessor.java]
+_CALLS, _ERRORS = "besu_rpc_request_time_count", "besu_rpc_errors_count_total"
+_SEND = "eth_sendRawTransaction"
+#: the errors that no transaction causes [JsonRpcErrorConverter.java]
+_FAILURES_OF_THE_NODE = frozenset({"TX_POOL_DISABLED", "CHAIN_HEAD_WORLD_STATE_NOT_AVAILABLE"})
 #: Besu disables its transaction pool while it lacks more blocks [hyperledger/besu: Synchronizer.DEFAULT_IN_SYNC_TOLERANCE]
 _IN_SYNC_TOLERANCE = 5
 _ROLES = ("validator", "member")
@@ -38,6 +40,7 @@ def describe_metrics(network: Network) -> NodeMetrics | None:
         roles=frozenset(_ROLES),
         read_page=_read_page,
         read_facts=_read_facts,
+        read_requests=_read_requests,
         block_period=idle_period(network.platform),
         longest_pause=longest_pause(network),
         longest_wait=2.0 * network.platform.block_period + 0.5,
@@ -47,7 +50,8 @@ def describe_metrics(network: Network) -> NodeMetrics | None:
 
 
 def _read_page(page: str, node: LedgerFigures) -> list[LedgerFigures]:
-    numbers = {name: int(float(number)) for name, number in _LINE.findall(page)}
+    samples = read_samples(page, _HEIGHT, _PEERS, _TIME, _WAITING, _COMMITTED)
+    numbers = {one.name: one.value for one in samples if one.name != _WAITING or one.has_labels(layer="prioritized")}
     if _HEIGHT not in numbers or _TIME not in numbers:
         return []
     node = replace(node, height=numbers[_HEIGHT], peers=numbers.get(_PEERS), block_age=node.asked - numbers[_TIME])
@@ -56,3 +60,10 @@ def _read_page(page: str, node: LedgerFigures) -> list[LedgerFigures]:
 
 def _read_facts(facts: Mapping[str, str], node: LedgerFigures) -> list[LedgerFigures]:
     return [replace(node, block_age=float(facts[AGE]))] if AGE in facts else []
+
+
+def _read_requests(page: str) -> list[RequestCounts]:
+    samples = read_samples(page, _CALLS, _ERRORS)
+    calls = sum(one.value for one in samples if one.has_labels(methodName=_SEND))
+    errors = {one.labels.get("errorType", ""): one.value for one in samples if one.has_labels(rpcMethod=_SEND)}
+    return [count_outcomes("pool", max(calls - sum(errors.values()), 0), errors, _FAILURES_OF_THE_NODE)]

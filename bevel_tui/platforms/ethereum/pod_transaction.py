@@ -8,7 +8,7 @@ from __future__ import annotations
 import time
 
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand, PodRunner, nothing_sent
+from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand, PodRunner, nothing_sent, report_pod_problem
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum.names import NODE_CHARTS
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
@@ -65,7 +65,7 @@ async def prove(network: Network, pods: PodRunner, patience: float) -> CheckResu
     started = time.perf_counter()
     answers = {home: await run_pod(home)}
     if problem := answers[home].problem:
-        return nothing_sent(network, home, problem.cause, problem.remedy or None)
+        return report_pod_problem(network, home, problem)
     result = CheckResult(id=TRANSACTION, cluster=home, target=sender, status="ok", summary="", vantage=home)
     if refusal := _find_value(answers[home], "refused"):
         summary = f"a transaction was not accepted by {sender}: {refusal[:200]}"

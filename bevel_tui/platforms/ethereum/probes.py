@@ -186,7 +186,7 @@ async def peers(target: Target, trust: Trust | None, *, over_tls: bool, others: 
     phases: dict[str, float] = {}
     count = _parse_quantity(await call(target, trust, over_tls, "net_peerCount", phases), "net_peerCount")
     evidence = (*target.route, f"net_peerCount {count}", f"other nodes in the network: {others}")
-    facts: dict[str, str] = {}
+    facts = {"peer-count": str(count)}
     with contextlib.suppress(ProbeError):  # the ADMIN interface can be disabled
         peer_entries = await call(target, trust, over_tls, "admin_peers", {})
         if isinstance(peer_entries, list):

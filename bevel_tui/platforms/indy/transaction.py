@@ -13,7 +13,14 @@ from typing import TYPE_CHECKING
 
 from bevel_tui.platforms.common.base58 import encode
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.pod_commands import Mount, PodAnswer, PodCommand, PodRunner, nothing_sent
+from bevel_tui.platforms.common.pod_commands import (
+    Mount,
+    PodAnswer,
+    PodCommand,
+    PodRunner,
+    nothing_sent,
+    report_pod_problem,
+)
 from bevel_tui.platforms.indy.expected_objects import LEDGER_TXN
 from bevel_tui.platforms.indy.names import indy_roles
 from bevel_tui.reachability.ledger_questions import TRANSACTION
@@ -50,7 +57,7 @@ async def prove(network: Network, pods: PodRunner) -> CheckResult:
     started = time.perf_counter()
     written = await pods.run(_make_write_command(network, trustee, did, verkey))
     if problem := written.problem:
-        return nothing_sent(network, trustee.cluster, problem.cause, problem.remedy or None)
+        return report_pod_problem(network, trustee.cluster, problem)
     if not any("Nym request has been sent to Ledger." in line for line in written.lines):
         return _make_result(
             trustee,

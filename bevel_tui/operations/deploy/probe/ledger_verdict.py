@@ -8,8 +8,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
-from bevel_tui.clusters.nodes.node_answers import ask_nodes
+from bevel_tui.clusters.nodes.node_answers import ask_contracts, ask_nodes, recount_requests
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.model import Health
@@ -39,24 +40,33 @@ async def judge_ledger(
     """The check ``ledger-works``, after the other `results`.
 
     It is repeated while it is worse than all of them, because nodes may have just started: a failure for `retry` seconds, and
-    a warning once.
+    a warning once. The contracts are asked after that, and only once.
 
     None if no cluster can forward ports. `holds_lease`: the caller is the run that changes the network.
     """
     deadline, attempts = time.monotonic() + retry, 0
     worst_other = max((_SEVERITY.get(result.status, 0) for result in results), default=0)
+    # the other operators may deploy later
     is_shared = holds_lease and not all(organization.managed for organization in proposal.network.organizations)
-    while snapshot := await _read_snapshot(proposal, clusters, results, holds_lease=holds_lease):
+    while True:
+        if (snapshot := await _read_snapshot(proposal, clusters, results, holds_lease=holds_lease)) is None:
+            return None
         (line,) = list_ledger_lines(snapshot)
         attempts += 1
-        if _SEVERITY.get(line.status, 0) <= worst_other:
-            return line
-        if line.status == "failed" and is_shared:
-            return line.model_copy(update={"status": "warning"})  # the other operators may deploy later
-        if time.monotonic() + _AGAIN > deadline or (line.status == "warning" and attempts > 1):
-            return line
+        is_final = is_shared if line.status == "failed" else attempts > 1
+        if _SEVERITY.get(line.status, 0) <= worst_other or is_final or time.monotonic() + _AGAIN > deadline:
+            break
         await asyncio.sleep(_AGAIN)
-    return None
+    (network,) = snapshot.networks
+    health = judge_health(snapshot, network)
+    if not health.is_changing and (answers := await ask_contracts(health, network, _list_clients(clusters))):
+        (line,) = list_ledger_lines(replace(snapshot, answers=snapshot.answers + answers))
+    is_new_failure = line.status == "failed" and worst_other < _SEVERITY["failed"]
+    return line.model_copy(update={"status": "warning"}) if is_shared and is_new_failure else line
+
+
+def _list_clients(clusters: Mapping[str, ConnectedCluster]) -> dict[str, KubeClient]:
+    return {name: access.client for name, access in clusters.items() if isinstance(access.client, KubeClient)}
 
 
 async def read_health(proposal: Proposal, clusters: Mapping[str, ConnectedCluster]) -> Health | None:
@@ -68,14 +78,13 @@ async def read_health(proposal: Proposal, clusters: Mapping[str, ConnectedCluste
 async def _read_snapshot(
     proposal: Proposal, clusters: Mapping[str, ConnectedCluster], results: Sequence[CheckResult], *, holds_lease: bool
 ) -> Snapshot | None:
-    clients = {name: access.client for name, access in clusters.items() if isinstance(access.client, KubeClient)}
-    if not clients:
+    if not (clients := _list_clients(clusters)):
         return None
     network, plan, past = proposal.network, proposal.plan, proposal.new_state or proposal.former_state
     facts = describe_network(network, dump(network), plan, past)
     reads = (_read_cluster(facts, clusters[name], client, holds_lease=holds_lease) for name, client in clients.items())
     snapshot = Snapshot(time.time(), tuple(await asyncio.gather(*reads)), (facts,), tuple(results))
-    answers, figures = await ask_nodes(snapshot, facts, clients)
+    answers, figures = await recount_requests(snapshot, facts, clients, await ask_nodes(snapshot, facts, clients))
     snapshot = replace(snapshot, answers=answers, ledgers=figures)
     if past is None or not needs_listed_voters(judge_health(snapshot, facts)):
         return snapshot
@@ -103,6 +112,7 @@ async def _list_objects(
 ) -> tuple[Object, ...] | None:
     """None if they cannot be read."""
     try:
-        return tuple([obj for name in namespaces for obj in await client.list(api_version, kind, name or None)])
+        lists = await gather_all(client.list(api_version, kind, name or None) for name in namespaces)
+        return tuple(obj for several in lists for obj in several)
     except ApiError:
         return None

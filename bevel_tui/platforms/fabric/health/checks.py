@@ -3,18 +3,24 @@
 from __future__ import annotations
 
 import json
+from functools import partial
 
 from bevel_tui.platforms.common.checks import Checks
-from bevel_tui.platforms.fabric.health import channel_agreement
+from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
+from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.platforms.fabric.health import channel_agreement, node_figures
 from bevel_tui.platforms.fabric.health.find_exposures import find_exposures, probe_log_level
 from bevel_tui.platforms.fabric.health.issued_certificates import check_certificates
-from bevel_tui.platforms.fabric.health.node_figures import describe_metrics
 from bevel_tui.platforms.fabric.health.probes import fabric_ca, fabric_grpc, fabric_operations
+from bevel_tui.platforms.fabric.health.relay import describe_relay
+from bevel_tui.platforms.fabric.health.request_counts import read_requests
 from bevel_tui.platforms.fabric.health.transaction import prove
+from bevel_tui.platforms.fabric.names import chaincodes, channels, split_by_channel
 from bevel_tui.reachability.ledger_questions import ProtocolProbe
 from bevel_tui.reachability.probe_pod.services import AnswerVerdict, PodProbe, unhealthy_component
 from bevel_tui.reachability.protocols.streams import ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
+from bevel_tui.records.network import Network
 from bevel_tui.records.steps import Endpoint
 
 OPERATIONS = "fabric-operations"
@@ -54,6 +60,30 @@ def _judge_health(component: str, answer: str) -> AnswerVerdict | None:
     return unhealthy_component(component, answer, _failed_components(answer))
 
 
+def _list_channels(network: Network, node: LedgerNode) -> list[str]:
+    return [one.name for one in channels(network) if node.role == "orderer" or node.organization in one.participants]
+
+
+def _describe_metrics(network: Network) -> NodeMetrics:
+    definitions = [one for chaincode in chaincodes(network) for one in split_by_channel(network, chaincode)]
+    return NodeMetrics(
+        port=9443,
+        roles=frozenset({"peer", "orderer"}),
+        read_page=node_figures.read_page,
+        read_facts=node_figures.read_facts,
+        read_requests=partial(read_requests, [(one.channel or "", one.name) for one in definitions]),
+        list_channels=partial(_list_channels, network),
+        foreign_contracts=frozenset(one.name for one in definitions if one.external and one.external.address),
+        other_programs=(
+            Program("chaincode", "chaincode", 9999),
+            # the welcome message needs no login. A peer's /healthz asks CouchDB, too
+            Program("CouchDB", "peer", 5984, "/", container="couchdb", witness="ops"),
+        ),
+        client_endpoint="grpc",
+        relay=describe_relay(network),
+    )
+
+
 POD_PROBES = {OPERATIONS: PodProbe("healthz", _judge_health)}
 
 CHECKS = Checks(
@@ -68,7 +98,7 @@ CHECKS = Checks(
     is_synchronized=channel_agreement.is_synchronized,
     compare=(channel_agreement.compare,),
     common=channel_agreement.describe_channels,
-    node_metrics=describe_metrics,
+    node_metrics=_describe_metrics,
     pod_transaction=prove,
     exposure_probes={OPERATIONS: probe_log_level},
     find_exposures=find_exposures,

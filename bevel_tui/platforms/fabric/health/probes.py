@@ -7,29 +7,18 @@ import contextlib
 import ssl
 import time
 from collections.abc import Collection
+from dataclasses import replace
 from typing import Any
 
-from bevel_tui.platforms.fabric.health.channel_agreement import (
-    CONSENTERS,
-    FIRST,
-    FIRST_AT,
-    KNOWN_PEERS,
-    LAST,
-    LAST_AT,
-    SPREADS,
-    read_consenters,
-    read_heights,
-    read_known_peers,
-)
+from bevel_tui.platforms.fabric.health.node_figures import UNNAMED, read_page, write_facts
 from bevel_tui.reachability.protocols.grpc import health
 from bevel_tui.reachability.protocols.http import as_json, http, must_be_served, quote_response
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target, secured
 from bevel_tui.reachability.protocols.tls import Trust, context, wrong_certificate_error
+from bevel_tui.records.snapshot import LedgerFigures
 
 
-async def fabric_operations(
-    target: Target, unused_parts: Collection[str] = (), pause: float = 2 * SPREADS
-) -> ProbeResult:
+async def fabric_operations(target: Target, unused_parts: Collection[str] = (), pause: float = 1.0) -> ProbeResult:
     """GET /healthz of a Fabric component's operations service (plain HTTP).
 
     A component is healthy if all its failed checks are about `unused_parts`: on nodes without Docker, every peer
@@ -56,24 +45,20 @@ async def fabric_operations(
 async def _read_channels(target: Target, pause: float) -> dict[str, str]:
     """The facts that `channel_agreement` compares. None if the component has no metrics or no channel.
 
-    A peer is read twice: at the second time it must have the heights that others had at the first.
+    A peer is read twice, which shows whether it gets new blocks.
     """
     with contextlib.suppress(ProbeError):
-        metrics, first_time = (await http(target, None, False, {}, path="/metrics")).text, time.time()
-        if consenter_fact := read_consenters(metrics):  # orderers tell heights, too
-            return {CONSENTERS: consenter_fact}
-        if first := read_heights(metrics):
+        first = last = await _read_metrics(target)
+        if pause and first and all(figures.voters is None for figures in first):
             await asyncio.sleep(pause)
-            last_time = time.time()
-            metrics = (await http(target, None, False, {}, path="/metrics")).text
-            facts = {
-                FIRST: first,
-                FIRST_AT: f"{first_time:.1f}",
-                LAST: read_heights(metrics),
-                LAST_AT: f"{last_time:.1f}",
-            }
-            return {**facts, KNOWN_PEERS: known_peers} if (known_peers := read_known_peers(metrics)) else facts
+            last = await _read_metrics(target)
+        return write_facts(first, last)
     return {}
+
+
+async def _read_metrics(target: Target) -> list[LedgerFigures]:
+    node = replace(UNNAMED, asked=time.time())
+    return read_page((await http(target, None, False, {}, path="/metrics")).text, node)
 
 
 def _as_list(value: Any) -> list[Any]:

@@ -11,7 +11,8 @@ from __future__ import annotations
 import json
 from collections.abc import Sequence
 
-from bevel_tui.platforms.common.pod_commands import PodCommand, PodRunner, nothing_sent
+from bevel_tui.platforms.common.pod_commands import PodCommand, PodRunner, nothing_sent, report_pod_problem
+from bevel_tui.platforms.fabric.health.relay import GET_METADATA
 from bevel_tui.platforms.fabric.images import choose_tools_image
 from bevel_tui.platforms.fabric.names import chaincodes, split_by_channel
 from bevel_tui.platforms.fabric.settings import Chaincode
@@ -50,7 +51,7 @@ async def prove(network: Network, pods: PodRunner) -> CheckResult:
     members = [by_name[name] for name in chaincode.organizations]
     answer = await pods.run(command(network, chaincode, sender, members))
     if problem := answer.problem:
-        return nothing_sent(network, sender.cluster, problem.cause, problem.remedy or None)
+        return report_pod_problem(network, sender.cluster, problem)
     return judge(answer.lines, network, chaincode, sender, members)
 
 
@@ -79,7 +80,7 @@ def command(
             "CHANNEL": chaincode.channel or "",
             "CHAINCODE": chaincode.name,
             "CALL": _call_argument(chaincode.check) if chaincode.check else "",
-            "METADATA": _call_argument(["org.hyperledger.fabric:GetMetadata"]),
+            "METADATA": _call_argument([GET_METADATA]),
             "LIFECYCLE": _call_argument(["QueryChaincodeDefinitions", ""]),
             "ENDORSERS": " ".join(f"{member.name}={planned.endorser(member)}" for member in members),
             "PATIENCE": str(PATIENCE),

@@ -6,7 +6,7 @@ from collections.abc import AsyncGenerator, Iterator
 from dataclasses import dataclass
 
 from bevel_tui.platforms.common.access.ledger_access import LedgerAccess, NodeAccess
-from bevel_tui.platforms.fabric.health.channel_agreement import read_consenters, read_heights
+from bevel_tui.platforms.fabric.health.node_figures import read_page
 from bevel_tui.platforms.fabric.names import channels
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 from bevel_tui.reachability.protocols.http import http
@@ -78,16 +78,15 @@ class Heights:
 
     def read_metrics(self, node: FabricNode, metrics: str) -> Iterator[NodeHeight]:
         """Read the heights in a node's metrics."""
-        lengths = dict(entry.rsplit(":", 1) for entry in read_heights(metrics).split())
-        consenters = dict(entry.rsplit(":", 1) for entry in read_consenters(metrics).split())
+        by_channel = {figures.channel: figures for figures in read_page(metrics)}
         for channel in node.channels:
             state = self._find(node, channel)
-            if channel in lengths:
-                height = int(lengths[channel]) - 1
+            figures = by_channel.get(channel)
+            if figures is not None and (height := figures.height) is not None:
                 # the metrics may be older than the newest block that was read
                 state.height = max(height, state.height or 0) if state.has_given_blocks else height
                 state.metrics_problem = ""
-                state.role = "leading orderer" if consenters.get(channel, "").startswith("1/") else node.role
+                state.role = "leading orderer" if figures.is_leader else node.role
             else:
                 state.metrics_problem = "its metrics do not report the height of this channel"
             yield from _report(node, channel, state)

@@ -1,14 +1,16 @@
 """The Gateway service of simulated peers, for `bevel-tui contract` and for Fabric's SDKs.
 
 Signatures, members, definitions, servers and policies are checked as by real peers. No chaincode runs: every function returns nothing.
+Peers count the outcomes of calls for their metrics.
 """
 
 from __future__ import annotations
 
 import base64
 import itertools
-from collections.abc import Iterable
+from collections.abc import Callable, Container, Iterable
 from dataclasses import dataclass
+from functools import partial
 
 from cryptography import x509
 from cryptography.exceptions import InvalidSignature
@@ -24,11 +26,14 @@ from bevel_tui.sandbox.ledgers.fabric import blocks
 from bevel_tui.sandbox.ledgers.fabric.chaincode import find_launch_problem, is_endorsed
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, SimulatedDefinition, digest
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import add_block, describe_call, identify_node, make_creator
-from bevel_tui.sandbox.workloads.connections import are_separated, can_connect
+from bevel_tui.sandbox.workloads.connections import ADDRESS, are_separated, can_connect
+from bevel_tui.sandbox.workloads.fake_probe_pod import InsideFaults
 from bevel_tui.sandbox.workloads.shared_state import Component, World
 
 #: the peers' own chaincodes, which a majority endorses
 _SYSTEM = dict.fromkeys(("_lifecycle", "qscc", "cscc"), SimulatedDefinition("syscc", 1, False, ""))
+_Method = Callable[[World, Component, bytes], bytes]
+_NO_CONNECTION = "rpc error: code = Unavailable desc = connection error:"
 _POLICY_FAILURE = next(code for code, name in VALIDATION_CODES.items() if name == "ENDORSEMENT_POLICY_FAILURE")
 
 
@@ -37,6 +42,7 @@ class _Call:
     """A call whose sender is verified. `creator` is a SerializedIdentity."""
 
     channel: SimulatedChannel
+    channel_name: str
     transaction: str
     creator: bytes
     chaincode: str
@@ -79,6 +85,7 @@ def _read_call(world: World, component: Component, signed: bytes, proposal_paylo
         )
     return _Call(
         channel,
+        channel_name,
         read_text(header, 1, 5),
         creator,
         name,
@@ -87,33 +94,63 @@ def _read_call(world: World, component: Component, signed: bytes, proposal_paylo
     )
 
 
-def _find_peers(world: World, call: _Call, component: Component) -> tuple[dict[str, str], list[bytes]]:
-    """A peer that can run the chaincode for each organization (MSP), the sender's first; and the ErrorDetail of each that cannot."""
+def _find_peers(
+    world: World, call: _Call, component: Component, targets: Container[str]
+) -> tuple[dict[str, str], list[bytes]]:
+    """A peer that can run the chaincode for each organization (MSP), the sender's first; and the ErrorDetail of each that cannot.
+
+    Only the `targets` are asked, if there are any.
+    """
     peers: dict[str, str] = {}
     refusals = []
     for peer, node in blocks.running_nodes(world, blocks.PEER_PORT).items():
         if peer not in call.channel.peers or not can_connect(component.site, node.site):
             continue
-        if world.active_faults.is_hung(node.site.name, node.pod, blocks.COUCHDB_PORT):
-            continue
         msp, _ = identify_node(world, peer, blocks.PEER_PORT)
-        if call.chaincode not in _SYSTEM and (
-            problem := find_launch_problem(world, call.chaincode, call.definition, peer)
+        if world.active_faults.is_hung(node.site.name, node.pod, blocks.COUCHDB_PORT) or (
+            targets and msp not in targets
         ):
-            refusals.append(encode((1, node.pod["metadata"]["name"]), (2, msp), (3, f"error in simulation: {problem}")))
+            continue
+        if problem := _find_lookup_error(world, component, node) or _simulate_call(world, call, peer, node):
+            refusals.append(encode((1, node.pod["metadata"]["name"]), (2, msp), (3, problem)))
         else:
             peers.setdefault(msp, peer)
     return dict(sorted(peers.items(), key=lambda item: (item[0] != read_text(call.creator, 1), item[0]))), refusals
 
 
-def _refuse(refusals: list[bytes]) -> GrpcError:
+def _find_lookup_error(world: World, component: Component, node: blocks.RunningNode) -> str:
+    """gRPC's error if a peer cannot resolve the name of one in another organization."""
+    settings = world.ledger(Ledgers).settings.get(node.pod["metadata"]["uid"], {})
+    host = settings.get("CORE_PEER_GOSSIP_EXTERNALENDPOINT", "").partition(":")[0]
+    is_partner = node.pod["metadata"]["namespace"] != component.pod["metadata"]["namespace"]
+    if not is_partner or InsideFaults(component.site).names(host) != []:
+        return ""
+    return f'{_NO_CONNECTION} desc = "transport: Error while dialing: dial tcp: lookup {host} on {ADDRESS}:53: no such host"'
+
+
+def _simulate_call(world: World, call: _Call, peer: str, node: blocks.RunningNode) -> str:
+    """The error of a peer that cannot run the chaincode. The peer counts the attempt."""
+    problem = "" if call.chaincode in _SYSTEM else find_launch_problem(world, call.chaincode, call.definition, peer)
+    counters = world.ledger(Ledgers).counters[node.pod["metadata"]["uid"]]
+    labels = f'chaincode="{call.chaincode}",channel="{call.channel_name}"'
+    counters[f'endorser_proposal_duration_count{{{labels},success="{str(not problem).lower()}"}}'] += 1
+    if problem:
+        counters[f"endorser_proposal_simulation_failures{{{labels}}}"] += 1
+    return problem and f"error in simulation: {problem}"
+
+
+def _refuse(refusals: list[bytes], status: Status = Status.ABORTED) -> GrpcError:
     if not refusals:
         return GrpcError(
             Status.FAILED_PRECONDITION, "no combination of peers can be derived which satisfy the endorsement policy"
         )
+    if any(
+        b"chaincode registration failed" in refusal for refusal in refusals
+    ):  # the peer still waits for the right one
+        return GrpcError(Status.DEADLINE_EXCEEDED, "endorsement timeout expired while collecting endorsements")
     message = "failed to collect enough transaction endorsements, see attached details for more info"
     details = [(3, encode((1, "type.googleapis.com/gateway.ErrorDetail"), (2, refusal))) for refusal in refusals]
-    return GrpcError(Status.ABORTED, message, encode((1, Status.ABORTED), (2, message), *details))
+    return GrpcError(status, message, encode((1, status), (2, message), *details))
 
 
 def _encode_config(world: World, channel: SimulatedChannel) -> bytes:
@@ -159,12 +196,12 @@ def evaluate(world: World, component: Component, request: bytes) -> bytes:
     """Gateway.Evaluate."""
     signed = read_bytes(request, 3)
     call = _read_call(world, component, signed, read_bytes(signed, 1, 2))
-    peers, refusals = _find_peers(world, call, component)
     targets = {msp.decode(errors="replace") for msp in read_fields(request).get(4, ())}
-    if targets and targets.isdisjoint(peers):
+    peers, refusals = _find_peers(world, call, component, targets)
+    if not peers:
         _refuse_unreachable(world, call, component, targets)
-    if not peers or (targets and targets.isdisjoint(peers)):
-        raise _refuse(refusals)
+        is_unreached = bool(refusals) and _NO_CONNECTION.encode() in refusals[-1]
+        raise _refuse(refusals, Status.UNAVAILABLE if is_unreached else Status.ABORTED)
     return encode((1, _answer_call(world, call)))
 
 
@@ -181,8 +218,8 @@ def endorse(world: World, component: Component, request: bytes) -> bytes:
     """Gateway.Endorse: the named organizations endorse, or else the fewest that satisfy the policy."""
     signed = read_bytes(request, 3)
     call = _read_call(world, component, signed, read_bytes(signed, 1, 2))
-    peers, refusals = _find_peers(world, call, component)
     endorsers = [msp.decode(errors="replace") for msp in read_fields(request).get(4, ())]
+    peers, refusals = _find_peers(world, call, component, endorsers)
     if not endorsers:
         groups = (list(group) for size in range(1, len(peers) + 1) for group in itertools.combinations(peers, size))
         endorsers = next((group for group in groups if is_endorsed(call.channel, call.definition, group)), [])
@@ -205,7 +242,10 @@ def submit(world: World, component: Component, request: bytes) -> bytes:
     call = _read_call(world, component, envelope, read_bytes(action, 1))
     orderers = blocks.running_nodes(world, blocks.ORDERER_PORT)
     leader = blocks.find_leader(world, call.channel, orderers)
-    if leader is None or not can_connect(component.site, orderers[leader].site):
+    settings = world.ledger(Ledgers).settings.get(component.pod["metadata"]["uid"], {})
+    # a duration without a unit is in nanoseconds
+    is_hasty = settings.get("CORE_PEER_GATEWAY_BROADCASTTIMEOUT", "").isdecimal()
+    if is_hasty or leader is None or not can_connect(component.site, orderers[leader].site):
         raise GrpcError(Status.UNAVAILABLE, "no orderers could successfully process transaction")
     endorsers = [read_bytes(endorsement, 1) for endorsement in read_fields(read_bytes(action, 2)).get(2, ())]
     creator = make_creator(read_text(call.creator, 1), read_bytes(call.creator, 2))
@@ -225,9 +265,23 @@ def report_status(world: World, component: Component, signed: bytes) -> bytes:
     raise GrpcError(Status.DEADLINE_EXCEEDED, "context deadline exceeded")
 
 
-METHODS = {
+def _count_call(name: str, method: _Method, world: World, component: Component, request: bytes) -> bytes:
+    counters, code = world.ledger(Ledgers).counters[component.pod["metadata"]["uid"]], "OK"
+    labels = f'method="{name}",service="gateway_Gateway"'
+    counters[f"grpc_server_unary_requests_received{{{labels}}}"] += 1
+    try:
+        return method(world, component, request)
+    except GrpcError as error:
+        code = Status(error.status).name.title().replace("_", "")
+        raise
+    finally:
+        counters[f'grpc_server_unary_requests_completed{{code="{code}",{labels}}}'] += 1
+
+
+_METHODS = {
     messages.EVALUATE: evaluate,
     messages.ENDORSE: endorse,
     messages.SUBMIT: submit,
     messages.COMMIT_STATUS: report_status,
 }
+METHODS = {path: partial(_count_call, path.rpartition("/")[2], method) for path, method in _METHODS.items()}

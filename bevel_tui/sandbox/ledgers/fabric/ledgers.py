@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+from collections import Counter, defaultdict
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
@@ -136,6 +137,9 @@ class Ledgers:
     volumes: dict[str, str] = field(default_factory=dict)
     #: the TLS certificates (PEM) that configurations contain, by their `digest`
     certificates: dict[str, bytes] = field(default_factory=dict)
+    #: by the uid of a peer's pod: its settings at its start, and its counters by their line in the metrics
+    settings: dict[str, Mapping[str, str]] = field(default_factory=dict)
+    counters: dict[str, Counter[str]] = field(default_factory=lambda: defaultdict(Counter))
 
     def keep_certificate(self, pem: bytes) -> str:
         """Store a consenter's certificate, and return the digest under which a configuration names it."""

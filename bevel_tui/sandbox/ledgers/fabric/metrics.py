@@ -25,6 +25,7 @@ def metrics_page(world: World, component: Component) -> str | None:
     running = blocks.running_nodes(world, ORDERER_PORT)
     channels = sorted(world.ledger(Ledgers).channels.items())
     lines = [line for name, channel in channels for line in _channel_metrics(world, name, channel, site, pod, running)]
+    lines += (f"{line} {count}" for line, count in world.ledger(Ledgers).counters[pod["metadata"]["uid"]].items())
     return "\n".join(["# simulated", *lines, ""])
 
 
@@ -88,10 +89,11 @@ def _channel_metrics(
         yield f'ledger_blockchain_height{{channel="{name}"}} {channel.outsiders[str(node)]}'
     if orderer in channel.orderers:
         note_progress(world, channel)
+        yield f'ledger_blockchain_height{{channel="{name}"}} {channel.height}'
+    if orderer in channel.orderers and orderer in channel.consenters.values():  # a follower runs no Raft
         consenters = blocks.find_quorum(world, channel, running, orderer)
         leader = leader_of(channel, consenters)
         leads = leader == orderer
         yield f'consensus_etcdraft_active_nodes{{channel="{name}"}} {len(consenters) if leader else 0}'
         yield f'consensus_etcdraft_cluster_size{{channel="{name}"}} {len(channel.consenters)}'
         yield f'consensus_etcdraft_is_leader{{channel="{name}"}} {int(leads)}'
-        yield f'ledger_blockchain_height{{channel="{name}"}} {channel.height}'

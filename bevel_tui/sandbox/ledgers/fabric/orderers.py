@@ -110,7 +110,10 @@ async def start_orderer(context: PodContext) -> None:
     volumes = context.world.ledger(Ledgers).volumes
     former_volume = volumes.get(orderer)
     empty = is_empty(context, orderer)
+    former_keys = {node for node, volume in volumes.items() if volume == volumes.get(orderer)} - {orderer}
     for channel in context.world.ledger(Ledgers).channels.values():
+        if former_keys & channel.orderers:  # with a new key, it keeps its channels but only follows them
+            channel.orderers = channel.orderers - former_keys | {orderer}
         if empty:
             forget_node(channel, orderer)
         elif former_volume not in {None, volumes.get(orderer)} and orderer in channel.progress:

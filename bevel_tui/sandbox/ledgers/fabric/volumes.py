@@ -14,10 +14,10 @@ from bevel_tui.sandbox.workloads.service_backends import of_pod
 
 async def start_peer(context: PodContext) -> None:
     """The start of a peer."""
-    peer = certificate_of(context, blocks.PEER_PORT)
+    ledgers, peer = context.world.ledger(Ledgers), certificate_of(context, blocks.PEER_PORT)
+    ledgers.settings[context.pod["metadata"]["uid"]] = context.env
     if peer is None or not is_empty(context, peer):
         return
-    ledgers = context.world.ledger(Ledgers)
     ledgers.installed.pop(peer, None)
     for channel in ledgers.channels.values():
         forget_node(channel, peer)

@@ -1,0 +1,51 @@
+"""Drop the findings about log lines that present answers disprove. A log keeps its errors for minutes after a repair."""
+
+from __future__ import annotations
+
+from bevel_tui.diagnosis.causes.ledger_causes import belongs_to
+from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.logs.log_lines import find_age
+from bevel_tui.records.checks import split_target
+from bevel_tui.records.findings import Finding
+from bevel_tui.records.snapshot import Snapshot
+
+#: the id of the check that tests the same thing, by the code of a finding
+_CHECKS = {"CERT-ADDRESS": "tls-handshake", "POD-RESOLVE": "dns-resolves", "LEDGER-GENESIS": "ledger-agrees"}
+#: seconds after which a line is older than the checks, which do not record their time, and than the answers of the nodes
+_BEFORE_CHECKS, _BEFORE_ANSWERS = 30.0, 60.0
+
+
+def is_past_complaint(snapshot: Snapshot, finding: Finding) -> bool:
+    """Whether a finding rests on the log of a ready pod, and the checks or the nodes show that its problem is over."""
+    cluster = snapshot.cluster(finding.cluster)
+    if not finding.facts.is_from_ready_pod or cluster is None:
+        return False
+    if finding.code in _CHECKS:
+        return _has_passed_checks(snapshot, finding, find_age(finding.evidence[0], cluster.now))
+    network = next((network for network in snapshot.networks if belongs_to(network, finding)), None)
+    if network is None:
+        return False
+    health = judge_health(snapshot, network)
+    if finding.code.endswith("-LEADER"):  # a node logs the refusal during an election, but not the end of that election
+        return {figures.has_leader for state in health.nodes for figures in state.figures} - {None} == {True}
+    ages = [find_age(line, cluster.now) or 0.0 for line in finding.evidence]
+    return finding.code == "POD-CONNECT" and min(ages, default=0.0) > _BEFORE_ANSWERS and _has_working_nodes(health)
+
+
+def _has_working_nodes(health: Health) -> bool:
+    is_asked = any(state.answers for state in health.nodes)
+    return is_asked and all(state.is_working for state in health.nodes) and not (health.stopped or health.cuts)
+
+
+def _has_passed_checks(snapshot: Snapshot, finding: Finding, line_age: float | None) -> bool:
+    if line_age is not None and line_age < _BEFORE_CHECKS:
+        return False
+    # pods may use other name servers than this machine, and some nodes only resolve names when they start
+    if finding.code == "POD-RESOLVE" and any(result.status == "failed" for result in snapshot.checks):
+        return False
+    results = [result for result in snapshot.checks if result.id == _CHECKS[finding.code]]
+    if finding.code != "LEDGER-GENESIS":
+        results = [result for result in results if f"Host//{split_target(result.target)[0]}" in finding.blames]
+    is_known_to_be_older = line_age is not None or finding.code == "CERT-ADDRESS"
+    return is_known_to_be_older and bool(results) and all(result.status == "ok" for result in results)

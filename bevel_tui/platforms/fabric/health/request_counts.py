@@ -1,0 +1,56 @@
+"""What the clients of a peer have met, from its counters. Pure.
+
+Evaluate is left out, because our own questions use it. Aborted has the errors of a chaincode's own functions, too, so it
+only counts as a refusal [hyperledger/fabric: internal/pkg/gateway/endorse.go, submit.go].
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from bevel_tui.platforms.common.node_metrics import Sample, count_outcomes, read_samples
+from bevel_tui.records.snapshot import RequestCounts, RequestStep
+
+_RECEIVED, _COMPLETED = "grpc_server_unary_requests_received", "grpc_server_unary_requests_completed"
+#: A simulation fails if the peer gets no response from the chaincode. An error in the response is no such failure
+#: [core/endorser/endorser.go]
+_FAILED, _ENDED = "endorser_proposal_simulation_failures", "endorser_proposal_duration_count"
+_SYSTEM_CHAINCODES = frozenset({"_lifecycle", "cscc", "lscc", "qscc"})
+_METHODS: dict[str, RequestStep] = {"Endorse": "endorsement", "Submit": "ordering", "CommitStatus": "commit"}
+_FAILURES_OF_THE_WAY = frozenset({"Unavailable", "DeadlineExceeded"})
+
+
+def read_requests(contracts: Iterable[tuple[str, str]], page: str) -> list[RequestCounts]:
+    """The counts of each step, of each of the `contracts` (channel, name), and of all chaincodes together."""
+    samples = read_samples(page, _RECEIVED, _COMPLETED, _FAILED, _ENDED)
+    counts = [_count_calls(samples, method) for method in _METHODS]
+    for channel, name in contracts:
+        passed, failed = _count_simulations([one for one in samples if one.has_labels(channel=channel, chaincode=name)])
+        counts.append(RequestCounts("chaincode", channel, name, passed=passed, failed=failed))
+    # A peer waits for minutes for a chaincode that does not register. No metric tells for which one.
+    passed, _ = _count_simulations([one for one in samples if one.labels.get("chaincode") not in _SYSTEM_CHAINCODES])
+    waiting = _count_waiting([one for one in samples if one.has_labels(service="protos_Endorser")])
+    return [*counts, RequestCounts("chaincode", passed=passed, waiting=waiting)]
+
+
+def _count_calls(samples: Sequence[Sample], method: str) -> RequestCounts:
+    calls = [sample for sample in samples if sample.has_labels(service="gateway_Gateway", method=method)]
+    outcomes = {call.labels.get("code", ""): call.value for call in calls if call.name == _COMPLETED}
+    passed = outcomes.pop("OK", 0)
+    # a client waits for its block for as long as the channel's batch timeout
+    waiting = 0 if method == "CommitStatus" else _count_waiting(calls)
+    return count_outcomes(_METHODS[method], passed, outcomes, _FAILURES_OF_THE_WAY, waiting)
+
+
+def _count_waiting(calls: Sequence[Sample]) -> int:
+    return max(_add_up(calls, _RECEIVED) - _add_up(calls, _COMPLETED), 0)
+
+
+def _count_simulations(samples: Sequence[Sample]) -> tuple[int, int]:
+    """Those that the chaincode has answered, and those that have failed."""
+    failed = _add_up(samples, _FAILED)
+    return max(_add_up(samples, _ENDED) - failed, 0), failed
+
+
+def _add_up(samples: Iterable[Sample], name: str) -> int:
+    return sum(sample.value for sample in samples if sample.name == name)

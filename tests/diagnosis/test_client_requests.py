@@ -1,0 +1,182 @@
+"""The verdict follows what clients meet: the nodes' counters, the reads of contracts, and the stage of a failure."""
+
+from dataclasses import replace
+
+import pytest
+
+from bevel_tui.clusters.nodes.node_answers import add_recent_counts
+from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.snapshot import ChangedObject, ProgramAnswer
+from tests.diagnosis.test_verdict import (
+    BESU,
+    CUT,
+    HEALTHY,
+    NOW,
+    TWO,
+    besu_pages,
+    describe,
+    each,
+    read_line,
+    take,
+)
+
+WELL, DOUBTED, BLOCKED = ("ok", "yes", ""), ("warning", "yes", ""), ("failed", "yes", "carrier")
+
+
+def write_calls(method, waiting=0, **codes):
+    labels = f'method="{method}",service="gateway_Gateway"'
+    lines = [f'grpc_server_unary_requests_completed{{code="{code}",{labels}}} {count}' for code, count in codes.items()]
+    return "\n".join([*lines, f"grpc_server_unary_requests_received{{{labels}}} {sum(codes.values()) + waiting}\n"])
+
+
+def write_simulations(answered, failed):
+    labels = 'chaincode="assets",channel="allchannel"'
+    return (
+        f'endorser_proposal_duration_count{{{labels},success="false"}} {answered + failed}\n'
+        f"endorser_proposal_simulation_failures{{{labels}}} {failed}\n"
+    )
+
+
+def write_sends(calls, **errors):
+    lines = [f'besu_rpc_errors_count_total{{errorType="{name}",rpcMethod="eth_sendRawTransaction"}} {count}.0' for name, count in errors.items()]  # fmt: skip
+    return "\n".join([*lines, f'besu_rpc_request_time_count{{methodName="eth_sendRawTransaction"}} {calls}'])
+
+
+def count(snapshot, node, *pages, seconds=6.0):
+    """Give a node the counts of these pages, read `seconds` apart."""
+    read_requests = read_shape(snapshot.networks[0].document).metrics.read_requests
+    counts = [replace(one, asked=NOW) for one in read_requests(pages[0])]
+    for number, page in enumerate(pages[1:], start=1):
+        later = [replace(one, asked=NOW + number * seconds) for one in read_requests(page)]
+        counts = list(map(add_recent_counts, later, counts))
+    answers = (
+        replace(a, requests=tuple(counts)) if f"{a.node} of {a.organization}" == node else a for a in snapshot.answers
+    )
+    return replace(snapshot, answers=tuple(answers))
+
+
+def change(snapshot, kind, name, release):
+    east, west = snapshot.clusters
+    changed = ChangedObject(kind, "carrier-net", name, release, 1, ("data.X",))
+    return replace(snapshot, clusters=(east, replace(west, changed=(changed,))))
+
+
+def list_roots(snapshot):
+    return [(root.code, root.severity) for root in diagnose(snapshot).roots]
+
+
+COUNTERS = {
+    "submits fail": (write_calls("Submit", OK=50), write_calls("Submit", OK=50, Unavailable=5), BLOCKED),
+    "commits time out": ("", write_calls("CommitStatus", DeadlineExceeded=2), BLOCKED),
+    "the failures are old": (write_calls("Submit", OK=5, Unavailable=90), write_calls("Submit", OK=5, Unavailable=90), WELL),
+    "another client gets through": ("", write_calls("Endorse", OK=1, DeadlineExceeded=40), WELL),
+    "a client's calls are refused": ("", write_calls("Endorse", Aborted=40, FailedPrecondition=9), WELL),
+    "a single failure": ("", write_calls("Submit", Unavailable=1), WELL),
+    "our own reads fail": ("", write_calls("Evaluate", DeadlineExceeded=9), WELL),
+    "requests wait": (write_calls("Endorse", 3), write_calls("Endorse", 9), DOUBTED),
+    "the chaincode returns errors": ("", write_simulations(answered=30, failed=0), WELL),
+    "the chaincode does not run": (write_simulations(7, 0), write_simulations(7, 4), ("failed", "no", "")),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize("name", COUNTERS)
+def test_only_recent_failures_of_the_way_count(name):
+    *pages, line = COUNTERS[name]
+    snapshot = count(take(describe(*TWO), HEALTHY), "peer0 of carrier", *pages)
+    assert read_line(snapshot) == line
+    severities = {"ok": [], "warning": ["warning"], "failed": ["error"]}[line[0]]
+    assert list_roots(snapshot) == [("LEDGER-REQUESTS", severity) for severity in severities]
+
+
+@pytest.mark.parametrize(("seconds", "line"), [(10.0, BLOCKED), (50.0, WELL)])
+def test_failures_are_forgotten_when_none_follows(seconds, line):
+    failed = write_calls("Submit", Unavailable=3)
+    snapshot = count(take(describe(*TWO), HEALTHY), "peer0 of carrier", "", failed, failed, seconds=seconds)
+    assert read_line(snapshot) == line
+
+
+@pytest.mark.parametrize(("passed", "blocked"), [(0, "maker"), (4, "")])
+def test_an_unused_second_peer_helps_no_client(passed, blocked):
+    snapshot = count(take(describe(*TWO), HEALTHY), "peer0 of maker", "", write_calls("Submit", Unavailable=4))
+    snapshot = count(snapshot, "peer1 of maker", "", write_calls("Submit", OK=passed))
+    assert read_line(snapshot) == ("failed", "yes", blocked)
+
+
+@pytest.mark.parametrize(("error", "blocked"), [("TX_POOL_DISABLED", ("fund",)), ("NONCE_TOO_LOW", ())])
+def test_besu_counts_only_the_errors_of_the_node(error, blocked):
+    snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(3, 3)))
+    snapshot = count(snapshot, "member-fund-1 of fund", write_sends(20), write_sends(26, **{error: 6}))
+    assert judge_health(snapshot, snapshot.networks[0]).blocked == blocked
+
+
+@pytest.mark.parametrize(
+    ("pages", "release", "roots"),
+    [
+        ((write_calls("Endorse", 3), write_calls("Endorse", 9)), "cc-assets", [("CHANGED", "error")]),
+        (("", write_calls("Endorse", Aborted=6)), "peer0", [("CHANGED", "warning")]),
+        (("", write_calls("Submit", Unavailable=6)), "carrier-ca", [("LEDGER-REQUESTS", "error")]),
+        (("", write_calls("Submit", OK=6)), "peer0", []),
+    ],
+    ids=["waiting", "refused", "beside the link", "working"],
+)
+def test_a_change_on_the_link_is_the_first_suspect(pages, release, roots):
+    snapshot = count(take(describe(*TWO), HEALTHY), "peer0 of carrier", *pages)
+    assert list_roots(change(snapshot, "ConfigMap", "settings", release)) == roots
+
+
+def add_answer(snapshot, detail, **place):
+    answer = ProgramAnswer(snapshot.networks[0].name, "carrier", "peer0", "peer", "silent", detail, "None/0", **place)
+    return replace(snapshot, answers=(*snapshot.answers, answer))
+
+
+def test_a_silent_chaincode_stops_its_endorsement():
+    snapshot = add_answer(
+        take(describe(*TWO), HEALTHY), "late", partner="carrier", channel="allchannel", contract="assets"
+    )
+    assert judge_health(snapshot, snapshot.networks[0]).stopped == ("chaincode assets on channel allchannel",)
+    assert [finding.code for finding in diagnose(snapshot).findings] == ["LEDGER-REQUESTS", "LEDGER-OUTAGE"]
+
+
+@pytest.mark.parametrize(
+    ("error", "code", "blames_firewalls"),
+    [
+        ("dial tcp: lookup peer0.example.test on 10.96.0.10:53: i/o timeout", "POD-RESOLVE", False),
+        ("dial tcp 192.0.2.7:443: connect: connection refused", "NET-PARTITION", True),
+        ("authentication handshake failed: x509: certificate has expired", "CERT-UNKNOWN", False),
+        ("evaluate timeout expired", "NET-PARTITION", False),
+    ],
+)
+def test_the_stage_of_a_failure_chooses_the_cause(error, code, blames_firewalls):
+    (root,) = diagnose(add_answer(take(describe(*TWO), HEALTHY), error, partner="maker")).roots
+    assert (root.code, "firewall" in root.remedy) == (code, blames_firewalls)
+    assert error in root.evidence[0]
+
+
+@pytest.mark.parametrize(("node", "answer"), [("peer0 of carrier", "no"), ("peer1 of maker", "yes")])
+def test_a_peer_without_its_channel_is_down(node, answer):
+    others = take(describe(*TWO), lambda one: "up 1" if str(one) == node else HEALTHY(one))
+    assert read_line(others)[:2] == ("failed", answer)
+    assert list_roots(others) == [("LEDGER-CHANNEL", "error")]
+
+
+@pytest.mark.parametrize("place", [{"cluster": "far"}, {"cluster": "east", "facts": {"network": "other"}}])
+@pytest.mark.parametrize(("check_id", "status"), [("ledger-agrees", "failed"), ("ledger-transaction", "ok")])
+def test_checks_of_another_network_change_no_verdict(place, check_id, status):
+    code = "ledger-other-genesis" if status == "failed" else None
+    check = CheckResult(id=check_id, target="x", status=status, summary="", code=code, **place)
+    for pages in (CUT, lambda node: ""):
+        snapshot = take(describe(*TWO), pages)
+        assert judge_health(replace(snapshot, checks=(check,)), describe(*TWO)) == judge_health(
+            snapshot, describe(*TWO)
+        )
+
+
+def test_nodes_that_were_not_asked_raise_no_alarm():
+    snapshot = take(describe(*TWO), HEALTHY)
+    assert judge_health(replace(snapshot, answers=(), ledgers=()), describe(*TWO)).is_asking
+    denied = tuple(replace(one, state="unasked") for one in snapshot.answers)
+    health = judge_health(replace(snapshot, answers=denied, ledgers=()), describe(*TWO))
+    assert (health.answer, health.is_asking) == ("unknown", False)
