@@ -6,13 +6,14 @@ the user should do. Exit codes do not depend on it: they follow findings and che
 
 from __future__ import annotations
 
-from collections.abc import Container
+from collections.abc import Container, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.model import Health, join_names
+from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.diagnosis.relations.network_presence import at_work, is_installed, is_stopped, may_be_deployed
 from bevel_tui.diagnosis.rules.helm import has_claims
 from bevel_tui.views.checks import ledger
@@ -122,7 +123,6 @@ class NetworkState:
 
 _ASKING = NetworkState("asking", "Asking the nodes")
 _DEPLOYING = NetworkState("deploying", "A run of bevel-tui is changing the network")
-_WAITING = NetworkState("waiting", "The deployment needs DNS records")
 _UNFINISHED = NetworkState("unfinished", "The deployment is not complete")
 _UNFINISHED_CHANGE = NetworkState("unfinished", "The network is deployed, but its last change is not complete")
 _STOPPED = NetworkState("stopped", "Nothing is deployed, but the ledger's data is kept")
@@ -154,8 +154,8 @@ def _judge_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bool,
         return _REMOVED if was_seen else NetworkState("absent", f"No part of network {network.name} is installed")
     health = judge_health(snapshot, network)
     if _is_unfinished(snapshot, diagnosis, health):
-        if any(finding.code == "DNS-RECORD" for finding in diagnosis.findings):
-            return _WAITING
+        if domains := _list_missing_domains(network, diagnosis):
+            return _await_records(domains)
         return _UNFINISHED_CHANGE if health.answer == "yes" else _UNFINISHED
     has_errors = any(finding.severity == "error" for finding in diagnosis.roots)
     if is_asking and health.answer == "unknown" and not has_errors and _is_unasked(snapshot, network, health):
@@ -172,11 +172,11 @@ def judge_run(view: RunView, *, purges: bool = False) -> NetworkState | None:
     None if the run does not tell: it has changed nothing, or it is a removal that has left something running.
     """
     finished = view.finished
-    lacks_records = any(
-        domain.mode == "manual" and domain.cluster not in view.simulated for domain in view.list_missing_domains()
-    )
+    domains = [
+        one.domain for one in view.list_missing_domains() if one.mode == "manual" and one.cluster not in view.simulated
+    ]
     if finished is None:
-        return _WAITING if lacks_records else _DEPLOYING
+        return _await_records(domains) if domains else _DEPLOYING
     if refused(finished):
         return None
     if view.command == "destroy":
@@ -185,10 +185,24 @@ def judge_run(view: RunView, *, purges: bool = False) -> NetworkState | None:
             return None
         return _REMOVED if purges else _STOPPED
     if finished.outcome not in ("ok", "unreachable"):
-        if lacks_records:
-            return _WAITING
+        if domains:
+            return _await_records(domains)
         return _UNFINISHED_CHANGE if finished.was_deployed else _UNFINISHED
     return _judge_ledger(ledger(view.checks), "", has_errors=finished.outcome != "ok")
+
+
+def _await_records(domains: Sequence[str]) -> NetworkState:
+    return NetworkState("waiting", f"The deployment needs DNS records for {join_names(sorted(set(domains)))}")
+
+
+def _list_missing_domains(network: NetworkFacts, diagnosis: Diagnosis) -> list[str]:
+    """The domains whose records do not exist, and which no program will create."""
+    shape = read_shape(network.document)
+    if shape is None:
+        return []
+    missing = {network.domains.get(finding.cluster) for finding in diagnosis.findings if finding.code == "DNS-RECORD"}
+    manual = [cluster for cluster in shape.network.clusters if shape.network.dns_mode(cluster) == "manual"]
+    return [cluster.domain for cluster in manual if cluster.domain and cluster.domain in missing]
 
 
 def _is_unfinished(snapshot: Snapshot, diagnosis: Diagnosis, health: Health) -> bool:

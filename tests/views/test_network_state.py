@@ -4,6 +4,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.records.events import RunFinished
+from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.views.network_list import summarize_networks
 from bevel_tui.views.network_state import RESUME, judge_networks, judge_run
 from bevel_tui.views.state import RunView
@@ -50,6 +51,13 @@ def test_an_interrupted_change_leaves_a_serving_network_deployed():
     state = judge(recorded.emptied("west", records=(f"bevel-tui-{NAME}",)))
     assert (state.name, state.action) == ("unfinished", RESUME)
     assert state != judge(recorded.unfinished())
+
+
+def test_missing_records_of_a_manual_domain_wait_for_the_user():
+    snapshot = recorded.unfinished()
+    record = Finding(code="DNS-RECORD", cluster="west", kind="Host", name="a.west.example.test", cause="", remedy="")
+    state = judge_networks(snapshot, Diagnosis(findings=(*api.diagnose(snapshot).findings, record)))[NAME]
+    assert state.name == "waiting" and "west.example.test" in state.sentence and "east" not in state.sentence
 
 
 def test_nodes_that_were_never_installed_are_not_starting():

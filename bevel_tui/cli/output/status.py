@@ -26,6 +26,7 @@ from bevel_tui.views.state_labels import few, glyph, join_words, plural, style, 
 
 JSON_VERSION = 1
 
+_LIST_RECORDS = NextAction("List", "dns", "To see the records")
 _PURGE = NextAction("Purge", "destroy", "To delete its data")
 
 
@@ -52,11 +53,9 @@ def text(
             f"Corrections available: {few(names, 4)}. To apply them: bevel-tui deploy {network_name} --corrections"
         )
     for name, state in states.items():
-        has_causes = state.has_nodes and select_network(snapshot, diagnosis, name)[1].roots
-        for action in dict.fromkeys([*([SHOW_CAUSE] if has_causes else []), state.action]):
-            _print_action(printer, name, action, kubeconfig)
-        if state.name == "stopped":
-            _print_action(printer, name, _PURGE, kubeconfig, "--purge-data")
+        if state.has_nodes and state.action != SHOW_CAUSE and select_network(snapshot, diagnosis, name)[1].roots:
+            _print_action(printer, name, SHOW_CAUSE, kubeconfig)
+        _print_next_steps(printer, name, state, kubeconfig)
 
 
 def _print_network(printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis, state: NetworkState) -> None:
@@ -110,6 +109,14 @@ def _print_clusters(printer: TextStream, found: Overview) -> None:
             printer.line(f"  {_organization_name(row):<{width}}  ", _state_span(printer, row.state, 9), line)
 
 
+def _print_next_steps(printer: TextStream, network: str, state: NetworkState, kubeconfig: str | None) -> None:
+    if state.name == "waiting":
+        _print_action(printer, network, _LIST_RECORDS, kubeconfig)
+    _print_action(printer, network, state.action, kubeconfig)
+    if state.name == "stopped":
+        _print_action(printer, network, _PURGE, kubeconfig, "--purge-data")
+
+
 def _print_action(printer: TextStream, network: str, action: NextAction, kubeconfig: str | None, *options: str) -> None:
     """The command names the network as the user has named it."""
     name = printer.preset_option or network + (f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else "")
@@ -140,7 +147,7 @@ def print_diagnosis(
         printer.line(_describe_coverage(snapshot))
     for name, state in states.items():
         if not state.is_about_ledger:
-            _print_action(printer, name, state.action, kubeconfig)
+            _print_next_steps(printer, name, state, kubeconfig)
 
 
 def _describe_coverage(snapshot: Snapshot) -> str:

@@ -414,7 +414,13 @@ class NetworkActions:
         entries = {verb: entry for verb, entry in MENU.items() if verb != "close" or can_close}
         text = f"{clean(state.text)}."
         if state.action == RESUME:
-            entries = {"resume": ("r", "Resume: deploy its last preset"), "edit": MENU["edit"]}
+            entries = {
+                "resume": (
+                    "r",
+                    "Resume: show the records" if state.name == "waiting" else "Resume: deploy its last preset",
+                ),
+                "edit": MENU["edit"],
+            }
             if state.name == "stopped":
                 entries["purge"] = ("p", "Purge: delete its ledger data and keys")
             else:
