@@ -257,5 +257,5 @@ def _judge_ledger(line: CheckResult | None, reason: str, *, has_errors: bool) ->
     if blocked := line.facts.get("not-from", "").split():
         return NetworkState("degraded", f"Ledger takes transactions, but not from {join_names(blocked)}", reason)
     if has_errors or line.status != "ok":
-        return NetworkState("degraded", "Ledger takes transactions, but has a problem", reason)
+        return NetworkState("degraded", f"Ledger takes transactions, but {reason or 'has a problem'}")
     return NetworkState("running", "Ledger takes transactions")

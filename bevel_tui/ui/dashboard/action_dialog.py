@@ -67,7 +67,8 @@ def offer_actions(screen: Screen[None], source: SnapshotSource, about: Subject, 
         )
         return
     if not actions:
-        screen.notify("bevel-tui has no action for this row.")
+        is_finding = isinstance(about, Finding)
+        screen.notify("bevel-tui cannot apply this fix for you." if is_finding else "This object has no actions.")
         return
     letters = iter("123456789")
     answers = tuple(

@@ -14,7 +14,6 @@ from bevel_tui.api.simulation import read_loopback_routes
 from bevel_tui.records.errors import BevelError
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
-from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.endpoint_commands import call, find_loopbacks
@@ -38,7 +37,7 @@ class ConnectionScreen(BaseScreen):
             "save",
             "Save files",
             id="connect.save",
-            tooltip="Save the files that applications need to connect",
+            tooltip="Save connection profiles, certificates and genesis, without private keys",
         ),
     ]
 
@@ -60,11 +59,7 @@ class ConnectionScreen(BaseScreen):
         self._loopbacks: dict[str, str] = {}
 
     def body(self) -> ComposeResult:
-        lines = with_help(
-            Lines(id="endpoints", classes="panel"),
-            "Ledger addresses, with an example call for each type.\n\n"
-            "Press y to copy the addresses, or Ctrl+S to save the connection profiles, certificates and genesis. The files contain no private keys.",
-        )
+        lines = Lines(id="endpoints", classes="panel")
         lines.border_title = "Endpoints"
         yield lines
 

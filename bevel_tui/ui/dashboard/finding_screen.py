@@ -15,6 +15,7 @@ from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard.action_dialog import Retry
 from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, SourceScreen, subject_of
+from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.causes import describe_cause, group_by_cause, list_consequences, name_places
@@ -72,7 +73,9 @@ class FindingScreen(SourceScreen):
         return self.finding
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Offer the root cause only for a consequence."""
+        """Offer the root cause only for a consequence, and the keys of an object only if the finding has one."""
+        if action in ("inspect", "object"):
+            return self.finding.kind in OBJECTS
         return self.finding.caused_by is not None if action == "root" else super().check_action(action, parameters)
 
     def selected_subject(self) -> ScreenSubject:

@@ -21,9 +21,9 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.base import BaseScreen
+from bevel_tui.ui.dashboard.base_screen import RowTable
 from bevel_tui.ui.dashboard.transaction_panel import TransactionPanel
 from bevel_tui.ui.filter_line import FilterLine
-from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.question_dialog import DialogQuestion, QuestionDialog
@@ -115,16 +115,10 @@ class LedgerScreen(BaseScreen):
             yield Static("  transactions/min ")
             yield Sparkline(id="transactions-plot", summary_function=max)
         yield self._sent
-        nodes = with_help(
-            Table(id="ledger-nodes", panel=True),
-            "The latest block on each node.\n\nA node that is missing several blocks is shown as behind.",
-        )
+        nodes = Table(id="ledger-nodes", panel=True)
         nodes.border_title = "Nodes"
         yield nodes
-        blocks = with_help(
-            Table(id="ledger-blocks", panel=True),
-            "Press Enter to open a block, or F to find any block or transaction.",
-        )
+        blocks = RowTable(id="ledger-blocks", panel=True)
         blocks.border_title = "Blocks"
         yield blocks
 
@@ -327,7 +321,7 @@ class EntryScreen(BaseScreen):
     def body(self) -> ComposeResult:
         box = Lines(id="ledger-entry", classes="panel")
         box.border_title = f"Block {self._entry.number}" if isinstance(self._entry, LedgerBlock) else "Transaction"
-        yield with_help(box, "Press y to copy the hash or all details. Press Esc to go back.")
+        yield box
 
     def on_mount(self) -> None:
         super().on_mount()

@@ -52,6 +52,7 @@ class ObjectScreen(SourceScreen):
         Binding("Y", "tab('yaml')", "YAML", id="dashboard.yaml"),
         Binding("d,e", "tab('events')", "Describe", id="dashboard.events", tooltip="Show state and events"),
         Binding("l", "tab('logs')", "Logs", id="dashboard.logs"),
+        *(Binding(str(n), f"tab({tab!r})", show=False, id=f"logs.tab-{n}") for n, tab in enumerate(_TABS, start=1)),
         Binding("P", "previous", "Previous run", id="dashboard.previous", tooltip="Logs from before the last restart"),
         Binding("T", "stamps", "Times", id="logs.times", tooltip="Show or hide log timestamps"),
         Binding("K", "container", "Container", id="logs.container", tooltip="Choose the container to show logs for"),

@@ -10,6 +10,7 @@ from dataclasses import replace
 from functools import partial
 from typing import ClassVar
 
+from textual import events, on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.widgets import DataTable, Input
@@ -27,6 +28,7 @@ from bevel_tui.ui.dashboard.finding_tree import Findings
 from bevel_tui.ui.dashboard.findings_tab import FindingsTab
 from bevel_tui.ui.dashboard.network_screen import NetworkScreen
 from bevel_tui.ui.dashboard.nodes_tab import NodesTab
+from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS
 from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
 from bevel_tui.ui.dashboard.overview_tabs import TABS, OverviewTabs
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
@@ -138,13 +140,11 @@ class DashboardScreen(NetworkScreen):
         box.styles.height = min(len(lines), self.app.size.height // 3)
         box.show(lines)
 
-    def on_screen_suspend(self) -> None:
-        """Stop following a log that nobody sees."""
+    @on(events.ScreenSuspend)
+    @on(events.ScreenResume)
+    def _follow_visible_log(self) -> None:
         for nodes in self.query(NodesTab):
             nodes.follow_log()
-
-    def on_screen_resume(self) -> None:
-        self.on_screen_suspend()
 
     # ------------------------------------------------------------ tabs
 
@@ -238,13 +238,21 @@ class DashboardScreen(NetworkScreen):
             self.app.push_screen(FindingScreen(self.source, event.node.data, retry=self.retry))
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Offer the keys of a row only on a tab that has such rows."""
-        if action in ("act", "inspect", "copy"):
-            tab = self._tabs.current if self.is_mounted else ""
-            has_rows = self.source.has_nodes if tab == "nodes" else tab == "findings" and self.source.diagnosis.findings
-            if not has_rows:
-                return action == "act" and tab == "places" and self.check_action("menu", ())
+        """Offer the keys of a row only while one is selected. Ledgers and clusters have no logs."""
+        if action not in ("act", "inspect", "copy"):
+            return super().check_action(action, parameters)
+        if not self.is_mounted:
+            return False
+        if self._tabs.current == "places":
+            return action == "act" and self.check_action("menu", ())
+        subject = self.selected_subject()
+        if subject is None or (action == "inspect" and subject.kind not in OBJECTS):
+            return False
         return super().check_action(action, parameters)
+
+    def on_tree_node_highlighted(self) -> None:
+        """The keys depend on the object of the finding."""
+        self.refresh_bindings()
 
     def action_act(self) -> None:
         """Choose an action for the selected finding, for the pod of a node, or for the network of a place."""
