@@ -5,7 +5,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.views.network_list import summarize_networks
+from bevel_tui.views.dashboard.network_list import summarize_networks
 from bevel_tui.views.network_state import RESUME, judge_networks, judge_run
 from bevel_tui.views.state import RunView
 from tests.ui.dashboard import recorded

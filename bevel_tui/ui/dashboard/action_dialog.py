@@ -10,7 +10,7 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Finding
 from bevel_tui.ui.widgets import dialog
 from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
-from bevel_tui.views.network_list import RENEWABLE
+from bevel_tui.views.dashboard.network_list import RENEWABLE
 from bevel_tui.views.own_preset import read_verb, shorten_command
 from bevel_tui.views.state_labels import clean
 

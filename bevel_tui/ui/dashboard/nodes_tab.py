@@ -19,8 +19,8 @@ from bevel_tui.ui.dashboard.snapshot_source import REDRAW_PERIOD, SnapshotSource
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.table import Table, plain_cell
-from bevel_tui.views.node_rows import NodeRow, list_node_rows
-from bevel_tui.views.pod_usage import format_cpu, format_memory
+from bevel_tui.views.dashboard.node_rows import NodeRow, list_node_rows
+from bevel_tui.views.dashboard.pod_usage import format_cpu, format_memory
 from bevel_tui.views.state_labels import Line, glyph, style
 from bevel_tui.views.text_width import Canvas, wrap
 

@@ -39,11 +39,11 @@ from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.network_map import NetworkMap
+from bevel_tui.views.dashboard.node_rows import NodeRow
+from bevel_tui.views.dashboard.state_lines import draw_notes, draw_states
 from bevel_tui.views.network_drawings import describe_snapshot
-from bevel_tui.views.node_rows import NodeRow
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
-from bevel_tui.views.state_lines import draw_notes, draw_states
 from bevel_tui.views.text_width import Canvas
 
 

@@ -28,13 +28,13 @@ from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.views import objects
+from bevel_tui.views.dashboard.pod_usage import UsageHistory
 from bevel_tui.views.dashboard_changes import ChangeEntry, changes
 from bevel_tui.views.local_findings import adapt_findings
 from bevel_tui.views.network_state import NetworkState, judge_networks
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import Overview, overview
 from bevel_tui.views.own_preset import read_verb, use_own_preset
-from bevel_tui.views.pod_usage import UsageHistory
 
 #: the most changes that are remembered
 KEPT = 500

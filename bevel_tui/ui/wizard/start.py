@@ -38,7 +38,7 @@ if TYPE_CHECKING:
     from bevel_tui.ui.deployment.run_host import RunHost
     from bevel_tui.ui.widgets.lines import Lines
     from bevel_tui.ui.wizard.network_actions import NetworkActions
-    from bevel_tui.views.network_list import NetworkSummary
+    from bevel_tui.views.dashboard.network_list import NetworkSummary
 
 _ADOPTION = (
     "You can adopt networks that Helm, Flux, Argo CD or Bevel's playbooks have deployed. With Argo CD, the kubeconfig also needs a "
@@ -228,7 +228,7 @@ class StartScreen(BaseScreen):
     @work(exclusive=True, group="networks")
     async def _watch_networks(self, watch: Callable[[str | None], Any]) -> None:
         from bevel_tui import api
-        from bevel_tui.views.network_list import summarize_networks
+        from bevel_tui.views.dashboard.network_list import summarize_networks
 
         welcome = self.query_one("#welcome", Static)
         if not self._networks:
@@ -575,5 +575,5 @@ def _import_next_screens() -> None:
     import_module("bevel_tui.network.schema").at(("platform",))
     for name in ("clusters", "platform", "gateway", "organizations", "services", "review"):
         import_module(f"bevel_tui.ui.wizard.{name}")
-    for name in ("plan.build", "views.network_list", "ui.wizard.network_actions"):
+    for name in ("plan.build", "views.dashboard.network_list", "ui.wizard.network_actions"):
         import_module(f"bevel_tui.{name}")

@@ -11,7 +11,7 @@ from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas, wrap
 
 if TYPE_CHECKING:
-    from bevel_tui.views.network_list import NetworkSummary
+    from bevel_tui.views.dashboard.network_list import NetworkSummary
 
 _MOST_STEPS = max(len(way.steps) for way in START_ENTRIES.values())
 
@@ -59,7 +59,7 @@ def draw_recent(path: Path, canvas: Canvas) -> list[Line]:
 
 def draw_network(network: NetworkSummary, canvas: Canvas) -> list[Line]:
     """Whether the ledger works, the most urgent problem, the drawing and the nodes."""
-    from bevel_tui.views.network_list import draw_nodes
+    from bevel_tui.views.dashboard.network_list import draw_nodes
 
     state, badge = network.state, network.state.draw_badge()
     lines: list[Line] = [(), *wrap(canvas, badge, (f"  {state.text}", "bold"), hang=len(badge[0]) + 2), ()]

@@ -12,11 +12,11 @@ from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.views.causes import group_by_cause
 from bevel_tui.views.certificates import remaining
 from bevel_tui.views.checks import is_closable, list_exposures
+from bevel_tui.views.dashboard.node_rows import NodeRow, count_nodes, list_node_rows
 from bevel_tui.views.drawing import Drawing
 from bevel_tui.views.finding_subject import name_cause
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.network_state import RESUME, SHOW_CAUSE, NetworkState, judge_networks
-from bevel_tui.views.node_rows import NodeRow, count_nodes, list_node_rows
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import Overview, overview
 from bevel_tui.views.state_labels import Line, Span, few, glyph, plural, style

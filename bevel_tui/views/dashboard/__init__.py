@@ -1,0 +1,1 @@
+"""Rows and lines about running networks, for the dashboard and the start screen."""
