@@ -80,7 +80,9 @@ def _describe_no_network(search: NetworkSearch, name: str | None) -> NotDeployed
     start_remedy = stopped.start_remedy if stopped else None
     if search.is_blind:
         message = "None of the clusters in the kubeconfig can be used."
-        return NotDeployedError(Code.CLUSTER_UNREACHABLE, message, details=details, remedy=start_remedy)
+        return NotDeployedError(
+            Code.CLUSTER_UNREACHABLE, message, details=details, remedy=search.login_remedy or start_remedy
+        )
     return NotDeployedError(
         Code.USAGE,
         f"No network {f'named {name} ' if name else ''}was found in your contexts.",

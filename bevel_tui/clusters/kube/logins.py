@@ -35,7 +35,7 @@ EARLY = 60.0
 AFTER_FAILURE, AFTER_REFUSAL, AFTER_UNFINISHED = 2.0, 30.0, 120.0
 #: most runs of one program at a time, after it has answered without a person
 _RUNS_AT_ONCE = 4
-_FINISH = (
+FINISH_LOGIN = (
     "Run the command again in a terminal, and finish the login. On a screen, press Ctrl+P and choose Log in again."
 )
 
@@ -279,7 +279,7 @@ class Login:
 
     def _describe_unfinished(self, *details: str) -> AccessError:
         message = f"The login with the credential plugin {self._plugin.command!r} is not finished."
-        return AccessError(Code.ACCESS_DENIED, "login", message, details=details, remedy=_FINISH)
+        return AccessError(Code.ACCESS_DENIED, "login", message, details=details, remedy=FINISH_LOGIN)
 
 
 @dataclass(slots=True)
@@ -307,6 +307,12 @@ _logins: dict[str, Login] = {}
 def find_login(plugin: Plugin) -> Login:
     """Return the one login of this process for a plugin."""
     return _logins.setdefault(plugin.key, Login(plugin))
+
+
+async def wait_for_logins() -> None:
+    """Wait for the attended logins that have begun. The end of the event loop would kill them, and the next one would ask again."""
+    async with _get_loop_state().person:
+        pass
 
 
 async def repeat_unfinished_logins() -> int:

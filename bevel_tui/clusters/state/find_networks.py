@@ -22,7 +22,7 @@ from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.plan.running import cluster_identities
-from bevel_tui.records.errors import BevelError
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import get_metadata
 
@@ -115,6 +115,8 @@ class NetworkSearch(NamedTuple):
     failures: Mapping[str, str]
     #: whether no context could be read
     is_blind: bool
+    #: the remedy for a context whose login has failed
+    login_remedy: str | None = None
 
 
 async def find_networks(name: str | None, named_contexts: Sequence[str], kubeconfig: str | None) -> NetworkSearch:
@@ -143,8 +145,9 @@ async def find_networks(name: str | None, named_contexts: Sequence[str], kubecon
         for _, copy in other_copies:
             if copy.uid in recorded_uids:
                 networks[0].copies.append(copy)
-    reasons = {place.context: reason for place, reason in failures.items()}
-    return NetworkSearch(tuple(networks), reasons, len(failures) == len(chosen))
+    reasons = {place.context: " ".join((error.message, *error.details)) for place, error in failures.items()}
+    login_remedy = next((error.remedy for error in failures.values() if error.code is Code.ACCESS_DENIED), None)
+    return NetworkSearch(tuple(networks), reasons, len(failures) == len(chosen), login_remedy)
 
 
 def _add_copy(networks: Iterable[FoundNetwork], name: str, copy: RecordCopy) -> bool:
@@ -174,9 +177,9 @@ def _read_managed_clusters(name: str, copy: RecordCopy) -> set[str]:
 
 async def _read_places(
     places: Sequence[ContextLocation], name: str | None, kubeconfig: str | None
-) -> tuple[list[tuple[str, RecordCopy]], dict[ContextLocation, str]]:
+) -> tuple[list[tuple[str, RecordCopy]], dict[ContextLocation, BevelError]]:
     copies: dict[ContextLocation, list[tuple[str, RecordCopy]]] = {place: [] for place in places}
-    failures: dict[ContextLocation, str] = {}
+    failures: dict[ContextLocation, BevelError] = {}
 
     async def read(place: ContextLocation) -> None:
         try:
@@ -186,10 +189,12 @@ async def _read_places(
                     copies[place] = await _read_cluster(client, place, name)
                 finally:
                     await client.close()
-        except (ApiError, BevelError) as error:
-            failures[place] = error.message
+        except ApiError as error:
+            failures[place] = error.login or BevelError(Code.CLUSTER_UNREACHABLE, error.message)
+        except BevelError as error:
+            failures[place] = error
         except TimeoutError:
-            failures[place] = f"no response within {_PATIENCE:.0f} s"
+            failures[place] = BevelError(Code.CLUSTER_UNREACHABLE, f"no response within {_PATIENCE:.0f} s")
 
     await asyncio.gather(*map(read, places))
     return [copy for place in places for copy in copies[place]], failures

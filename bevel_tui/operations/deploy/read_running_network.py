@@ -7,7 +7,7 @@ from contextlib import suppress
 
 from bevel_tui.clusters.connect_clusters import close_connections, connect_all, connect_client, connect_each
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.kube.logins import time_limit
+from bevel_tui.clusters.kube.logins import time_limit, wait_for_logins
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_answers import begin_observation
@@ -115,6 +115,7 @@ async def _read_first_inventory(network: Network, kubeconfig: str | None) -> Net
                 histories.append(await reading)
                 if histories[-1].inventory and not histories[-1].inventory_backup:
                     break
+        await wait_for_logins()
     except TimeoutError:
         pass  # the command reports the clusters that do not respond
     finally:

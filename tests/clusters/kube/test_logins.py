@@ -17,6 +17,7 @@ from bevel_tui.clusters.helm.temporary_kubeconfig import private_kubeconfig
 from bevel_tui.clusters.kube import logins
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.kube.port_forward import forward_port
+from bevel_tui.clusters.state.find_networks import find_networks
 from bevel_tui.clusters.terminal import TerminalUser, use_terminal
 from bevel_tui.operations.watch.api_access import describe_unusable_access
 from bevel_tui.records.errors import BevelError
@@ -203,6 +204,13 @@ async def test_listing_forty_users_begins_one_login(company, monkeypatch):
 async def test_listing_stops_after_a_quick_login_in_a_browser(company):
     states = await survey(company.write("echo Opening your browser >&2", users=6, contexts=6, current="c4"))
     assert (states.pop("c4"), set(states.values()), company.starts) == ("reachable", {"login"}, 1)
+
+
+async def test_search_for_networks_advises_the_login(company):
+    with open_screen(lambda give_up: give_up()):
+        search = await find_networks(None, (), company.write(BROWSER))
+    assert search.login_remedy == logins.FINISH_LOGIN
+    assert "AB-12" in search.failures["c0"]
 
 
 async def test_listing_asks_every_quick_plugin(company):
