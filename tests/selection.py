@@ -35,6 +35,7 @@ OUTSIDE = {
     "operations/backup/test_vault_backup.py": "",
     "operations/backup/test_volume_commands.py": "",
     "charts/test_contract.py": "",
+    "clusters/kube/test_same_as_kubectl.py": "",
     "gateways/external_dns/test_program.py": "",
     "gateways/test_externaldns.py": "sketch_is_the_charts",
     "package/test_import_circles.py": "",

@@ -635,6 +635,8 @@ def nothing_found(watching: Watching) -> BevelError:
     lines = tuple(f"{feed.context}: {feed.access.message or feed.silent}" for feed in watching.feeds.values())
     silent = [feed.context for feed in watching.feeds.values() if feed.access.state != "ok"]
     start_remedy = next((local.start_remedy for local in map(find_by_context, silent) if local), None)
+    if any(feed.access.state == "login" for feed in watching.feeds.values()):
+        start_remedy = logins.FINISH_LOGIN
     if len(silent) == len(watching.feeds):
         return BevelError(
             Code.CLUSTER_UNREACHABLE,
