@@ -133,7 +133,7 @@ async def _confirm_removal(network: Network, run_options: RunOptions) -> RunOpti
                 Code.DESTRUCTIVE,
                 "The purge would stop the ledger of the other organizations for good.",
                 details=tuple(change.cause for change in needed),
-                remedy=f"If nobody needs the ledger any more, add: --allow-destructive {needed[0].needs}",
+                remedy=needed[0].remedy,
             )
         for effect in preview.effects:
             TextStream(sys.stderr).line(f"  ! {effect}")

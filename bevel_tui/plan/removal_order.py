@@ -47,7 +47,8 @@ def removal_needs(steps: Iterable[Step]) -> dict[str, tuple[str, ...]]:
     """
     steps = tuple(steps)
     order = removal_order(steps)
-    removable_ids = {step.id for step in order}
+    # a Secret outlasts the releases of its namespace, even if it was created after them
+    removable_ids = {step.id for step in order if not (isinstance(step, SecretStep) and step.too_late_at)}
     dependants: dict[str, set[str]] = {step.id: set() for step in steps}
     for step in reversed(steps):
         for need in step.needs:

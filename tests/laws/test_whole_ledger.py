@@ -17,6 +17,7 @@ from bevel_tui.operations.watch.decide_repair import RevisionObjects, decide_rep
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.consent import describe_shown, require_consent
 from bevel_tui.plan.decide.export_rules import list_differing_releases
+from bevel_tui.plan.removal_order import in_order, removal_needs, removal_order
 from bevel_tui.plan.running import fingerprints, stored_records
 from bevel_tui.plan.running.cluster_identities import SYSTEM
 from bevel_tui.plan.running.running import (
@@ -275,6 +276,21 @@ def test_lost_records_do_not_hide_a_lost_quorum(ledger):
     for site in test_decisions.SITES:
         world.forget_records(site)
     assert list_refused(purge(world, network, "alpha" if ledger == "besu" else "beta")) == ["quorum-lost"]
+
+
+@pytest.mark.parametrize(("validators", "expected"), [((1, 1), ["ledger-stops"]), ((1, 0), [])])
+def test_a_resumption_without_a_quorum_is_announced(validators, expected):
+    world = Chain(chain(validators))
+    assert not world.propose(chain(validators), left_alone=("buyer",)).effects
+    world.stop(chain(validators))
+    assert [effect.code for effect in world.propose(chain(validators), left_alone=("buyer",)).effects] == expected
+
+
+def test_a_chain_with_an_open_change_has_a_removal_order():
+    world = Chain(chain(**LONDON))
+    world.begin(chain(evm_version="cancun"))
+    steps = world.propose(chain(), "destroy").all_steps
+    assert len(in_order(removal_order(steps), removal_needs(steps))) == len(removal_order(steps))
 
 
 def test_a_forgotten_cluster_does_not_remain():

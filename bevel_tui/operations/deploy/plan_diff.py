@@ -257,7 +257,12 @@ async def preview_removal(network: Network, options: RunOptions) -> Preview:
             raise proposal.conflict
         loss_gate.enforce(refusal for refusal in proposal.refusals if refusal.is_about_state)
         removals = [Change(step.id, "remove", "the network is removed", "remove") for step in proposal.removed]
-        return Preview(proposal.effects, (*_destructive_changes(proposal), *removals), shown=describe_shown(proposal))
+        refused = [
+            replace(_describe_refusal(each), needs=each.effect.name, is_effect=True)
+            for each in proposal.refusals
+            if each.row.outcome == "refuse"
+        ]
+        return Preview(proposal.effects, (*refused, *removals), shown=describe_shown(proposal))
 
 
 async def _list_changes(proposal: Proposal, tools: StepTools) -> tuple[list[Change], list[Effect]]:

@@ -109,6 +109,7 @@ def _judge_clusters(proposal: Proposal) -> Proposal:
 
 def _decide_deployment(proposal: Proposal) -> Proposal:
     proposal = name_listeners(lift_budgets(proposal))
+    proposal = replace(proposal, effects=(*proposal.effects, *remaining_organizations.list_lasting_stops(proposal)))
     present = removals.select_present(proposal, proposal.removals.steps, purge=True)
     effects = [
         *network_state.list_state_effects(proposal),

@@ -6,7 +6,7 @@ as the records describe it.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -24,9 +24,13 @@ from bevel_tui.plan.running.running import NoAnswer, Running, apply_to_each
 from bevel_tui.platforms.common.membership import QUORUM, QUORUM_LOST
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ReleaseStep, Step
+
+#: `Effect.code`: a service of the ledger lacks its quorum after the run
+LEDGER_STOPS = "ledger-stops"
 
 
 class Presence(NamedTuple):
@@ -50,6 +54,24 @@ def list_partial_changes(proposal: Proposal, removed: Iterable[Step]) -> list[Ef
     return [Effect(action="change-part", subject=change, words=words)]
 
 
+def list_lasting_stops(proposal: Proposal) -> list[Effect]:
+    """Return a warning if a deployment starts this operator's nodes, but the ledger needs others that are stopped."""
+    past, left_alone = proposal.former_state, proposal.command.left_alone
+    if past is None or (proposal.was_deployed and not left_alone):
+        return []
+    names = {each.name for each in proposal.network.organizations if each.name in left_alone or not each.managed}
+    others = [each for each in past.applied.organizations if each.name in names & past.created]
+    found = apply_to_each(lambda each: _find_presence(proposal, past, each), others)
+    presence = {each.name: one for each, one in zip(others, found, strict=True)}
+    nodes = set(list_ledger_nodes(past.applied))
+    running = _select_running(nodes, presence)
+    if not (services := _list_stopping_services(past, nodes, running)):
+        return []
+    stopped = join_names(sorted({node.organization for node in nodes - running}))
+    sentence = f"{join_names(services)} would stay stopped, because this run does not start the nodes of {stopped}"
+    return [make_effect(LEDGER_STOPS, stopped, sentence, "warning")]
+
+
 def list_departure_effects(proposal: Proposal) -> list[Effect]:
     """Return what the organizations that remain lose when this operator's stop, or are purged."""
     past = proposal.former_state or proposal.new_state  # without records, the preset is all that is known
@@ -70,13 +92,14 @@ def list_departure_effects(proposal: Proposal) -> list[Effect]:
     losses = list(_list_lost_quorums(proposal, past, gone, leaving - gone)) if proposal.command.purge else []
     if losses:
         return losses
-    names = _list_stopping_services(past, presence, leaving)
+    before = _select_running(list_ledger_nodes(past.applied), presence)
+    names = _list_stopping_services(past, before, {node for node in before if node.organization not in leaving})
     if not names:
         return []
     own = join_names([each.name for each in organizations if each.name in leaving])
     end = "for good" if proposal.command.purge else "until the next deployment"
     sentence = f"without {own}, {join_names(names)} would stop for {join_names(remaining)} {end}"
-    return [make_effect("ledger-stops", own, sentence, "warning")]
+    return [make_effect(LEDGER_STOPS, own, sentence, "warning")]
 
 
 def _find_presence(proposal: Proposal, past: PermanentFacts, organization: Organization) -> Presence:
@@ -108,14 +131,14 @@ def _observe_cluster(proposal: Proposal, past: PermanentFacts, cluster: str) -> 
     return other if other.identity(cluster) == uid else None
 
 
-def _list_stopping_services(past: PermanentFacts, presence: dict[str, Presence], leaving: Collection[str]) -> list[str]:
-    """Return the names of the shared services that have their quorum now, and would not have it."""
-    before = set()
-    for node in list_ledger_nodes(past.applied):
-        releases = presence[node.organization].releases
-        if releases is None or node.release in releases:
-            before.add(node)
-    after = {node for node in before if node.organization not in leaving}
+def _select_running(nodes: Iterable[LedgerNode], presence: Mapping[str, Presence]) -> set[LedgerNode]:
+    """Return the nodes that are not known to be uninstalled."""
+    known = {name: one.releases for name, one in presence.items() if one.releases is not None}
+    return {node for node in nodes if node.organization not in known or node.release in known[node.organization]}
+
+
+def _list_stopping_services(past: PermanentFacts, before: set[LedgerNode], after: set[LedgerNode]) -> list[str]:
+    """Return the names of the shared services that have their quorum with the nodes `before`, but not with those `after`."""
     shared = [service for service in list_services(past.applied) if service.kind != "access"]
     names = [service.name for service in shared if service.quorum.is_met(before) and not service.quorum.is_met(after)]
     return list(dict.fromkeys(names))
