@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Container, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Literal
 
 from bevel_tui.network.defaults import resolve_defaults
@@ -32,6 +32,8 @@ class Past(PermanentFacts):
     is_begun: bool = False
     #: earlier versions did not store `created`
     has_created: bool = True
+    #: the nodes have shown facts that no record has; not stored
+    is_recovered: bool = field(default=False, compare=False)
 
     @property
     def stage(self) -> Stage:
@@ -84,7 +86,7 @@ class Past(PermanentFacts):
         """The past with what the objects of each organization show and the record lacks; itself if it lacks nothing."""
         recover_facts = getattr(platform(self.founding.platform.type).history(), "recover", None)
         recovered: Past = self if recover_facts is None else recover_facts(self, read_objects())
-        return recovered
+        return self if recovered is self else replace(recovered, is_recovered=True)
 
     def describe_own_rules(self) -> str:
         """What the nodes need beyond their preset and their genesis to follow the ledger. Empty if there is nothing."""

@@ -130,7 +130,7 @@ def recover(past: PermanentFacts, objects: Mapping[str, Sequence[Object]]) -> Pe
     ledger = read_history(recovered)
     if (time := _find_last_confirmed(past.applied, objects)) > _find_last_time(ledger):
         recovered = replace(recovered, ledger=replace(ledger, forgotten_change=time))
-    return past if recovered is past else replace(recovered, is_complete=False, completed=None)
+    return past if recovered is past else replace(recovered, is_complete=False, completed=recovered.applied)
 
 
 def _with_settings(network: Network, **settings: object) -> Network:

@@ -108,10 +108,27 @@ async def settle_before_removal(run: Run) -> None:
     if past is None or past.stage != "settled":
         return
     keys, uids = stored_records.recall_fingerprints(records), stored_records.recall_uids(records)
+    if past.is_recovered:
+        await _store_recovered(run, past, keys)
+        return
     for name in run.leases:
         stored = records.get(name)
         if stored is not None and stored.inventory and stored.founding and not stored.founding_backup:
             await write_records(run.clusters[name], [recorded_state.document(past, run.plan.network_name, keys, uids)])
+
+
+async def _store_recovered(run: Run, past: Past, keys: Mapping[str, fingerprints.Fingerprint]) -> None:
+    """Only the nodes know these facts, so they are stored as those of a stopped network. Raises BevelError and ApiError."""
+    from bevel_tui.network.save import dump_record
+
+    state = await evaluate(
+        lambda running: _add_created(run.proposal, past, running), run.proposal.running, run.clusters
+    )
+    document = make_founding_document(run.proposal, FoundingRecord(state, keys))
+    last_inventory = {stored_records.NETWORK_KEY: dump_record(past.applied)}
+    for name in run.leases:
+        await write_records(run.clusters[name], [document] if document else [])
+        await recorded_state.keep_inventory(run.clusters[name], run.plan.network_name, last_inventory)
 
 
 def _add_created(proposal: Proposal, state: Past, running: Running) -> Past:
