@@ -58,6 +58,6 @@ def name_places(group: Sequence[Finding]) -> str:
     if len(group) > 1:
         return clean(f"{plural(len(group), 'place')} in {few(list(dict.fromkeys(each.cluster for each in group)))}")
     if first.kind == "Ledger":
-        return clean(f"network {first.name}")
+        return clean(first.name)
     name = first.namespace if is_lost_organization(first) else first.name
     return clean(first.cluster if name in (None, "", first.cluster) else f"{name} in {first.cluster}")

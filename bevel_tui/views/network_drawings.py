@@ -132,7 +132,9 @@ def list_running_nodes(snapshot: Snapshot, row: OrganizationRow, diagnosis: Diag
             if any(state.cluster in cut for cut in health.cuts)
         }
         broken |= {
-            one.state.node.release: "warning" if one.link in ("blocks", "download", "vote") else "failed"
+            one.state.node.release: "warning"
+            if one.is_doubt or one.link in ("blocks", "download", "vote")
+            else "failed"
             for one in health.broken_links
             if one.link != "pod" and one.state.node.organization == place.organization
         }

@@ -15,7 +15,7 @@ from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.model import Health, join_names
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.diagnosis.relations.network_presence import at_work, is_installed, is_stopped, may_be_deployed
-from bevel_tui.diagnosis.rules.helm import has_claims
+from bevel_tui.diagnosis.rules.helm import has_claims, list_refusals
 from bevel_tui.views.checks import ledger
 from bevel_tui.views.finding_subject import is_lost_organization
 from bevel_tui.views.one_network import select_network
@@ -158,7 +158,7 @@ def _judge_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bool,
             return _await_records(domains)
         return _UNFINISHED_CHANGE if health.answer == "yes" else _UNFINISHED
     has_errors = any(finding.severity == "error" for finding in diagnosis.roots)
-    if is_asking and health.answer == "unknown" and not has_errors and _is_unasked(snapshot, network, health):
+    if is_asking and not has_errors and _is_unasked(snapshot, health):
         return _ASKING
     line = list_ledger_lines(snapshot)[0]
     is_partial = health.answer == "yes" and health.blocked
@@ -208,7 +208,7 @@ def _list_missing_domains(network: NetworkFacts, diagnosis: Diagnosis) -> list[s
 def _is_unfinished(snapshot: Snapshot, diagnosis: Diagnosis, health: Health) -> bool:
     """Whether releases are missing because no run has got so far. Those that somebody has removed are a fault."""
     reports = [finding for finding in diagnosis.findings if finding.code == "HELM-MISSING"]
-    if not reports or any(map(is_lost_organization, reports)):
+    if not reports or any(map(is_lost_organization, reports)) or list_refusals(snapshot, snapshot.networks[0]):
         return False
     if all(state.state == "absent" for state in health.nodes if state.node.managed):
         return True
@@ -239,12 +239,9 @@ def _find_needed(network: NetworkFacts, step_ids: set[str]) -> set[str]:
     return needed
 
 
-def _is_unasked(snapshot: Snapshot, network: NetworkFacts, health: Health) -> bool:
-    if any(cluster.access.state == "connecting" for cluster in snapshot.clusters):
-        return True
-    if any(state.programs for state in health.nodes):
-        return not any(answer.network == network.name for answer in snapshot.answers)
-    return not snapshot.checks
+def _is_unasked(snapshot: Snapshot, health: Health) -> bool:
+    is_connecting = any(cluster.access.state == "connecting" for cluster in snapshot.clusters)
+    return health.is_asking or (is_connecting and health.answer == "unknown")
 
 
 def _judge_ledger(line: CheckResult | None, reason: str, *, has_errors: bool) -> NetworkState:

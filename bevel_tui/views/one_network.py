@@ -29,7 +29,8 @@ def select_network(snapshot: Snapshot, diagnosis: Diagnosis, name: str | None) -
     checks = tuple(
         check
         for check in snapshot.checks
-        if not any(check.target == network.name for network in other_networks)
+        if check.facts.get("network", name) == name
+        and not any(check.target == network.name for network in other_networks)
         and _host(check.target) not in other_hosts
     )
     clusters = tuple(_without_places(cluster, other_places) for cluster in snapshot.clusters)

@@ -60,8 +60,8 @@ def from_finding(finding: Finding, place: str | None = None) -> Problem:
     from bevel_tui.diagnosis.short_findings import list_new_evidence, split_cause
     from bevel_tui.views.finding_subject import name_subject
 
-    if place is None and finding.kind == "Ledger":  # it has no place in one cluster
-        place = f"network {finding.name}"
+    if place is None and finding.kind == "Ledger":  # its name is that of a network or of a node
+        place = f"the ledger of {finding.name}"
     elif place is None and finding.name == finding.cluster:
         place = f"cluster {finding.name}"
     elif place is None:

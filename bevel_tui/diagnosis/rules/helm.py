@@ -21,7 +21,7 @@ from bevel_tui.diagnosis.relations.network_presence import (
 )
 from bevel_tui.diagnosis.rules.not_yet_created import is_gone, lost_organizations, with_keys
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import Object, find_condition, get_name, get_namespace, get_status
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, ReleaseState, Snapshot, SnapshotStep
 
@@ -99,7 +99,7 @@ def report_missing_releases(snapshot: Snapshot) -> Iterator[Finding]:
     """Report HELM-MISSING if releases of a plan are missing and no deployment is running: an error for each organization
     that has lost its keys, too, and one finding per cluster for the others. That is a warning if they have never run."""
     for network in snapshot.networks:
-        refusals = _list_refusals(snapshot, network)
+        refusals = list_refusals(snapshot, network)
         yield from (_refusal_finding(snapshot, network, refusal) for refusal in refusals)
         refused = {refusal.facts.get("organization", "") for refusal in refusals}
         if (
@@ -164,7 +164,7 @@ def has_claims(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
     return any(get_namespace(claim) == step.namespace and get_name(claim).endswith(endings) for claim in claims)
 
 
-def _list_refusals(snapshot: Snapshot, network: NetworkFacts) -> list[CheckResult]:
+def list_refusals(snapshot: Snapshot, network: NetworkFacts) -> list[CheckResult]:
     """The reasons why a deployment of the network would be refused. Snapshots of the dashboard have none."""
     results = (result for result in snapshot.checks if result.id == "ledger-organizations")
     return [result for result in results if result.facts.get("network") == network.name]
@@ -183,17 +183,19 @@ def _refusal_finding(snapshot: Snapshot, network: NetworkFacts, refusal: CheckRe
     ]
     code, kind = ("HELM-MISSING", "Release") if missing else ("LEDGER-BLOCKED", "Organization")
     needs_backup = refusal.code == "ledger-lost-organization"
+    cause = f"{refusal.summary}. bevel-tui refuses to deploy."
     return make_finding(
         code,
         refusal.cluster,
         kind,
         missing[0] if missing else organization or network.name,
-        f"{refusal.summary}. bevel-tui refuses to deploy.",
+        cause,
         refusal.remedy or NO_REMEDY,
         where=refusal.facts.get("namespace") or None,
         command="bevel-tui restore FILE --key KEY-FILE --context CONTEXT" if needs_backup else None,
         evidence=refusal.evidence,
         severity="error",
+        facts=Facts(problem=cause, details=refusal.evidence[:2]),  # they say which keys or volumes are meant
     )
 
 

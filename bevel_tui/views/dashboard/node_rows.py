@@ -12,11 +12,9 @@ from typing import NamedTuple
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
-from bevel_tui.records.checks import split_target
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.objects import Object, get_metadata, get_name, get_spec, get_status
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
-from bevel_tui.views.checks import is_leader
 from bevel_tui.views.network_drawings import list_running_nodes
 from bevel_tui.views.objects import ScreenSubject, find_pods, format_age
 from bevel_tui.views.overview import OrganizationRow, Overview
@@ -95,7 +93,6 @@ def _list_rows(
     snapshot: Snapshot, network: NetworkFacts, organization: OrganizationRow, diagnosis: Diagnosis
 ) -> Iterator[NodeRow]:
     place, health = organization.place, judge_health(snapshot, network)
-    leaders = {split_target(check.target)[0] for check in snapshot.checks if is_leader(check)}
     for release, node in list_running_nodes(snapshot, organization, diagnosis):
         identity = (place.cluster, place.organization, release)
         state = next((s for s in health.nodes if (s.cluster, s.node.organization, s.node.release) == identity), None)
@@ -115,7 +112,7 @@ def _list_rows(
         statuses = [status for pod in pods for status in get_status(pod).get("containerStatuses") or ()]
         endpoints = [e for e in network.endpoints if (e.cluster, e.organization, e.release) == identity]
         condition = _judge_condition(node.state, pods, state, health)
-        if condition.state == "ok" and leaders.intersection(endpoint.host for endpoint in endpoints):
+        if condition.state == "ok" and any(each.is_leader for each in figures):
             condition = condition._replace(words="leader")
         pod, cluster = pods[0] if pods else {}, snapshot.cluster(place.cluster)
         container = _find_program(pod, network.platform, node.role)
@@ -150,7 +147,8 @@ def _judge_condition(drawn_state: str, pods: Sequence[Object], state: NodeState 
         return Condition("waiting" if drawn_state == "ok" else drawn_state, _describe_pods(pods))
     broken = next((link for link in health.broken_links if link.state.node == state.node), None)
     if broken is not None:
-        return Condition(*_LINKS.get(broken.link, ("failed", "unreachable")), broken.reason)
+        severity, words = _LINKS.get(broken.link, ("failed", "unreachable"))
+        return Condition("warning" if broken.is_doubt else severity, words, broken.reason)
     if others := sorted({end for cut in health.cuts if state.cluster in cut for end in cut} - {state.cluster}):
         return Condition("warning", "isolated", f"its cluster has no connection with {' and '.join(others)}")
     if any(figures.has_leader is False for figures in state.figures):
