@@ -13,7 +13,7 @@ import time
 from collections.abc import AsyncGenerator, Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cache, partial
-from itertools import chain
+from itertools import chain, starmap
 from typing import Any
 
 from bevel_tui.clusters.connect_clusters import simulation_of
@@ -57,6 +57,8 @@ TICK = 1.0
 AGED = 3.0
 #: seconds after which the first snapshot is taken without slow clusters
 PATIENCE = 4.0
+#: parallel lists in a cluster. Each further one costs a TLS handshake, and each further batch a round trip
+_AT_ONCE = 16
 #: seconds for a comparison of all clusters with their releases
 _COMPARISON = 30.0
 
@@ -524,9 +526,15 @@ class Watching:
 
 
 async def _ask_first_questions(client: KubeClient) -> None:
+    limit = asyncio.Semaphore(_AT_ONCE)
+
+    async def ask(api_version: str, kind: str, namespace: str | None) -> None:
+        async with limit:
+            await client.list(api_version, kind, namespace)
+
     kinds = [(each.api_version, each.kind, each.place) for each in KINDS if not each.metadata_only]
-    kinds += [("v1", "ConfigMap", HOME), (KUSTOMIZE_API, "Kustomization", None)]
-    await asyncio.gather(simulation_of(client), *(client.list(*kind) for kind in kinds), return_exceptions=True)
+    lists = starmap(ask, [("v1", "ConfigMap", HOME), *kinds, (KUSTOMIZE_API, "Kustomization", None)])
+    await asyncio.gather(simulation_of(client), *lists, return_exceptions=True)
 
 
 def _organization_namespaces(facts: NetworkFacts) -> frozenset[str | None]:

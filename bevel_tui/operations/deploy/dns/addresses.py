@@ -10,19 +10,21 @@ import ipaddress
 import json
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from bevel_tui.clusters.cluster_values import AddressOf
 from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.plan.graph import Plan
 from bevel_tui.reachability.gateway_addresses import choose_addresses
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import get_status
 from bevel_tui.records.steps import AddressStep, ClusterFact, DnsStep, Endpoint, ObjectRef, Recorded
+
+if TYPE_CHECKING:  # `status` reads addresses without a run
+    from bevel_tui.operations.deploy.run.run_context import RunContext
 
 _REMEDY = "Set the cluster's static IPv4 address in the preset: clusters[].public_ip."
 
