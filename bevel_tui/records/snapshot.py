@@ -311,7 +311,7 @@ class LedgerFigures:
 
 
 #: what a node does for the transaction of a client
-RequestStep = Literal["endorsement", "chaincode", "ordering", "commit", "pool"]
+RequestStep = Literal["endorsement", "chaincode", "ordering", "commit", "pool", "block"]
 
 
 @with_config(_STRICT)

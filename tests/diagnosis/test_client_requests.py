@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui.clusters.nodes.node_answers import add_recent_counts
+from bevel_tui.diagnosis.causes.root_causes import link_causes
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
@@ -110,6 +111,25 @@ def test_besu_counts_only_the_errors_of_the_node(error, blocked):
     snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(3, 3)))
     snapshot = count(snapshot, "member-fund-1 of fund", write_sends(20), write_sends(26, **{error: 6}))
     assert judge_health(snapshot, snapshot.networks[0]).blocked == blocked
+
+
+@pytest.mark.parametrize(("waiting", "in_block", "answer"), [(9, 0, "unknown"), (1, 0, "yes"), (9, 3, "yes")])
+def test_besu_doubts_a_pool_that_empty_blocks_pass(waiting, in_block, answer):
+    page = (
+        f'besu_transaction_pool_number_of_transactions{{layer="prioritized"}} {waiting}.0\n'
+        f"besu_blockchain_chain_head_transaction_count {in_block}.0\n"
+    )
+    snapshot = count(
+        take(describe(*BESU), besu_pages(each(5, 5), each(3, 3))), "member-fund-1 of fund", page, page, seconds=60
+    )
+    assert judge_health(snapshot, snapshot.networks[0]).organizations["fund"].answer == answer
+
+
+def test_a_broken_object_on_the_link_explains_its_failures():
+    snapshot = count(take(describe(*TWO), HEALTHY), "peer0 of carrier", "", write_simulations(0, 5))
+    failure = next(finding for finding in diagnose(snapshot).findings if finding.code == "LEDGER-REQUESTS")
+    service = failure.model_copy(update={"code": "SVC-SELECTOR", "kind": "Service", "name": "assets"})
+    assert [root.code for root in link_causes(snapshot, [failure, service]).roots] == ["SVC-SELECTOR"]
 
 
 @pytest.mark.parametrize(

@@ -37,6 +37,8 @@ _HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes.fromhex("0000000400
 _AGAIN = 0.5
 #: seconds between two readings of the counters, which must hold a request of a client that sends one each second
 _RECOUNT = 1.2
+#: seconds after which a command stops counting
+_LONGEST_RECOUNT = 12.0
 #: seconds for which a failed request counts if no other follows. A client may wait 30 s for each failure
 _RECENT = 45.0
 #: a peer may first have to start a contract, so a contract gets several timeouts
@@ -135,7 +137,7 @@ async def recount_requests(
     """Return the answers with what clients meet now, for a caller that asks only once.
 
     A counter does not tell when it has grown. So the nodes are read again if any request has ever failed or is waiting, until
-    requests pass, none comes, or one timeout is over.
+    requests pass, none comes, or they are overdue.
     """
     suspects = [one for answer in nodes.answers for one in answer.requests if one.failed or one.refused or one.waiting]
     if not suspects or (asker := _Asker.create(network, clients, nodes)) is None:
@@ -143,7 +145,7 @@ async def recount_requests(
     counting = {_identify_answer(answer) for answer in nodes.answers if any(map(_has_requests, answer.requests))}
     states = [state for state in asker.list_states(snapshot) if _identify_start(state) in counting]
     began = asked = max(counts.asked for counts in suspects)
-    while suspects and asked <= began + asker.seconds:
+    while suspects and asked <= began + min(asker.metrics.choose_patience(asker.seconds), _LONGEST_RECOUNT):
         await asyncio.sleep(asked + _RECOUNT - time.time())
         asked = time.time()
         await gather_all(map(asker.read_metrics, states))

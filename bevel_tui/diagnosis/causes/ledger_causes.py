@@ -77,6 +77,18 @@ class LedgerCauses:
             elif broken.link != "blocks" or not self.is_interrupted:
                 yield from self._list_suspects([broken.state, *broken.far_ends], broken.far_ends)
 
+    def list_link_problems(self, finding: Finding) -> Iterator[Finding]:
+        """The errors of the objects between the two ends of the link that a finding describes."""
+        errors = [f for f in self._findings.values() if f.severity == "error" and belongs_to(self.network, f)]
+        for broken in (one for one in self.health.broken_links if one.far_ends and _describes(finding, one)):
+            ends = (broken.state, *broken.far_ends)
+            steps = [step for step in self.network.steps if step.id in {state.node.id for state in ends}]
+            objects = [
+                parse_key(step.cluster, key) for step in steps for key in step.renders if not key.startswith("Job/")
+            ]
+            yield from (error for error in self._list_blamed(errors, objects) if not is_complaint(error))
+            yield from self._list_obstacles(errors, broken.far_ends)
+
     def _list_suspects(self, programs: Sequence[NodeState], ways: Sequence[NodeState]) -> list[Finding]:
         ids = []
         for state in programs:
@@ -98,7 +110,7 @@ class LedgerCauses:
     def list_outage_causes(self, outage: Finding, standing: Sequence[Finding]) -> Iterator[Finding]:
         """The possible root causes of a finding about the whole network, among the `standing` ones and the changes."""
         own = [finding for finding in standing if belongs_to(self.network, finding) and finding.severity == "error"]
-        obstacles = [self._find_root(finding) for finding in self._list_obstacles(own)]
+        obstacles = [self._find_root(finding) for finding in self._list_obstacles(own, self.health.nodes)]
         if outage.code == PARTITION:
             yield from (root for root in obstacles if not is_complaint(root))
             yield from self.list_changes(outage)
@@ -146,10 +158,10 @@ class LedgerCauses:
             by_subject[one] for one in dependencies if one in by_subject and one.kind not in {"Cluster", "Namespace"}
         ]
 
-    def _list_obstacles(self, errors: Sequence[Finding]) -> Iterator[Finding]:
-        """The errors on the way to the nodes, in the separated clusters if there are any."""
+    def _list_obstacles(self, errors: Sequence[Finding], states: Sequence[NodeState]) -> Iterator[Finding]:
+        """The errors on the way to these nodes, in the separated clusters if there are any."""
         clusters = {cluster for cut in self.health.cuts for cluster in cut} or set(self.network.clusters)
-        places = self._list_hosts(self.health.nodes) | {endpoint.gateway for endpoint in self.network.endpoints}
+        places = self._list_hosts(states) | {endpoint.gateway for endpoint in self.network.endpoints}
         lost = {one.cluster for one in self._needs.snapshot.clusters if one.access.state == "unreachable"}
         for error in (error for error in errors if error.cluster in clusters):
             is_on_way = error.kind == "Domain" or not places.isdisjoint({error.name, f"{error.namespace}/{error.name}"})

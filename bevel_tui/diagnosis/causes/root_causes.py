@@ -177,6 +177,7 @@ class _CauseSearch:
         if finding.code == "WL-ZERO":  # the same hand may have changed other fields of the workload
             yield from (one for one in neighbours if one.code == "CHANGED")
         elif finding.code in _OF_LINKS:
+            yield from (problem for ledger in self._ledgers for problem in ledger.list_link_problems(finding))
             yield from changes
         elif finding.code not in {*BY_HAND, *_OF_NETWORKS, "EXPOSED"} and not is_unreached_pod(finding):
             yield from self._search(finding, is_last=False)

@@ -196,7 +196,9 @@ def _judge_organization(
     broken = {one.state.node: one for one in links if not one.is_doubt}
     usable = [state for state in entries if state.node not in broken]
     # clients stay with the node that they know, so another one only helps if requests pass there
-    if not any(counts.is_passing and counts.step in _LAST_STEPS for state in usable for counts in state.requests):
+    linked = {one.state.node for one in links}
+    other_counts = [counts for state in entries if state.node not in linked for counts in state.requests]
+    if not any(counts.is_passing and counts.step in _LAST_STEPS for counts in other_counts):
         met = [one for one in links if one.link == "requests" and one.state.node.organization == organization]
         verdicts += [Verdict("unknown" if one.is_doubt else "no", one.reason) for one in met]
     if not usable:

@@ -45,7 +45,9 @@ def find_broken_links(
                 or _find_missing_vote(snapshot, state)
                 or _find_lag(snapshot, shape.metrics, state, states)
                 or next((_describe_failed_check(state, *test) for test in tests), None)
-                or find_request_link(snapshot, state, states, shape.network.probe.timeout)
+                or find_request_link(
+                    snapshot, state, states, shape.metrics.choose_patience(shape.network.probe.timeout)
+                )
             )
             yield from filter(None, [link])
 

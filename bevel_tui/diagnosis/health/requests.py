@@ -24,6 +24,7 @@ _STEPS = {
     "ordering": ("transactions for the orderers", {"orderer"}),
     "commit": ("waits for a commit", {"orderer"}),
     "pool": ("transactions", set()),
+    "block": ("transactions in the pool", {"validator"}),
 }
 
 
@@ -50,14 +51,20 @@ def find_request_link(
                 is_doubt=weight < _PROOF,
             )
             links.append(link)
-    # a server that is down is nearer to the ledger
-    links = [one for one in links if one.link == "requests" or all(end.state != "down" for end in one.far_ends)]
+    # a node that is down explains a silent chaincode, and any delay
+    links = [one for one in links if (one.link, one.is_doubt) == ("requests", False) or not _has_down_end(one)]
     return min(links, key=lambda link: link.is_doubt, default=None)
+
+
+def _has_down_end(link: BrokenLink) -> bool:
+    return any(end.state == "down" for end in link.far_ends)
 
 
 def _weigh_counts(counts: RequestCounts, timeout: float) -> tuple[int, str]:
     if counts.recent_failed > 1:
         return _PROOF, "fail"
+    if counts.waited >= timeout and counts.step == "block":
+        return _HINT, "get into no block"
     if counts.waited >= timeout:
         return _PROOF if counts.waited >= _LONGEST_CALL else _HINT, "get no answer"
     if counts.failed > 1 and not counts.passed:

@@ -43,7 +43,7 @@ def report_health(snapshot: Snapshot) -> Iterator[Finding]:
     """Report the broken links that no Kubernetes object shows, and each ledger that takes no transactions."""
     for network in snapshot.networks:
         health = judge_health(snapshot, network)
-        is_explained = health.stopped or health.cuts or health.unreached
+        is_explained = health.stopped or health.cuts or health.unreached or health.stuck_pools
         for broken in health.broken_links:
             if broken.link in {"pod", "program"} and broken.state.pod:
                 yield from _report_hang(snapshot, network, broken.state)

@@ -132,6 +132,10 @@ class NodeMetrics:
     relay: Relay | None = None
     """Needed where a node can look healthy although it cannot open connections."""
 
+    def choose_patience(self, timeout: float) -> float:
+        """Seconds for which the requests of clients may wait, where a node must answer within `timeout`."""
+        return max(timeout, self.longest_wait or 0.0)
+
     def list_programs(self, role: str, containers: Container[str]) -> tuple[Program, ...]:
         """The programs in the pod of a node. The one with the metrics has the name of the role."""
         programs = [Program(role, role, self.port, "/metrics")] if role in self.roles else []

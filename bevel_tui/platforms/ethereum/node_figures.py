@@ -19,6 +19,7 @@ from bevel_tui.records.snapshot import LedgerFigures, RequestCounts
 _HEIGHT, _PEERS, _TIME = "ethereum_blockchain_height", "ethereum_peer_count", "besu_blockchain_chain_head_timestamp"
 _WAITING = "besu_transaction_pool_number_of_transactions"
 _COMMITTED = "besu_blockchain_chain_head_transaction_count_counter_total"
+_IN_NEWEST_BLOCK = "besu_blockchain_chain_head_transaction_count"
 #: calls and errors of JSON-RPC [hyperledger/besu: TimedJsonRpcProcessor.java, TracedJsonRpcProcessor.java]
 _CALLS, _ERRORS = "besu_rpc_request_time_count", "besu_rpc_errors_count_total"
 _SEND = "eth_sendRawTransaction"
@@ -49,9 +50,14 @@ def describe_metrics(network: Network) -> NodeMetrics | None:
     )
 
 
+def _read_numbers(page: str, *names: str) -> dict[str, int]:
+    """Only the first layer of the pool has transactions that are ready for a block."""
+    samples = read_samples(page, *names)
+    return {one.name: one.value for one in samples if one.name != _WAITING or one.has_labels(layer="prioritized")}
+
+
 def _read_page(page: str, node: LedgerFigures) -> list[LedgerFigures]:
-    samples = read_samples(page, _HEIGHT, _PEERS, _TIME, _WAITING, _COMMITTED)
-    numbers = {one.name: one.value for one in samples if one.name != _WAITING or one.has_labels(layer="prioritized")}
+    numbers = _read_numbers(page, _HEIGHT, _PEERS, _TIME, _WAITING, _COMMITTED)
     if _HEIGHT not in numbers or _TIME not in numbers:
         return []
     node = replace(node, height=numbers[_HEIGHT], peers=numbers.get(_PEERS), block_age=node.asked - numbers[_TIME])
@@ -66,4 +72,10 @@ def _read_requests(page: str) -> list[RequestCounts]:
     samples = read_samples(page, _CALLS, _ERRORS)
     calls = sum(one.value for one in samples if one.has_labels(methodName=_SEND))
     errors = {one.labels.get("errorType", ""): one.value for one in samples if one.has_labels(rpcMethod=_SEND)}
-    return [count_outcomes("pool", max(calls - sum(errors.values()), 0), errors, _FAILURES_OF_THE_NODE)]
+    numbers = _read_numbers(page, _WAITING, _COMMITTED, _IN_NEWEST_BLOCK)
+    # beside a block with transactions, the others only wait for the next one. A single one may offer too little
+    is_suspect = numbers.get(_IN_NEWEST_BLOCK) == 0 and numbers.get(_WAITING, 0) > 1
+    return [
+        count_outcomes("pool", max(calls - sum(errors.values()), 0), errors, _FAILURES_OF_THE_NODE),
+        RequestCounts("block", passed=numbers.get(_COMMITTED, 0), waiting=numbers[_WAITING] if is_suspect else 0),
+    ]
