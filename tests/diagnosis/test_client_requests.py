@@ -128,7 +128,7 @@ def test_besu_doubts_a_pool_that_empty_blocks_pass(waiting, in_block, answer):
 def test_a_broken_object_on_the_link_explains_its_failures():
     snapshot = count(take(describe(*TWO), HEALTHY), "peer0 of carrier", "", write_simulations(0, 5))
     failure = next(finding for finding in diagnose(snapshot).findings if finding.code == "LEDGER-REQUESTS")
-    service = failure.model_copy(update={"code": "SVC-SELECTOR", "kind": "Service", "name": "assets"})
+    service = failure.model_copy(update={"code": "SVC-SELECTOR", "kind": "Service", "name": "cc-assets"})
     assert [root.code for root in link_causes(snapshot, [failure, service]).roots] == ["SVC-SELECTOR"]
 
 

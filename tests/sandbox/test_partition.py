@@ -19,6 +19,7 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.ledger_certificates import self_signed
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 
@@ -68,6 +69,10 @@ async def test_each_fault_of_fabric_has_one_root_cause(tmp_path):
     preset.write_text(dump(api.load("fabric-two-clusters")).replace("  type: fabric\n", f"  type: fabric\n{chaincode}"))
     network = api.load(str(preset))
     async with deploy_and_watch(network, tmp_path / "state") as (world, watching, options):
+        calls = count_gateway_calls(world)
+        assert (await ask_nodes_once(watching, network.name, relays=False)).sentence == "takes transactions"
+        assert count_gateway_calls(world) == calls > 0
+
         async with strike(world, watching, "hung:carrier-net/cc-*") as (health, (root,)):
             assert (health.answer, root.code, root.namespace) == ("no", "POD-HUNG", "carrier-net")
             line = find_line([event async for event in api.check(network, options)])
@@ -98,6 +103,10 @@ async def test_each_fault_of_fabric_has_one_root_cause(tmp_path):
 
 CARRIER = "carrier-net"
 PEER = ObjectRef("v1", "Pod", "fabric-peernode-peer0-0", CARRIER)
+
+
+def count_gateway_calls(world):
+    return sum(counters.total() for counters in world.ledger(Ledgers).counters.values())
 
 
 async def wait_for_roots(watching, is_reached):
@@ -141,10 +150,19 @@ async def break_broadcasts(west, watching, network, options):
     former = {state.start for state in (await wait_for_health(watching, bool)).nodes}
     await west.delete(PEER)
     await wait_for_health(watching, lambda health: not health.reason and {s.start for s in health.nodes} != former)
-    for _ in range(2):
-        with suppress(BevelError):
-            await api.invoke_contract(network, ContractCall(organization="carrier"), kubeconfig=options.kubeconfig)
-    assert await wait_for_roots(watching, has_link("requests")) == [("CHANGED", settings.name)]
+
+    async def send_for_ever():
+        while True:
+            with suppress(BevelError):
+                await api.invoke_contract(network, ContractCall(organization="carrier"), kubeconfig=options.kubeconfig)
+            await asyncio.sleep(0.3)
+
+    async with asyncio.TaskGroup() as group:
+        client = group.create_task(send_for_ever())
+        assert await wait_for_roots(watching, has_link("requests")) == [("CHANGED", settings.name)]
+        snapshot = await api.snapshot([network], kubeconfig=options.kubeconfig, probe=True)
+        client.cancel()
+    assert [root.name for root in api.diagnose(snapshot).roots] == [settings.name]
     await west.patch(settings, {"data": {"CORE_PEER_GATEWAY_BROADCASTTIMEOUT": None}})
     await west.delete(PEER)
 

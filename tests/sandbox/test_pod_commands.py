@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -9,7 +11,7 @@ import pytest
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.network.load import load
-from bevel_tui.platforms.common.pod_commands import PodCommand
+from bevel_tui.platforms.common.pod_commands import PodCommand, report_pod_problem
 from bevel_tui.records.restricted_job import JobVolume
 from bevel_tui.records.steps import ObjectRef
 
@@ -43,3 +45,15 @@ async def test_a_quota_that_forbids_the_pod_is_the_answer(box: Any) -> None:
     answer = await pods(box).run(COMMAND)
     assert "exceeded quota: none" in answer.refused
     assert await box.clients["east"].get(ObjectRef("v1", "Pod", COMMAND.role, "test")) is None
+
+
+async def test_a_sender_that_never_ends_is_a_failure(box: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("bevel_tui.clusters.pod_commands.START", 10.0)
+    monkeypatch.setitem(box.world.programs, "role greeting", lambda context: asyncio.Event().wait())
+    network, unwanted = load("besu-one-cluster"), await ClusterPods(None, {}, "no pods").run(COMMAND)
+    unfinished = await pods(box).run(replace(COMMAND, seconds=1))
+    results = [report_pod_problem(network, "east", answer.problem) for answer in (unfinished, unwanted)]
+    assert [(result.status, result.code) for result in results] == [
+        ("failed", "ledger-lost-transaction"),
+        ("skipped", None),
+    ]
