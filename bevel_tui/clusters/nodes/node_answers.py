@@ -27,6 +27,7 @@ from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, ReadOu
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.http import http
 from bevel_tui.reachability.protocols.streams import ProbeError, Target, connected
+from bevel_tui.records.masking.redaction import mask_text
 from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, ProgramAnswer, ProgramState, RequestCounts, Snapshot
 from bevel_tui.records.steps import ObjectRef
 
@@ -344,7 +345,10 @@ class _Asker:
                 reads, ReadOutcome("unasked", str(error) or f"no answer within {self.seconds:g} s")
             )
         names = (self.network.name, node.organization, node.release, node.role)
-        return [ProgramAnswer(*names, *outcome, state.start, *read) for read, outcome in outcomes.items()]
+        return [
+            ProgramAnswer(*names, one.state, mask_text(one.detail), state.start, *read)
+            for read, one in outcomes.items()
+        ]
 
     async def _send_reads(
         self, state: NodeState, relay: Relay, reads: Sequence[RelayedRead], seconds: float

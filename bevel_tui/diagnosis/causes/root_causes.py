@@ -119,20 +119,19 @@ class _CauseSearch:
             has_error = any(f.severity == "error" and belongs_to(ledger.network, f) for f in standing)
             if outage is not None and outage.code == OUTAGE and has_error and not ledger.health.stopped:
                 self._redundant.add(outage.id)  # it only stands in for a broken link that is not reported yet
+                outage = None
             elif outage is not None:
                 self._choose(outage, ledger.list_outage_causes(outage, standing))
-            self._explain_complaints(
-                ledger, standing, None if outage is None or outage.id in self._redundant else outage
-            )
+            self._explain_complaints(ledger, standing, outage)
 
     def _explain_complaints(self, ledger: LedgerCauses, standing: list[Finding], outage: Finding | None) -> None:
         """A link that the ledger can do without does not explain a log that has consequences of its own."""
         links = (ledger.find_link_cause(broken, standing) for broken in ledger.health.broken_links)
         if (cause := outage or next(filter(None, links), None)) is None:
             return
-        explaining = set() if outage else set(self.causes.values())
+        settled = {*self.causes, *(() if outage else self.causes.values())}
         for finding in filter(is_complaint, standing):
-            if finding.id not in {*self.causes, *explaining} and belongs_to(ledger.network, finding):
+            if finding.id not in settled and belongs_to(ledger.network, finding):
                 self._choose(finding, [cause])
 
     def _choose(self, finding: Finding, candidates: Iterable[Finding]) -> None:

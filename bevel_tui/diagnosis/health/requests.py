@@ -13,8 +13,8 @@ from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.records.snapshot import RequestCounts, Snapshot
 
 CHECK_CHAINCODE = "Check that the chaincode's server has the id of the installed package, and read the logs of both."
-#: the weight of the evidence against a step
-_NOTHING, _TRACE, _HINT, _PROOF = -1, 0, 1, 2
+#: the weight of the evidence against a step. A hint raises a doubt, and a change on the link adds one
+_TRACE, _HINT, _PROOF = range(3)
 #: seconds after which Fabric has given up any call of a running chaincode [core.yaml: chaincode.executetimeout]
 _LONGEST_CALL = 35.0
 #: by step: what a node does, and the roles of the other nodes that it needs for that
@@ -32,35 +32,44 @@ def find_request_link(
     snapshot: Snapshot, state: NodeState, states: Sequence[NodeState], timeout: float
 ) -> BrokenLink | None:
     """The link with the best evidence against it. A node that leaves requests waiting for `timeout` seconds is in doubt."""
-    links = [*_find_silent_contracts(snapshot, state, states)]
-    for counts in sorted(state.requests, key=lambda counts: list(_STEPS).index(counts.step)):
-        subject, roles = _STEPS[counts.step]
-        others = _list_far_ends(state, states, roles, counts.contract, is_local=counts.step == "chaincode")
-        weight, outcome = _weigh_counts(counts, timeout)
-        weight += weight > _NOTHING and any(_is_changed(snapshot, one) for one in (state, *others))
-        if weight >= _HINT:
-            subject = subject.format(contract=f"chaincode {counts.contract}" if counts.contract else "a chaincode")
-            link = BrokenLink(
-                "chaincode" if counts.step == "chaincode" else "requests",
-                state,
-                f"{subject} {outcome} at {state.node}{f' ({join_names(counts.errors)})' if counts.errors else ''}",
-                channels=(counts.channel,) if counts.channel else (),
-                contract=counts.contract,
-                far_ends=others,
-                error=f"since its start: {counts.passed} passed, {counts.failed} failed, {counts.refused} refused, {counts.waiting} waiting",
-                is_doubt=weight < _PROOF,
-            )
-            links.append(link)
+    all_counts = sorted(state.requests, key=lambda counts: list(_STEPS).index(counts.step))
+    counted = (_judge_counts(snapshot, state, states, counts, timeout) for counts in all_counts)
+    links = [*_find_silent_contracts(snapshot, state, states), *filter(None, counted)]
     # a node that is down explains a silent chaincode, and any delay
     links = [one for one in links if (one.link, one.is_doubt) == ("requests", False) or not _has_down_end(one)]
     return min(links, key=lambda link: link.is_doubt, default=None)
+
+
+def _judge_counts(
+    snapshot: Snapshot, state: NodeState, states: Sequence[NodeState], counts: RequestCounts, timeout: float
+) -> BrokenLink | None:
+    if (evidence := _weigh_counts(counts, timeout)) is None:
+        return None
+    (weight, outcome), (subject, roles) = evidence, _STEPS[counts.step]
+    others = _list_far_ends(state, states, roles, counts.contract, is_local=counts.step == "chaincode")
+    if any(_is_changed(snapshot, one) for one in (state, *others)):
+        weight += 1
+    if weight < _HINT:
+        return None
+    subject = subject.format(contract=f"chaincode {counts.contract}" if counts.contract else "a chaincode")
+    errors = f" ({join_names(counts.errors)})" if counts.errors else ""
+    return BrokenLink(
+        "chaincode" if counts.step == "chaincode" else "requests",
+        state,
+        f"{subject} {outcome} at {state.node}{errors}",
+        channels=(counts.channel,) if counts.channel else (),
+        contract=counts.contract,
+        far_ends=others,
+        error=f"since its start: {counts.passed} passed, {counts.failed} failed, {counts.refused} refused, {counts.waiting} waiting",
+        is_doubt=weight < _PROOF,
+    )
 
 
 def _has_down_end(link: BrokenLink) -> bool:
     return any(end.state == "down" for end in link.far_ends)
 
 
-def _weigh_counts(counts: RequestCounts, timeout: float) -> tuple[int, str]:
+def _weigh_counts(counts: RequestCounts, timeout: float) -> tuple[int, str] | None:
     if counts.recent_failed > 1:
         return _PROOF, "fail"
     if counts.waited >= timeout and counts.step == "block":
@@ -71,7 +80,7 @@ def _weigh_counts(counts: RequestCounts, timeout: float) -> tuple[int, str]:
         return _TRACE, "have all failed"
     if counts.recent_failed or counts.recent_refused > 1:
         return _TRACE, "are refused"
-    return _NOTHING, ""
+    return None
 
 
 def _find_silent_contracts(snapshot: Snapshot, state: NodeState, states: Sequence[NodeState]) -> Iterator[BrokenLink]:
