@@ -16,6 +16,7 @@ from bevel_tui.views.drawing import ClusterBox, Drawing, DrawnNode, Organization
 from bevel_tui.views.state_labels import few
 
 if TYPE_CHECKING:
+    from bevel_tui.diagnosis.health.model import BrokenLink, Health
     from bevel_tui.network.wizard.answers import Draft
     from bevel_tui.records.findings import Diagnosis
     from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot, SnapshotStep
@@ -113,41 +114,46 @@ def describe_snapshot(snapshot: Snapshot, overview: Overview, diagnosis: Diagnos
     return Drawing(tuple(clusters), judge_links(snapshot) | find_links(snapshot.checks))
 
 
-def list_running_nodes(snapshot: Snapshot, row: OrganizationRow, diagnosis: Diagnosis) -> list[tuple[str, DrawnNode]]:
-    """The nodes of an organization by the names of their releases. A release with an endpoint is a node."""
-    place, cluster = row.place, snapshot.cluster(row.place.cluster)
+def list_running_nodes(
+    snapshot: Snapshot, row: OrganizationRow, diagnosis: Diagnosis
+) -> list[tuple[SnapshotStep, DrawnNode]]:
+    """The nodes of an organization with the steps of their releases. A release with an endpoint is a node."""
+    place, cluster, organization = row.place, snapshot.cluster(row.place.cluster), row.place.organization or ""
+    network = next(network for network in snapshot.networks if network.name == place.network)
+    broken = _judge_connections(judge_health(snapshot, network), organization)
     nodes = []
-    for network in snapshot.networks:
-        if network.name != place.network:
+    for step in network.steps:
+        release = str(step.release)
+        is_here = (step.cluster, step.organization) == (place.cluster, place.organization)
+        if not is_here or not network.list_endpoints(organization, release):
             continue
-        releases = {
-            e.release for e in network.endpoints if (e.cluster, e.organization) == (place.cluster, place.organization)
-        }
-        # a pod that is not ready may only be waiting, which `_judge_node` tells apart
-        health = judge_health(snapshot, network)
-        broken = {
-            state.node.release: "warning"
-            for state in health.nodes
-            if state.state == "ready" and state.node.organization == place.organization
-            if any(state.cluster in cut for cut in health.cuts)
-        }
-        broken |= {
-            one.state.node.release: "warning"
-            if one.is_doubt or one.link in ("blocks", "download", "vote")
-            else "failed"
-            for one in health.broken_links
-            if one.link != "pod" and one.state.node.organization == place.organization
-        }
-        for step in network.steps:
-            if step.release in releases and (step.cluster, step.organization) == (place.cluster, place.organization):
-                if cluster is None or row.state in {"unknown", "stopped"}:
-                    state = "stopped" if row.state == "stopped" else "unknown"
-                else:
-                    state = broken.get(str(step.release)) or _judge_node(cluster, step, diagnosis)
-                nodes.append(
-                    (str(step.release), DrawnNode(name_role(str(step.release), place.organization or ""), state))
-                )
+        if row.state in {"unknown", "stopped"}:
+            state: str = row.state
+        elif cluster is None:
+            state = "unknown"
+        else:
+            state = broken.get(release) or _judge_node(cluster, step, diagnosis)
+        nodes.append((step, DrawnNode(name_role(release, organization), state)))
     return nodes
+
+
+def _judge_connections(health: Health, organization: str) -> dict[str, str]:
+    """The states of an organization's nodes that are cut off or have a broken link, by release."""
+    states = {}
+    for state in health.nodes:
+        is_cut_off = any(state.cluster in cut for cut in health.cuts)
+        if state.state == "ready" and state.node.organization == organization and is_cut_off:
+            states[state.node.release] = "warning"
+    for broken in health.broken_links:
+        # a pod that is not ready may only be waiting, which `_judge_node` tells apart
+        if broken.link != "pod" and broken.state.node.organization == organization:
+            states[broken.state.node.release] = judge_link(broken)
+    return states
+
+
+def judge_link(broken: BrokenLink) -> str:
+    """The state of a node with a broken link. One that is only behind, or has no vote, still answers."""
+    return "warning" if broken.is_doubt or broken.link in ("blocks", "download", "vote") else "failed"
 
 
 def _judge_node(cluster: ClusterSnapshot, step: SnapshotStep, diagnosis: Diagnosis) -> str:

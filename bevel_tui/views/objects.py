@@ -90,26 +90,31 @@ def _state_lines(kind: str, obj: Object) -> Iterator[Line]:
     if not (phase or conditions or containers):
         return
     yield ((f"{kind} {_namespace_and_name(obj)[1]}", "bold"), (phase, ""))
-    for condition in conditions:
-        why = ": ".join(str(condition[field]) for field in ("reason", "message") if condition.get(field))
-        yield _mark(
-            _judge_condition(condition),
-            f"{condition.get('type')}={condition.get('status')}" + (f"  {why}" if why else ""),
-        )
-    for container in containers:
-        state, details = next(iter((container.get("state") or {"waiting": {}}).items()))
-        facts = [state, *(str(details[field]) for field in ("reason", "message") if (details or {}).get(field))]
-        if (details or {}).get("exitCode"):
-            facts.append(f"exit code {details['exitCode']}")
-        if container.get("restartCount"):
-            facts.append(f"{container['restartCount']} restarts")
-        reason = (details or {}).get("reason")
-        if container.get("ready") or reason == "Completed":
-            verdict = "ok"
-        else:
-            verdict = "waiting" if reason in (None, "ContainerCreating", "PodInitializing") else "failed"
-        yield _mark(verdict, f"container {container.get('name')}: {', '.join(facts)} ({container.get('image')})")
+    yield from map(_describe_condition, conditions)
+    yield from map(_describe_container, containers)
     yield ()
+
+
+def _describe_condition(condition: Object) -> Line:
+    why = ": ".join(str(condition[field]) for field in ("reason", "message") if condition.get(field))
+    text = f"{condition.get('type')}={condition.get('status')}"
+    return _mark(_judge_condition(condition), f"{text}  {why}" if why else text)
+
+
+def _describe_container(container: Object) -> Line:
+    state, details = next(iter((container.get("state") or {"waiting": None}).items()))
+    details = details or {}
+    facts = [state, *(str(details[field]) for field in ("reason", "message") if details.get(field))]
+    if details.get("exitCode"):
+        facts.append(f"exit code {details['exitCode']}")
+    if container.get("restartCount"):
+        facts.append(f"{container['restartCount']} restarts")
+    reason = details.get("reason")
+    if container.get("ready") or reason == "Completed":
+        verdict = "ok"
+    else:
+        verdict = "waiting" if reason in (None, "ContainerCreating", "PodInitializing") else "failed"
+    return _mark(verdict, f"container {container.get('name')}: {', '.join(facts)} ({container.get('image')})")
 
 
 def _list_events(snapshot: Snapshot, subject: ScreenSubject) -> list[Line]:

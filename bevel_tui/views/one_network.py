@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
+from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.objects import get_metadata
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
@@ -20,24 +21,30 @@ def select_network(snapshot: Snapshot, diagnosis: Diagnosis, name: str | None) -
     other_networks = [network for network in snapshot.networks if network.name != name]
     other_places = _places(other_networks) - _places(networks)
     other_hosts = _hosts(other_networks) - _hosts(networks)
-    selected = [
-        finding
-        for finding in diagnosis.findings
-        if (finding.cluster, finding.namespace) not in other_places and not _is_about(finding, other_hosts)
-    ]
-    kept = {cause.id for finding in selected for cause in diagnosis.chain(finding)}
-    checks = tuple(
-        check
-        for check in snapshot.checks
-        if check.facts.get("network", name) == name
-        and not any(check.target == network.name for network in other_networks)
-        and _host(check.target) not in other_hosts
+    selection = replace(
+        snapshot,
+        clusters=tuple(_without_places(cluster, other_places) for cluster in snapshot.clusters),
+        networks=networks,
+        checks=_select_checks(snapshot, networks[0].name, other_hosts),
+        ledgers=tuple(figures for figures in snapshot.ledgers if figures.network in {"", name}),
     )
-    clusters = tuple(_without_places(cluster, other_places) for cluster in snapshot.clusters)
-    ledgers = tuple(figures for figures in snapshot.ledgers if figures.network in {"", name})
-    findings = tuple(finding for finding in diagnosis.findings if finding.id in kept)
-    selection = replace(snapshot, clusters=clusters, networks=networks, checks=checks, ledgers=ledgers)
-    return selection, Diagnosis(findings=findings)
+    return selection, _select_findings(diagnosis, other_places, other_hosts)
+
+
+def _select_checks(snapshot: Snapshot, name: str, other_hosts: set[str]) -> tuple[CheckResult, ...]:
+    other_names = {network.name for network in snapshot.networks} - {name}
+    own_checks = [check for check in snapshot.checks if check.facts.get("network", name) == name]
+    return tuple(one for one in own_checks if one.target not in other_names and _host(one.target) not in other_hosts)
+
+
+def _select_findings(
+    diagnosis: Diagnosis, other_places: set[tuple[str, str | None]], other_hosts: set[str]
+) -> Diagnosis:
+    kept_ids: set[str] = set()
+    for finding in diagnosis.findings:
+        if (finding.cluster, finding.namespace) not in other_places and not _is_about(finding, other_hosts):
+            kept_ids.update(cause.id for cause in diagnosis.chain(finding))
+    return Diagnosis(findings=tuple(finding for finding in diagnosis.findings if finding.id in kept_ids))
 
 
 def _without_places(cluster: ClusterSnapshot, places: set[tuple[str, str | None]]) -> ClusterSnapshot:

@@ -5,7 +5,8 @@ A state is the worst one that is known. Objects that cannot be read are ``unknow
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable
+from collections import Counter
+from collections.abc import Container, Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal
 
@@ -189,53 +190,58 @@ def _organization_row(
     organization_findings = [finding for finding in findings if belongs(finding, place)]
     pods = [pod for pod in cluster.of("Pod") if _is_in_place(pod, place) and _should_run(pod)]
     well = sum(map(object_health.ready, pods))
-    # a node that was scaled to zero has no pod, but it should have one
-    stopped = sum(
-        _is_in_place(workload, place) and get_spec(workload).get("replicas") == 0
-        for workload in cluster.of("StatefulSet")
+    releases, has_begun = _count_releases(snapshot, cluster, place)
+    network = next(network for network in snapshot.networks if network.name == place.network)
+    is_readable = has_begun or cluster.knows("Secret")  # Helm keeps its releases in Secrets
+    state: State
+    if cluster.access.state == "ok" and place.organization in judge_health(snapshot, network).blocked:
+        state = "failed"  # a finding has one place, but a partition stops the clients on both sides
+    elif is_readable:
+        state = _organization_state(cluster, organization_findings, (well, len(pods)), releases, has_begun)
+    else:
+        state = _unseen_state(organization_findings)
+    releases = releases if is_readable else (0, 0)
+    severities = Counter(finding.severity for finding in organization_findings)
+    height, peers = sum_up_figures(list_figures(snapshot, place))
+    all_pods = len(pods) + _count_scaled_to_zero(cluster, place)
+    return OrganizationRow(
+        place, state, (well, all_pods), releases, height, peers, severities["error"], severities["warning"]
     )
-    planned_releases = {
-        (step.namespace, step.release)
-        for network in snapshot.networks
-        if network.name == place.network
-        for step in network.steps
-        if step.release and step.cluster == place.cluster and step.namespace in place.namespaces
-    }
-    release_statuses = {(r.namespace, r.name): r.status for r in cluster.releases if r.namespace in place.namespaces}
-    steps = (step for network in snapshot.networks if network.name == place.network for step in network.steps)
-    release_statuses |= {
-        key: "deployed"
-        for key in argocd_releases(cluster, steps)
-        if key[0] in place.namespaces and key not in release_statuses
-    }
-    deployed = sum(release_statuses.get(key) == "deployed" for key in planned_releases or release_statuses)
-    seen = bool(release_statuses) or cluster.knows("Secret")  # Helm keeps its releases in Secrets
-    total = len(planned_releases or release_statuses) if seen else 0
-    figures = [
+
+
+def _count_scaled_to_zero(cluster: ClusterSnapshot, place: OverviewPlace) -> int:
+    """Such a node has no pod, but it should have one."""
+    return sum(_is_in_place(one, place) and get_spec(one).get("replicas") == 0 for one in cluster.of("StatefulSet"))
+
+
+def _count_releases(snapshot: Snapshot, cluster: ClusterSnapshot, place: OverviewPlace) -> tuple[tuple[int, int], bool]:
+    """The releases of a place as (deployed, all), and whether any of them is installed."""
+    steps = [step for network in snapshot.networks if network.name == place.network for step in network.steps]
+    statuses = dict.fromkeys(argocd_releases(cluster, steps), "deployed")
+    statuses |= {(release.namespace, release.name): release.status for release in cluster.releases}
+    statuses = {key: status for key, status in statuses.items() if key[0] in place.namespaces}
+    planned = set()
+    for step in steps:
+        if step.release and step.cluster == place.cluster and step.namespace in place.namespaces:
+            planned.add((step.namespace, step.release))
+    counted = planned or set(statuses)
+    return (sum(statuses.get(key) == "deployed" for key in counted), len(counted)), bool(statuses)
+
+
+def list_figures(snapshot: Snapshot, place: OverviewPlace) -> list[LedgerFigures]:
+    """What the nodes of an organization report."""
+    return [
         node
         for node in snapshot.ledgers
         if (node.cluster, node.organization) == (place.cluster, place.organization)
         and node.network in {"", place.network}
     ]
-    networks = [network for network in snapshot.networks if network.name == place.network]
-    state: State
-    if cluster.access.state == "ok" and any(place.organization in judge_health(snapshot, n).blocked for n in networks):
-        state = "failed"  # a finding has one place, but a partition stops the clients on both sides
-    elif seen:
-        counts = ((well, len(pods)), (deployed, total))
-        state = _organization_state(cluster, organization_findings, *counts, bool(release_statuses))
-    else:
-        state = _unseen_state(organization_findings)
-    return OrganizationRow(
-        place,
-        state,
-        (well, len(pods) + stopped),
-        (deployed, total),
-        _highest_block(figures),
-        min((f.peers for f in figures if f.peers is not None), default=None),
-        sum(f.severity == "error" for f in organization_findings),
-        sum(f.severity == "warning" for f in organization_findings),
-    )
+
+
+def sum_up_figures(figures: Sequence[LedgerFigures]) -> tuple[int | None, int | None]:
+    """The highest block, and the lowest number of peers."""
+    height = max((one.height for one in figures if one.height is not None), default=None)
+    return height, min((one.peers for one in figures if one.peers is not None), default=None)
 
 
 def _organization_state(
@@ -274,10 +280,6 @@ def _should_run(pod: Object) -> bool:
     """Whether the pod should be running. Pods of Jobs end."""
     owners = get_metadata(pod).get("ownerReferences") or ()
     return not any(owner.get("kind") == "Job" for owner in owners)
-
-
-def _highest_block(figures: Iterable[LedgerFigures]) -> int | None:
-    return max((f.height for f in figures if f.height is not None), default=None)
 
 
 def _gateway_addresses(snapshot: Snapshot, cluster: ClusterSnapshot) -> tuple[str, ...]:

@@ -18,7 +18,7 @@ from bevel_tui.records.errors import ExitCode
 from bevel_tui.records.problem import Problem
 from bevel_tui.views import host_table
 from bevel_tui.views.checks import about, cells, choose_ledger_state, format_phases, ledger, ordered
-from bevel_tui.views.host_rows import fold_rows, is_bad, list_rows_by_origin
+from bevel_tui.views.host_rows import HostRow, fold_rows, is_bad, list_rows_by_origin
 from bevel_tui.views.problems import draw_problem, from_check
 from bevel_tui.views.state_labels import Line, Span, clean, glyph, plural, style, word
 from bevel_tui.views.text_width import Canvas, wrap
@@ -94,23 +94,34 @@ def _draw_table(rows_by_origin: host_table.RowsByOrigin, canvas: Canvas) -> list
     states = {origin: host_table.judge_origin(rows) for origin, rows in rows_by_origin.items()}
     shown = min(states, key=lambda origin: states[origin] != "failed")
     rows = [row for row in rows_by_origin[shown] if row.host]
-    if "failed" in states.values() and not any(row.state == "failed" for row in rows):
+    has_failed = "failed" in states.values()
+    if has_failed and not any(row.state == "failed" for row in rows):
         return []  # the failure is not about a host name, so the problem needs the room
-    most = _SHORT_TABLE if "failed" in states.values() else _LONG_TABLE
+    lines = _fit_table(rows, canvas, _SHORT_TABLE if has_failed else _LONG_TABLE) if rows else []
+    return [(), *wrap(canvas, *_draw_origins(shown, rows_by_origin, canvas)), *lines, ()]
+
+
+def _draw_origins(shown: str, rows_by_origin: host_table.RowsByOrigin, canvas: Canvas) -> list[Span]:
+    title: list[Span] = [(f"Checked from {host_table.name_origin(shown)}", "bold")]
+    if len(rows_by_origin) > 1:
+        title.append(("   also from", "dim"))
+    for origin, rows in rows_by_origin.items():
+        if origin != shown:
+            title += [("  ", ""), host_table.draw_origin(origin, rows, canvas)]
+    return title
+
+
+def _fit_table(rows: list[HostRow], canvas: Canvas, most: int) -> list[Line]:
+    """At most `most` lines: all names, or else equal ones folded, or else the first clusters."""
     table = host_table.draw_table(rows, canvas)
     if len(table) > most:
         table = host_table.draw_table(fold_rows(rows), canvas)
     lines = [entry.line for entry in table]
-    if len(lines) > most:
-        last = max(number for number, entry in enumerate(table[: most - 1]) if entry.row is not None)
-        hidden = dict.fromkeys(entry.row.cluster for entry in table[last + 1 :] if entry.row is not None)
-        lines = [*lines[: last + 1], ((f"   and more names in {plural(len(hidden), 'cluster')}", "dim"),)]
-    title: list[Span] = [(f"Checked from {host_table.name_origin(shown)}", "bold")]
-    others = [origin for origin in states if origin != shown]
-    title += [("   also from", "dim")] if others else []
-    for origin in others:
-        title += [("  ", ""), host_table.draw_origin(origin, rows_by_origin[origin], canvas)]
-    return [(), *wrap(canvas, *title), *(lines if rows else ()), ()]
+    if len(lines) <= most:
+        return lines
+    last = max(number for number, entry in enumerate(table[: most - 1]) if entry.row is not None)
+    hidden = dict.fromkeys(entry.row.cluster for entry in table[last + 1 :] if entry.row is not None)
+    return [*lines[: last + 1], ((f"   and more names in {plural(len(hidden), 'cluster')}", "dim"),)]
 
 
 def _print_all(printer: TextStream, results: Sequence[CheckResult], simulated: Sequence[str]) -> None:

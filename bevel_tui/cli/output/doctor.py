@@ -25,6 +25,11 @@ def text(printer: TextStream, answers: Sequence[Answer], *, wide: bool = False) 
         printer.line("")
         printer.problem(Problem(f"{subject}: {answer.summary}", answer.remedy or "", severity=severity))
     printer.line("")
+    _print_rest(printer, answers, problems)
+
+
+def _print_rest(printer: TextStream, answers: Sequence[Answer], problems: Sequence[Answer]) -> None:
+    """The topics without a problem, and the versions that a helper asks for first."""
     named_topics = {answer.topic for answer in problems}
     for status, label in (("ok", "Fine       "), ("skipped", "Unchecked  ")):
         topics = [

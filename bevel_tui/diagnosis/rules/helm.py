@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from functools import partial
 
 from bevel_tui.diagnosis.command_effects import find_effect
 from bevel_tui.diagnosis.finding import Pending, advise_rollback, bevel_tui_command, kubectl, make_finding
@@ -101,60 +100,93 @@ def report_missing_releases(snapshot: Snapshot) -> Iterator[Finding]:
     for network in snapshot.networks:
         refusals = list_refusals(snapshot, network)
         yield from (_refusal_finding(snapshot, network, refusal) for refusal in refusals)
-        refused = {refusal.facts.get("organization", "") for refusal in refusals}
-        if (
-            is_stopped(snapshot, network)
-            or at_work(snapshot, network.name)
-            or not (has_releases(snapshot, network) or has_inventory(snapshot, network.name))
-        ):
+        if is_stopped(snapshot, network) or at_work(snapshot, network.name):
             continue
-        lost = lost_organizations(snapshot, network) | refused
-        stopped = frozenset(filter(partial(_has_no_release, snapshot, network), with_keys(snapshot, network.name)))
-        for cluster in snapshot.clusters:
-            if cluster.access.state != "ok" or not cluster.knows("Secret"):
-                continue
-            planned = [s for s in network.steps if s.release and s.managed and s.cluster == cluster.cluster]
-            installed_releases = {(r.namespace, r.name) for r in cluster.releases}
-            missing = [s for s in planned if (s.namespace, s.release) not in installed_releases]
-            lost_here = [str(each) for each in dict.fromkeys(s.organization for s in missing) if each in lost]
-            for organization in (name for name in lost_here if name not in refused):
-                yield _lost_organization_finding(cluster, [s for s in missing if s.organization == organization])
-            missing = [s for s in missing if s.organization not in lost and not _has_workload(cluster, s)]
-            if not missing:
-                continue
-            release_list = ", ".join(str(s.release) for s in missing[:5]) + (" ..." if len(missing) > 5 else "")
-            first = missing[0]
-            vanished_organizations = [
-                candidate
-                for candidate in dict.fromkeys(s.organization for s in missing)
-                if candidate and is_gone(snapshot, network, candidate)
-            ]
-            remedy, command = "Deploy again to resume the deployment.", bevel_tui_command(network.name)
-            has_stopped = stopped & {s.organization for s in missing}
-            was_removed = any(has_claims(cluster, s) for s in missing)
-            if was_removed:
-                remedy = "Deploy again. The nodes continue with their volumes."
-            if lost_here:  # the record that the command reads may be lost, too
-                remedy = f"Restore the backup of {' and '.join(lost_here)}, then deploy."
-                command = "bevel-tui restore FILE --key KEY-FILE --context CONTEXT"
-            elif vanished_organizations:
-                remedy += f" If {' or '.join(vanished_organizations)} was in use, restore the backup first."
-                command = bevel_tui_command(network.name, "plan --diff ")
-            elif has_stopped:  # a deployment may be refused, and the plan says why
-                command = bevel_tui_command(network.name, "plan --diff ")
-            yield make_finding(
-                "HELM-MISSING",
-                cluster,
-                "Release",
-                str(first.release),
-                f"{len(missing)} of {len(planned)} releases in network {network.name} are not installed in cluster "
-                f"{cluster.cluster}, and no deployment is running.",
-                remedy,
-                where=first.namespace,
-                command=command,
-                evidence=(release_list,),
-                severity="error" if has_stopped or was_removed or not has_releases(snapshot, network) else None,
-            )
+        if has_releases(snapshot, network) or has_inventory(snapshot, network.name):
+            refused = {refusal.facts.get("organization", "") for refusal in refusals}
+            for cluster in filter(_shows_releases, snapshot.clusters):
+                yield from _report_missing_in(snapshot, network, cluster, refused)
+
+
+def _shows_releases(cluster: ClusterSnapshot) -> bool:
+    """Helm keeps its releases in Secrets."""
+    return cluster.access.state == "ok" and cluster.knows("Secret")
+
+
+def _list_planned(network: NetworkFacts, cluster: ClusterSnapshot) -> list[SnapshotStep]:
+    """The steps that install a release of this operator in a cluster."""
+    return [step for step in network.steps if step.release and step.managed and step.cluster == cluster.cluster]
+
+
+def _report_missing_in(
+    snapshot: Snapshot, network: NetworkFacts, cluster: ClusterSnapshot, refused: set[str]
+) -> Iterator[Finding]:
+    """`refused` are the organizations that have a finding about their refusal already."""
+    lost = lost_organizations(snapshot, network) | refused
+    lost_steps: dict[str, list[SnapshotStep]] = {}
+    missing = []
+    for step in _list_planned(network, cluster):
+        if is_installed(cluster, step):
+            continue
+        if step.organization is not None and step.organization in lost:
+            lost_steps.setdefault(step.organization, []).append(step)
+        elif not _has_workload(cluster, step):
+            missing.append(step)
+    for organization, steps in lost_steps.items():
+        if organization not in refused:
+            yield _lost_organization_finding(cluster, steps)
+    if missing:
+        yield _missing_finding(snapshot, network, cluster, missing, list(lost_steps))
+
+
+def _missing_finding(
+    snapshot: Snapshot,
+    network: NetworkFacts,
+    cluster: ClusterSnapshot,
+    missing: Sequence[SnapshotStep],
+    lost: Sequence[str],
+) -> Finding:
+    """`lost` are the organizations in this cluster that need their backup."""
+    organizations = list(dict.fromkeys(step.organization for step in missing if step.organization))
+    vanished = [name for name in organizations if is_gone(snapshot, network, name)]
+    has_stopped = any(
+        _has_no_release(snapshot, network, name)
+        for name in with_keys(snapshot, network.name).intersection(organizations)
+    )
+    was_removed = any(has_claims(cluster, step) for step in missing)
+    remedy, command = "Deploy again to resume the deployment.", bevel_tui_command(network.name)
+    if was_removed:
+        remedy = "Deploy again. The nodes continue with their volumes."
+    if lost:  # the record that the command reads may be lost, too
+        remedy = f"Restore the backup of {' and '.join(lost)}, then deploy."
+        command = "bevel-tui restore FILE --key KEY-FILE --context CONTEXT"
+    elif vanished:
+        remedy += f" If {' or '.join(vanished)} was in use, restore the backup first."
+        command = bevel_tui_command(network.name, "plan --diff ")
+    elif has_stopped:  # a deployment may be refused, and the plan says why
+        command = bevel_tui_command(network.name, "plan --diff ")
+    return make_finding(
+        "HELM-MISSING",
+        cluster,
+        "Release",
+        str(missing[0].release),
+        f"{len(missing)} of {len(_list_planned(network, cluster))} releases in network {network.name} are not installed in "
+        f"cluster {cluster.cluster}, and no deployment is running.",
+        remedy,
+        where=missing[0].namespace,
+        command=command,
+        evidence=(_abbreviate([str(step.release) for step in missing], 5),),
+        severity="error" if has_stopped or was_removed or not has_releases(snapshot, network) else None,
+    )
+
+
+def _abbreviate(names: Sequence[str], most: int) -> str:
+    return ", ".join(names[:most]) + (" ..." if len(names) > most else "")
+
+
+def _list_deployed(cluster: ClusterSnapshot) -> dict[tuple[str | None, str | None], ReleaseState]:
+    """The releases whose last operation has succeeded, by namespace and name."""
+    return {(release.namespace, release.name): release for release in cluster.releases if release.status == "deployed"}
 
 
 def has_claims(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
@@ -206,12 +238,10 @@ def _has_no_release(snapshot: Snapshot, network: NetworkFacts, organization: str
         cluster = snapshot.cluster(step.cluster)
         if (
             cluster is None
-            or cluster.access.state != "ok"
-            or not cluster.knows("Secret")
+            or not _shows_releases(cluster)
             or _has_workload(cluster, step)
+            or is_installed(cluster, step)
         ):
-            return False
-        if is_installed(cluster, step):
             return False
     return bool(steps)
 
@@ -219,42 +249,42 @@ def _has_no_release(snapshot: Snapshot, network: NetworkFacts, organization: str
 def report_failed_run(snapshot: Snapshot) -> Iterator[Finding]:
     """Report RUN-FAILED for the failure of the last deployment, if its step or another release is still not installed. The
     failure is outdated otherwise."""
-    for result in snapshot.checks:
-        network = next((network for network in snapshot.networks if network.name == result.facts.get("network")), None)
-        cluster = snapshot.cluster(result.cluster)
-        if result.id != "last-run" or network is None or cluster is None or at_work(snapshot, network.name):
+    networks = {network.name: network for network in snapshot.networks}
+    for result in (check for check in snapshot.checks if check.id == "last-run"):
+        network, cluster = networks.get(result.facts.get("network", "")), snapshot.cluster(result.cluster)
+        if network is None or cluster is None or at_work(snapshot, network.name) or not _shows_releases(cluster):
             continue
-        if cluster.access.state != "ok" or not cluster.knows("Secret"):
+        step = _find_failed_step(snapshot, network, cluster, result)
+        if step is None:
             continue
-        installed_releases = {(r.namespace, r.name) for r in cluster.releases if r.status == "deployed"}
-        # the refusal explains why new organizations are missing; HELM-MISSING says what to do about those that had keys
-        explained = with_keys(snapshot, network.name) if result.code == "destructive-change" else frozenset()
-        missing = [
-            (step.namespace or "", step.release)
-            for step in network.steps
-            if step.cluster == cluster.cluster
-            and step.release
-            and step.managed
-            and step.organization not in explained
-            and (step.namespace, step.release) not in installed_releases
-            and not _has_workload(cluster, step)
-        ]
-        release_namespace, _, release = result.facts.get("release", "").partition("/")
-        if not missing:
-            continue
-        if (release_namespace, release) not in missing:
-            release_namespace, release = missing[0]
         yield make_finding(
             "RUN-FAILED",
             cluster,
             "Release",
-            release,
+            str(step.release),
             f"The last deployment of network {network.name} failed at {result.target}: {result.summary}.",
             result.remedy or "Correct the cause, then deploy again. The deployment resumes where it stopped.",
-            where=release_namespace,
+            where=step.namespace or "",
             command=result.command or bevel_tui_command(network.name),
             evidence=result.evidence,
         )
+
+
+def _find_failed_step(
+    snapshot: Snapshot, network: NetworkFacts, cluster: ClusterSnapshot, failure: CheckResult
+) -> SnapshotStep | None:
+    """The step at which a run has failed, if it is still missing, and else the first missing one."""
+    deployed = _list_deployed(cluster)
+    # the refusal explains why new organizations are missing; HELM-MISSING says what to do about those that had keys
+    explained = with_keys(snapshot, network.name) if failure.code == "destructive-change" else frozenset()
+    first_missing = None
+    for step in _list_planned(network, cluster):
+        if step.organization in explained or (step.namespace, step.release) in deployed or _has_workload(cluster, step):
+            continue
+        if f"{step.namespace or ''}/{step.release}" == failure.facts.get("release"):
+            return step
+        first_missing = first_missing or step
+    return first_missing
 
 
 def _lost_organization_finding(cluster: ClusterSnapshot, missing: Sequence[SnapshotStep]) -> Finding:
@@ -287,38 +317,40 @@ def report_deleted_objects(snapshot: Snapshot) -> Iterator[Finding]:
         if at_work(snapshot, network.name):
             continue
         for cluster in snapshot.clusters:
-            installed_releases = {(r.namespace, r.name): r for r in cluster.releases if r.status == "deployed"}
-            used_namespaces = {namespace for namespace, _ in installed_releases}
+            deployed = _list_deployed(cluster)
+            used_namespaces = {namespace for namespace, _ in deployed}
             for step in network.steps:
                 if step.cluster != cluster.cluster or not step.managed:
                     continue
                 if step.kind == "secret" and step.namespace in used_namespaces:
                     yield from _report_deleted_secret(network.name, cluster, step)
-                release = installed_releases.get((str(step.namespace), str(step.release)))
-                if release is None:
-                    continue
-                deleted_objects = [
-                    key.split("/", 2) for key in step.renders if _is_missing(cluster, *key.split("/", 2))
-                ]
-                if not deleted_objects:
-                    continue
-                kind, object_namespace, object_name = deleted_objects[0]
-                other_objects = [f"{kind} {object_name}" for kind, _, object_name in deleted_objects[1:]]
-                remedy, command = "Deploy again to recreate the deleted objects.", bevel_tui_command(network.name)
-                if release.network is None:  # a deployment does not repair what another program installed
-                    remedy, command = advise_rollback(release.name, release.namespace, release.revision)
-                yield make_finding(
-                    "HELM-GONE",
-                    cluster,
-                    kind,
-                    object_name,
-                    f"{kind} {object_name} is missing, although release {step.release}, which created it, is installed."
-                    + (f" {len(other_objects)} more of its objects are missing." if other_objects else ""),
-                    remedy,
-                    where=object_namespace or None,
-                    command=command,
-                    evidence=(", ".join(other_objects[:8]) + (" ..." if len(other_objects) > 8 else ""),),
-                )
+                if (release := deployed.get((step.namespace, step.release))) is not None:
+                    yield from _report_deleted_of_release(network.name, cluster, step, release)
+
+
+def _report_deleted_of_release(
+    network: str, cluster: ClusterSnapshot, step: SnapshotStep, release: ReleaseState
+) -> Iterator[Finding]:
+    deleted_objects = [key.split("/", 2) for key in step.renders if _is_missing(cluster, *key.split("/", 2))]
+    if not deleted_objects:
+        return
+    kind, object_namespace, object_name = deleted_objects[0]
+    other_objects = [f"{kind} {object_name}" for kind, _, object_name in deleted_objects[1:]]
+    remedy, command = "Deploy again to recreate the deleted objects.", bevel_tui_command(network)
+    if release.network is None:  # a deployment does not repair what another program installed
+        remedy, command = advise_rollback(release.name, release.namespace, release.revision)
+    yield make_finding(
+        "HELM-GONE",
+        cluster,
+        kind,
+        object_name,
+        f"{kind} {object_name} is missing, although release {step.release}, which created it, is installed."
+        + (f" {len(other_objects)} more of its objects are missing." if other_objects else ""),
+        remedy,
+        where=object_namespace or None,
+        command=command,
+        evidence=(_abbreviate(other_objects, 8),),
+    )
 
 
 def _report_deleted_secret(network: str, cluster: ClusterSnapshot, step: SnapshotStep) -> Iterator[Finding]:
@@ -352,47 +384,58 @@ def report_jobs_without_result(snapshot: Snapshot) -> Iterator[Finding]:
     missing. A StatefulSet counts as well if its organization has keys, because Fabric's CA creates its certificate itself."""
     for network in snapshot.networks:
         created = with_keys(snapshot, network.name)
-        reported_objects: set[tuple[str, str]] = set()
         for cluster in snapshot.clusters:
-            installed_releases = {(r.namespace, r.name) for r in cluster.releases if r.status == "deployed"}
+            deployed = _list_deployed(cluster)
+            reported: set[str] = set()  # several releases may create the same object
             for step in network.steps:
-                if step.cluster != cluster.cluster or (step.namespace, step.release) not in installed_releases:
-                    continue
-                jobs = [
-                    job
-                    for key in step.renders
-                    if key.startswith("Job/") and (job := cluster.find("Job", step.namespace, key.split("/", 2)[2]))
-                ]
-                ends = [find_condition(job, "Complete") or {} for job in jobs]
-                creator_kind = "Job"
-                if not jobs and step.managed and step.organization in created:
-                    jobs, creator_kind = [*_find_ready_sets(cluster, step)], "StatefulSet"
-                if not jobs or any(age(cluster, end.get("lastTransitionTime")) < _RESULT for end in ends):
-                    continue
-                for key in step.produces:
-                    kind, object_namespace, object_name = key.split("/", 2)
-                    if not cluster.knows(kind) or cluster.find(kind, object_namespace or None, object_name) is not None:
-                        continue
-                    if creator_kind == "StatefulSet" and kind != "Secret":
-                        continue
-                    if (cluster.cluster, key) in reported_objects:  # several releases may create the same object
-                        continue
-                    reported_objects.add((cluster.cluster, key))
-                    if step.organization in created:
-                        yield _deleted_result(cluster, step, (creator_kind, jobs[-1]), kind, object_name)
-                        break
-                    yield make_finding(
-                        "JOB-NO-RESULT",
-                        cluster,
-                        "Job",
-                        jobs[-1],
-                        f"Job {get_name(jobs[-1])} is complete, but {kind} {object_name}, which release {step.release} should have "
-                        "created, is missing.",
-                        "Read the Job's log, then run the Job again.",
-                        command=kubectl(object_namespace, f"logs job/{get_name(jobs[-1])} --all-containers"),
-                        evidence=(f"{kind} {object_name} is missing",),
-                    )
-                    break
+                if step.cluster == cluster.cluster and (step.namespace, step.release) in deployed:
+                    yield from _report_missing_result(cluster, step, reported, has_keys=step.organization in created)
+
+
+def _report_missing_result(
+    cluster: ClusterSnapshot, step: SnapshotStep, reported: set[str], *, has_keys: bool
+) -> Iterator[Finding]:
+    """Report the first missing result of a step that is not among the `reported` ones, and add it to these."""
+    creator = _find_creator(cluster, step, has_keys=has_keys)
+    if creator is None:
+        return
+    creator_kind, job = creator
+    for key in step.produces:
+        kind, object_namespace, object_name = key.split("/", 2)
+        if not cluster.knows(kind) or cluster.find(kind, object_namespace, object_name) is not None:
+            continue
+        if key in reported or (creator_kind == "StatefulSet" and kind != "Secret"):
+            continue
+        reported.add(key)
+        if has_keys:
+            yield _deleted_result(cluster, step, creator, kind, object_name)
+            return
+        yield make_finding(
+            "JOB-NO-RESULT",
+            cluster,
+            "Job",
+            job,
+            f"Job {get_name(job)} is complete, but {kind} {object_name}, which release {step.release} should have "
+            "created, is missing.",
+            "Read the Job's log, then run the Job again.",
+            command=kubectl(object_namespace, f"logs job/{get_name(job)} --all-containers"),
+            evidence=(f"{kind} {object_name} is missing",),
+        )
+        return
+
+
+def _find_creator(cluster: ClusterSnapshot, step: SnapshotStep, *, has_keys: bool) -> tuple[str, Object] | None:
+    """The kind and the object that has created the results of a step. None if it may not have done so yet."""
+    names = [key.rpartition("/")[2] for key in step.renders if key.startswith("Job/")]
+    jobs = [job for name in names if (job := cluster.find("Job", step.namespace, name))]
+    for job in jobs:
+        end = find_condition(job, "Complete")
+        if age(cluster, end.get("lastTransitionTime") if end else None) < _RESULT:
+            return None
+    if jobs:
+        return "Job", jobs[-1]
+    ready_sets = list(_find_ready_sets(cluster, step)) if step.managed and has_keys else []
+    return ("StatefulSet", ready_sets[-1]) if ready_sets else None
 
 
 def _find_ready_sets(cluster: ClusterSnapshot, step: SnapshotStep) -> Iterator[Object]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -14,6 +14,7 @@ from bevel_tui.diagnosis.messages.kubernetes_messages import explain, find_meani
 from bevel_tui.diagnosis.object_fields import age, containers, events_about, get_waiting_state, has_ended, quote
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import Object, find_condition, get_namespace, get_spec
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 _PULLING = {"ErrImagePull", "ImagePullBackOff"}
@@ -105,73 +106,83 @@ def _describe_answer(answer: re.Match[str]) -> str:
 def _pull_finding(
     snapshot: ClusterSnapshot, pod: Object, container: str, image: str, state: Mapping[str, Any]
 ) -> Finding:
-    message = str(state.get("message") or "")
-    reason = str(state.get("reason") or "")
-    failure_events = [
+    events = [
         event
         for event in events_about(snapshot, pod, "Pod")
-        if event.get("reason") == "Failed" and (not image or image in str(event.get("message")))
+        if event.get("reason") == "Failed" and image in str(event.get("message"))
     ]
-    texts = [str(event.get("message")) for event in failure_events] + [message]
-    # a back-off means that a retry has failed too
-    tries = max([int(event.get("count") or 1) for event in failure_events], default=1) + (
-        1 if reason == "ImagePullBackOff" else 0
+    texts = [*(str(event.get("message")) for event in events), str(state.get("message") or "")]
+    message = _choose_pull_message(texts, image)
+    explanation, paraphrase = _explain_pull(message, pod, image)
+    if explanation.code == "POD-IMG-NOTFOUND":
+        explanation = replace(explanation, remedy=_missing_image_remedy(image))
+    elif explanation.code == "POD-IMG-AUTH":
+        login = _explain_login(snapshot, pod, explanation, message)
+        explanation, paraphrase = login, paraphrase if login.cause == explanation.cause else ""
+    is_early = explanation.code == "POD-IMG-TIMEOUT" and _time_since_scheduling(snapshot, pod) < _PATIENCE
+    return make_finding(
+        explanation.code,
+        snapshot,
+        "Pod",
+        pod,
+        f"Container {container} cannot start: the image {quote(image)} cannot be pulled because {explanation.cause}.",
+        explanation.remedy,
+        severity="warning" if is_early else "error",
+        evidence=tuple(dict.fromkeys(map(quote, filter(None, texts))))[-3:],
+        command=explanation.command or None,
+        terminal=explanation.is_final and _has_retried(events, state),
+        facts=Facts(problem=f"The image {quote(image)} cannot be pulled because {paraphrase}." if paraphrase else ""),
     )
-    # the image's name may contain words that match a pattern
-    reasons = [text.replace(image, "IMAGE") if image else text for text in (message, *reversed(texts))]
+
+
+def _has_retried(events: Sequence[Object], state: Mapping[str, Any]) -> bool:
+    """A back-off means that a retry has failed, too."""
+    return state.get("reason") == "ImagePullBackOff" or any(int(event.get("count") or 1) > 1 for event in events)
+
+
+def _choose_pull_message(texts: Sequence[str], image: str) -> str:
+    """The newest text that is known, or else names a cause. The image's name is left out: its words may match a pattern."""
+    reasons = [text.replace(image, "IMAGE") if image else text for text in reversed(texts)]
     latest_error = next(filter(_names_cause, reasons), reasons[0])
-    telling_message = next((text for text in reasons if find_meaning("pull", text)), latest_error)
+    return next((text for text in reasons if find_meaning("pull", text)), latest_error)
+
+
+def _explain_pull(message: str, pod: Object, image: str) -> tuple[Problem, str]:
+    """The problem, and for a known message its cause without the registry's words, which are in the evidence."""
     explain_pull = partial(
         explain,
         "pull",
-        telling_message,
+        message,
         pod,
         code="POD-IMG-TIMEOUT",
         remedy=UNKNOWN_NODE,
         command="-n {ns} describe pod {pod}",
         registry=_registry_of(image),
     )
-    explanation = explain_pull()
-    # for a known message, people read the paraphrase, and find the registry's words in the evidence
-    paraphrase = explain_pull(quotes=False).cause if find_meaning("pull", telling_message) else ""
-    pull_error = explanation.cause
-    answer = _ANSWER.search(telling_message) if explanation.code == "POD-IMG-TIMEOUT" else None
-    if answer is not None:
+    explanation, is_known = explain_pull(), find_meaning("pull", message) is not None
+    cause = explanation.cause
+    if not is_known:
+        cause = f"the node reports an error ({cause})" if _names_cause(message) else "the registry did not send it"
+    if explanation.code == "POD-IMG-TIMEOUT" and (answer := _ANSWER.search(message)):
         explanation = replace(explanation, remedy=_describe_answer(answer))
-    if explanation.code == "POD-IMG-TIMEOUT" and not find_meaning("pull", telling_message):
-        pull_error = (
-            f"the node reports an error ({explanation.cause})"
-            if _names_cause(telling_message)
-            else "the registry did not send it"
+    cause = re.sub(r'(?:Failed to pull|Back-off pulling) image "IMAGE": (?:ErrImagePull: )?', "", cause)
+    return replace(explanation, cause=cause), explain_pull(quotes=False).cause if is_known else ""
+
+
+def _explain_login(snapshot: ClusterSnapshot, pod: Object, denial: Problem, message: str) -> Problem:
+    """Add to a denied image what the pod's pull Secrets tell."""
+    if has_advice(denial.remedy, load_advice("unblock-node"), NO_REMEDY):
+        return denial
+    if secrets := ", ".join(_find_missing_pull_secrets(snapshot, pod)):
+        return replace(
+            denial,
+            cause=f"{denial.cause}, and the pod's pull Secret {secrets} does not exist",
+            remedy=f"Set `registry` in the preset and deploy again to create the Secret, or create {secrets} yourself.",
+            command=kubectl(get_namespace(pod), "get secrets --field-selector type=kubernetes.io/dockerconfigjson"),
         )
-    pull_error = re.sub(r'(?:Failed to pull|Back-off pulling) image "IMAGE": (?:ErrImagePull: )?', "", pull_error)
-    evidence = tuple(dict.fromkeys(quote(text) for text in texts if text))[-3:]
-    remedy, command = explanation.remedy, explanation.command
-    needs_login = explanation.code == "POD-IMG-AUTH" and not has_advice(remedy, load_advice("unblock-node"), NO_REMEDY)
-    if needs_login and (missing_secrets := _find_missing_pull_secrets(snapshot, pod)):
-        secrets, paraphrase = ", ".join(missing_secrets), ""
-        pull_error = f"{pull_error}, and the pod's pull Secret {secrets} does not exist"
-        remedy = f"Set `registry` in the preset and deploy again to create the Secret, or create {secrets} yourself."
-        command = kubectl(get_namespace(pod), "get secrets --field-selector type=kubernetes.io/dockerconfigjson")
-    elif needs_login and (pull_secrets := get_spec(pod).get("imagePullSecrets")):
-        remedy = _rejected_login_remedy(str(pull_secrets[0].get("name")), telling_message)
-    return make_finding(
-        explanation.code,
-        snapshot,
-        "Pod",
-        pod,
-        f"Container {container} cannot start: the image {quote(image)} cannot be pulled because {pull_error}.",
-        _missing_image_remedy(image) if explanation.code == "POD-IMG-NOTFOUND" else remedy,
-        severity=(
-            "warning"
-            if explanation.code == "POD-IMG-TIMEOUT" and _time_since_scheduling(snapshot, pod) < _PATIENCE
-            else "error"
-        ),
-        evidence=evidence,
-        command=command or None,
-        terminal=explanation.is_final and tries >= 2,
-        facts=Facts(problem=f"The image {quote(image)} cannot be pulled because {paraphrase}." if paraphrase else ""),
-    )
+    if pull_secrets := get_spec(pod).get("imagePullSecrets"):
+        return replace(denial, remedy=_rejected_login_remedy(str(pull_secrets[0].get("name")), message))
+    return denial
 
 
 #: containerd and Docker, if none of the pod's Secrets has an entry for the registry

@@ -71,19 +71,9 @@ def report_lingering_sidecars(snapshot: ClusterSnapshot, pending: Pending) -> It
         above = find_owner(pod)
         if above is None or above[0] != "Job" or get_status(pod).get("phase") != "Running":
             continue
-        entries = get_status(pod).get("containerStatuses") or ()
-        ended = [((container_status.get("state") or {}).get("terminated") or {}) for container_status in entries]
-        ended_states = [ended_state for ended_state in ended if ended_state]
-        running_names = [
-            str(container_status.get("name"))
-            for container_status in entries
-            if "running" in (container_status.get("state") or {})
-        ]
-        if not ended_states or not running_names or any(ended_state.get("exitCode") for ended_state in ended_states):
+        proxy, pod_namespace = _find_lingering_sidecar(snapshot, pod), get_namespace(pod)
+        if proxy is None:
             continue
-        if min(age(snapshot, ended_state.get("finishedAt")) for ended_state in ended_states) < _BESIDE:
-            continue
-        pod_namespace, proxy = get_namespace(pod), running_names[0]
         istio = proxy == "istio-proxy"
         yield make_finding(
             "JOB-HELD",
@@ -101,6 +91,21 @@ def report_lingering_sidecars(snapshot: ClusterSnapshot, pending: Pending) -> It
             if istio
             else kubectl(pod_namespace, f"describe pod {get_name(pod)}"),
         )
+
+
+def _find_lingering_sidecar(snapshot: ClusterSnapshot, pod: Object) -> str | None:
+    """The first container that still runs, a while after all others have succeeded."""
+    running_names, ends = [], []
+    for entry in get_status(pod).get("containerStatuses") or ():
+        state = entry.get("state") or {}
+        if "running" in state:
+            running_names.append(str(entry.get("name")))
+        if state.get("terminated"):
+            ends.append(state["terminated"])
+    for end in ends:
+        if end.get("exitCode") or age(snapshot, end.get("finishedAt")) < _BESIDE:
+            return None
+    return running_names[0] if ends and running_names else None
 
 
 def read_job_errors(snapshot: ClusterSnapshot, job: Object) -> tuple[str, ...]:

@@ -14,19 +14,19 @@ from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.objects import Object, get_metadata, get_name, get_spec, get_status
-from bevel_tui.records.snapshot import NetworkFacts, Snapshot
-from bevel_tui.views.network_drawings import list_running_nodes
+from bevel_tui.records.snapshot import NetworkFacts, PlannedEndpoint, Snapshot, SnapshotStep
+from bevel_tui.views.network_drawings import judge_link, list_running_nodes
 from bevel_tui.views.objects import ScreenSubject, find_pods, format_age
-from bevel_tui.views.overview import OrganizationRow, Overview
+from bevel_tui.views.overview import OrganizationRow, Overview, list_figures, sum_up_figures
 
-#: the state and the words for a broken link. The other links lie before the node
-_LINKS = {
-    "blocks": ("warning", "behind"),
-    "download": ("warning", "behind"),
-    "vote": ("warning", "no vote"),
-    "channel": ("failed", "no channel"),
-    "chaincode": ("failed", "no chaincode"),
-    "requests": ("failed", "requests fail"),
+#: the words for a broken link. The other links lie before the node
+_LINK_WORDS = {
+    "blocks": "behind",
+    "download": "behind",
+    "vote": "no vote",
+    "channel": "no channel",
+    "chaincode": "no chaincode",
+    "requests": "requests fail",
 }
 
 
@@ -93,45 +93,48 @@ def _list_rows(
     snapshot: Snapshot, network: NetworkFacts, organization: OrganizationRow, diagnosis: Diagnosis
 ) -> Iterator[NodeRow]:
     place, health = organization.place, judge_health(snapshot, network)
-    for release, node in list_running_nodes(snapshot, organization, diagnosis):
-        identity = (place.cluster, place.organization, release)
-        state = next((s for s in health.nodes if (s.cluster, s.node.organization, s.node.release) == identity), None)
-        figures = [
-            each
-            for each in snapshot.ledgers
-            if (each.cluster, each.organization, each.node) == identity and each.network in {"", place.network}
-        ]
-        workloads = [
-            ScreenSubject(place.cluster, *key.split("/", 2))
-            for step in network.steps
-            if (step.cluster, step.organization, step.release) == identity
-            for key in step.renders
-            if key.startswith(("StatefulSet/", "Deployment/"))
-        ]
+    states = {(state.cluster, state.node.organization, state.node.release): state for state in health.nodes}
+    for step, node in list_running_nodes(snapshot, organization, diagnosis):
+        release, workloads = str(step.release), _list_workloads(step)
         pods = find_pods(snapshot, workloads[0]) if workloads else []
-        statuses = [status for pod in pods for status in get_status(pod).get("containerStatuses") or ()]
-        endpoints = [e for e in network.endpoints if (e.cluster, e.organization, e.release) == identity]
+        figures = [each for each in list_figures(snapshot, place) if each.node == release]
+        state = states.get((place.cluster, str(place.organization), release))
         condition = _judge_condition(node.state, pods, state, health)
         if condition.state == "ok" and any(each.is_leader for each in figures):
             condition = condition._replace(words="leader")
         pod, cluster = pods[0] if pods else {}, snapshot.cluster(place.cluster)
         container = _find_program(pod, network.platform, node.role)
+        height, peers = sum_up_figures(figures)
         yield NodeRow(
-            release,
-            organization,
-            condition,
-            _name_image(container).partition(":")[2],
-            max((each.height for each in figures if each.height is not None), default=None),
-            min((each.peers for each in figures if each.peers is not None), default=None),
-            sum(int(status.get("restartCount") or 0) for status in statuses) if pods else None,
-            workloads[0] if workloads else None,
-            get_name(pods[0]) if pods else "",
-            tuple(dict.fromkeys(f"{endpoint.host}:{endpoint.port}" for endpoint in endpoints if endpoint.host)),
-            _find_cause(diagnosis, workloads, pods),
-            container.get("name", ""),
-            get_spec(pod).get("nodeName", ""),
-            format_age(cluster.now, get_metadata(pod).get("creationTimestamp", "")) if cluster else "",
+            name=release,
+            organization=organization,
+            condition=condition,
+            version=_name_image(container).partition(":")[2],
+            height=height,
+            peers=peers,
+            restarts=_count_restarts(pods),
+            workload=next(iter(workloads), None),
+            pod=get_name(pod) if pods else "",
+            addresses=_list_addresses(network.list_endpoints(str(place.organization), release)),
+            cause=_find_cause(diagnosis, workloads, pods),
+            container=container.get("name", ""),
+            machine=get_spec(pod).get("nodeName", ""),
+            age=format_age(cluster.now, get_metadata(pod).get("creationTimestamp", "")) if cluster else "",
         )
+
+
+def _list_workloads(step: SnapshotStep) -> list[ScreenSubject]:
+    keys = [key for key in step.renders if key.startswith(("StatefulSet/", "Deployment/"))]
+    return [ScreenSubject(step.cluster, *key.split("/", 2)) for key in keys]
+
+
+def _list_addresses(endpoints: Sequence[PlannedEndpoint]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(f"{endpoint.host}:{endpoint.port}" for endpoint in endpoints if endpoint.host))
+
+
+def _count_restarts(pods: Sequence[Object]) -> int | None:
+    statuses = [status for pod in pods for status in get_status(pod).get("containerStatuses") or ()]
+    return sum(int(status.get("restartCount") or 0) for status in statuses) if pods else None
 
 
 def _judge_condition(drawn_state: str, pods: Sequence[Object], state: NodeState | None, health: Health) -> Condition:
@@ -145,10 +148,13 @@ def _judge_condition(drawn_state: str, pods: Sequence[Object], state: NodeState 
         return Condition(drawn_state, "running" if drawn_state == "ok" else "unknown")
     if state.state != "ready":
         return Condition("waiting" if drawn_state == "ok" else drawn_state, _describe_pods(pods))
+    return _judge_ready_node(state, health)
+
+
+def _judge_ready_node(state: NodeState, health: Health) -> Condition:
     broken = next((link for link in health.broken_links if link.state.node == state.node), None)
     if broken is not None:
-        severity, words = _LINKS.get(broken.link, ("failed", "unreachable"))
-        return Condition("warning" if broken.is_doubt else severity, words, broken.reason)
+        return Condition(judge_link(broken), _LINK_WORDS.get(broken.link, "unreachable"), broken.reason)
     if others := sorted({end for cut in health.cuts if state.cluster in cut for end in cut} - {state.cluster}):
         return Condition("warning", "isolated", f"its cluster has no connection with {' and '.join(others)}")
     if any(figures.has_leader is False for figures in state.figures):
