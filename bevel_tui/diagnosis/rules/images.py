@@ -117,8 +117,8 @@ def _pull_finding(
     if explanation.code == "POD-IMG-NOTFOUND":
         explanation = replace(explanation, remedy=_missing_image_remedy(image))
     elif explanation.code == "POD-IMG-AUTH":
-        login = _explain_login(snapshot, pod, explanation, message)
-        explanation, paraphrase = login, paraphrase if login.cause == explanation.cause else ""
+        explanation = _explain_login(snapshot, pod, explanation, message)
+        paraphrase = "" if _find_missing_pull_secrets(snapshot, pod) else paraphrase  # only the whole cause names them
     is_early = explanation.code == "POD-IMG-TIMEOUT" and _time_since_scheduling(snapshot, pod) < _PATIENCE
     return make_finding(
         explanation.code,
