@@ -76,7 +76,8 @@ class Transport:
         """
         import aiohttp
 
-        timeout = aiohttp.ClientTimeout(total=seconds or ANSWER, sock_connect=min(seconds or ANSWER, 10))
+        seconds = seconds or ANSWER
+        timeout = aiohttp.ClientTimeout(total=seconds, sock_connect=min(seconds, 10))
         is_repeatable = look is not None or (method != "POST" and "json-patch" not in content_type)
         failures: list[_FailedAttempt] = []
         while True:
@@ -87,19 +88,13 @@ class Transport:
                 return await _read_answer(sending, len(failures), raw=raw)
             except _FailedAttempt as failure:
                 failures.append(failure)
-            last = failures[-1]
-            may_repeat = _may_repeat(method, failures) and (is_repeatable or not last.is_uncertain)
+            may_repeat = _may_repeat(method, failures, is_repeatable=is_repeatable)
             if may_repeat:
-                await asyncio.sleep(last.pause)
-            # an earlier attempt may take effect late, and then the next one meets a conflict
-            if look is not None and any(failure.is_uncertain for failure in failures):
-                try:
-                    if result := await look():
-                        return result
-                except ApiError as error:
-                    may_repeat = may_repeat and not error.is_passing  # the user may lack the right to read
+                await asyncio.sleep(failures[-1].pause)
+            if look is not None and (result := await _find_effect(look, failures)):
+                return result
             if not may_repeat:
-                raise last.error
+                raise failures[-1].error
 
     async def open(
         self,
@@ -187,10 +182,28 @@ class Transport:
         return CIMultiDict([("User-Agent", FIELD_MANAGER), *self.credentials.list_headers(credential)])
 
 
-def _may_repeat(method: str, failures: Sequence[_FailedAttempt]) -> bool:
-    error = failures[-1].error
-    is_passing = error.is_passing or (method == "GET" and error.status == 500)
-    return is_passing and len(failures) < _TRIES and sum(failure.is_timeout for failure in failures) < 2
+def _may_repeat(method: str, failures: Sequence[_FailedAttempt], *, is_repeatable: bool) -> bool:
+    last = failures[-1]
+    if len(failures) == _TRIES or sum(failure.is_timeout for failure in failures) > 1:
+        return False
+    if last.is_uncertain and not is_repeatable:
+        return False
+    return last.error.is_passing or (method == "GET" and last.error.status == 500)
+
+
+async def _find_effect(look: Look, failures: Sequence[_FailedAttempt]) -> dict[str, Any] | None:
+    """Return the result of a write if one of its attempts has taken effect. Raises ApiError if the server does not tell.
+
+    An earlier attempt may take effect late, and then the last one has met a conflict.
+    """
+    if not any(failure.is_uncertain for failure in failures):
+        return None
+    try:
+        return await look()
+    except ApiError as error:
+        if error.is_passing:
+            raise failures[-1].error from None
+        return None  # the user may lack the right to read
 
 
 async def _read_answer(sending: Awaitable[aiohttp.ClientResponse], attempt: int, *, raw: bool) -> Any:

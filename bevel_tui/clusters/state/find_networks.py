@@ -138,16 +138,17 @@ async def find_networks(name: str | None, named_contexts: Sequence[str], kubecon
         if not _add_copy(networks, network_name, copy):
             networks.append(FoundNetwork(network_name, [copy]))
     if len(networks) == 1 and len(chosen) < len(places) and _lacks_clusters(networks[0]):
-        other_places = [place for place in places if place not in chosen]
-        recorded_uids = recorded_state.recall_uids({"": networks[0].copies[0].history}).values()
-        with logins.listing():
-            other_copies, _ = await _read_places(other_places, networks[0].name, kubeconfig)
-        for _, copy in other_copies:
-            if copy.uid in recorded_uids:
-                networks[0].copies.append(copy)
+        await _add_other_clusters(networks[0], [place for place in places if place not in chosen], kubeconfig)
     reasons = {place.context: " ".join((error.message, *error.details)) for place, error in failures.items()}
     login_remedy = next((error.remedy for error in failures.values() if error.code is Code.ACCESS_DENIED), None)
     return NetworkSearch(tuple(networks), reasons, len(failures) == len(chosen), login_remedy)
+
+
+async def _add_other_clusters(network: FoundNetwork, places: Sequence[ContextLocation], kubeconfig: str | None) -> None:
+    recorded_uids = recorded_state.recall_uids({"": network.copies[0].history}).values()
+    with logins.listing():
+        copies, _ = await _read_places(places, network.name, kubeconfig)
+    network.copies += [copy for _, copy in copies if copy.uid in recorded_uids]
 
 
 def _add_copy(networks: Iterable[FoundNetwork], name: str, copy: RecordCopy) -> bool:
