@@ -14,6 +14,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.sandbox.process import start
 from tests.ui.pseudo import pseudo
 from tests.ui.terminal import PATIENCE, Terminal, environment, terminal
 
@@ -65,7 +66,7 @@ def break_and_repair(screen: Terminal) -> None:
     screen.keys("X")
     screen.wait("Dashboard", "HELM-GONE")
     screen.keys("1", "Enter")
-    screen.wait("Finding", "Press a to repair")
+    screen.wait("Finding", "a Actions")
     screen.keys("a")
     screen.wait("Reinstall release validator-carrier-2?")
     screen.keys("d")
@@ -154,14 +155,17 @@ def test_plain_questions_are_menus_on_a_capable_terminal(tmp_path: Path) -> None
     assert api.load(str(tmp_path / "besu-one-cluster.yaml")) == api.load("besu-one-cluster")
 
 
-@pytest.mark.parametrize(
-    ("answer", "exit_code"), [("\r", 130), ("\x03", 130), ("y\r", 3)], ids=["enter", "ctrl-c", "yes"]
-)
-def test_a_command_continues_only_after_a_yes(tmp_path: Path, answer: str, exit_code: int) -> None:
-    with pseudo(tmp_path, "destroy", "--preset", "besu-one-cluster", TERM="xterm") as person:
-        person.wait("Remove network", "(y/N)")
-        person.text(answer)
-        assert person.ended() == exit_code  # after the yes, there is no such context
+async def test_a_command_continues_only_after_a_yes(tmp_path: Path) -> None:
+    clusters = await start(["bevel-east"], speed=60)
+    try:
+        arguments = ("destroy", "--preset", "besu-one-cluster", "--kubeconfig", str(clusters.kubeconfig))
+        for answer, exit_code in (("\r", 130), ("\x03", 130), ("y\r", 0)):
+            with pseudo(tmp_path, *arguments, TERM="xterm") as person:
+                person.wait("Remove network", "(y/N)")
+                person.text(answer)
+                assert person.ended() == exit_code, answer
+    finally:
+        await clusters.stop()
 
 
 def test_without_a_terminal_it_says_what_to_do(tmp_path: Path) -> None:

@@ -229,7 +229,9 @@ async def test_a_network_is_closed_and_restored_on_the_screens(tmp_path: Path, m
             await ann.presses("b")
 
             await ann.goes_to_network(network.name)
-            await ann.steps("C", "c")
+            await ann.presses("C")
+            await ann.sees("Close it")
+            await ann.presses("c")
             await ann.waits_for_run(1)
             past = await read_past(network, options)
             assert all(past.is_closed(organization) for organization in network.organizations)
