@@ -16,6 +16,8 @@ from bevel_tui.views.state_labels import clean, few, plural
 
 #: the kinds of objects that a summary of consequences counts. The others only lie between these
 _COUNTED = {"Pod": "pod", "Host": "host name"}
+#: characters of the details that a brief problem shows in full
+_BRIEF_DETAILS = 320
 
 
 def group_by_cause(findings: Sequence[Finding]) -> list[list[Finding]]:
@@ -36,15 +38,17 @@ def list_consequences(diagnosis: Diagnosis, finding: Finding) -> Iterator[Findin
         yield from list_consequences(diagnosis, consequence)
 
 
-def describe_cause(diagnosis: Diagnosis, group: Sequence[Finding]) -> Problem:
-    """The problem of findings with one cause, with what fails as a result."""
+def describe_cause(diagnosis: Diagnosis, group: Sequence[Finding], *, is_brief: bool = False) -> Problem:
+    """The problem of findings with one cause, with what fails as a result. `is_brief` keeps only the first of long details."""
     following = [below for finding in group for below in list_consequences(diagnosis, finding)]
     objects = {(finding.kind, finding.cluster, finding.namespace, finding.name) for finding in following}
     kinds = Counter(kind for kind, *_ in objects)
     consequences = [plural(kinds[kind], noun) for kind, noun in _COUNTED.items() if kinds[kind]]
     if kinds["Ledger"] and group[0].kind != "Ledger":
         consequences.append("the ledger")
-    return replace(merge_equal(map(from_finding, group))[0], consequences=tuple(consequences))
+    problem = merge_equal(map(from_finding, group))[0]
+    is_too_long = is_brief and sum(map(len, problem.details)) > _BRIEF_DETAILS
+    return replace(problem, consequences=tuple(consequences), details=problem.details[: 1 if is_too_long else None])
 
 
 def describe_harmless_changes(snapshot: Snapshot, diagnosis: Diagnosis) -> str:

@@ -47,7 +47,7 @@ def print_causes(printer: TextStream, diagnosis: Diagnosis, *, wide: bool = Fals
     others = [group for group in groups if group not in explained]
     for number, group in enumerate(explained, start=1):
         printer.line("")
-        problem = describe_cause(diagnosis, group)
+        problem = describe_cause(diagnosis, group, is_brief=not wide)
         first, *rest = list_paragraphs(problem, unicode=printer.unicode, evidence=wide, indent=3)
         printer.paragraphs([first._replace(spans=((f"{number}. ", ""), *first.spans)), *rest])
         if wide:

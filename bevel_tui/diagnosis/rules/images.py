@@ -171,7 +171,8 @@ def _explain_pull(message: str, pod: Object, image: str) -> tuple[Problem, str]:
 
 def _explain_login(snapshot: ClusterSnapshot, pod: Object, denial: Problem, message: str) -> Problem:
     """Add to a denied image what the pod's pull Secrets tell."""
-    if has_advice(denial.remedy, load_advice("unblock-node"), NO_REMEDY):
+    advice = denial.remedy  # it knows the names of its shared remedies
+    if has_advice(advice, load_advice("unblock-node"), NO_REMEDY):
         return denial
     if secrets := ", ".join(_find_missing_pull_secrets(snapshot, pod)):
         return replace(

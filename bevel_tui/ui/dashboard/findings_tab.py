@@ -71,7 +71,7 @@ class FindingsTab(Vertical):
 
 def draw_cause(source: SnapshotSource, group: Sequence[Finding], canvas: Canvas) -> list[Line]:
     """Findings with one cause in four parts. A key that runs the command takes the command's place."""
-    problem = replace(describe_cause(source.diagnosis, group), code="")
+    problem = replace(describe_cause(source.diagnosis, group, is_brief=True), code="")
     key, offer = _find_offer(source, group[0])
     if offer and problem.effect != "reads":  # the question before the action has the command and its effect
         problem = replace(problem, command="", effect="")
