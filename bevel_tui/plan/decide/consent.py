@@ -25,7 +25,8 @@ def describe_shown(proposal: Proposal) -> ShownEffects:
 def require_consent(proposal: Proposal) -> None:
     """Check that the proposal does no more than the user has confirmed. Raises BevelError(CONFIRMATION)."""
     shown = proposal.command.shown
-    if shown is None:
+    # a new network has nothing to lose when its gateways, which came first, change once more for their final names
+    if shown is None or (shown.stored_preset is None and proposal.former_state is None):
         return
     news = []
     if shown.stored_preset not in (None, read_stored_preset(proposal)):
