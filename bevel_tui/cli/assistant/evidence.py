@@ -185,7 +185,7 @@ class EvidenceReader:
         )
 
     async def changes(self, cluster: ClusterName, contains: Contains = "", skip: Skip = 0) -> ToolAnswer:
-        """How objects differ from their Helm releases in namespaces with problems, then who wrote which object last."""
+        """How objects differ from their Helm releases, then who wrote which object last."""
         snapshot = await self._read_snapshot()
         place = await self._find_cluster(cluster)
         differences = [
@@ -199,7 +199,7 @@ class EvidenceReader:
             for kind in _WRITTEN_KINDS:
                 objects = await self._list(place, kind, namespace, None, reads_secrets=False)
                 writes += [f"{_describe_last_write(obj)} {kind} {_name_object(obj)}" for obj in objects]
-        note = "" if differences else "No difference is known. Only releases in namespaces with problems are compared."
+        note = "" if differences else "No difference is known. What the user may not read is not compared."
         gap = self._describe_gap(place, "StatefulSet", None)
         return self._answer([*differences, *sorted(writes, reverse=True)], contains, skip, note=note, gap=gap)
 

@@ -264,31 +264,34 @@ class Watching:
         logs of components that do not answer, and manual changes, also outside the namespaces of networks."""
         from bevel_tui.diagnosis.suspects import Suspects, find_suspects
 
-        suspects = find_suspects(self.now())
+        snapshot = self.now()
+        suspects = find_suspects(snapshot)
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(within), asyncio.TaskGroup() as group:
                 for feed in self._list_shown_feeds():
                     feed_suspects = suspects.get(feed.name, Suspects())
                     group.create_task(feed.investigate(feed_suspects))
-                    group.create_task(self._compare_cluster(feed, feed_suspects.namespaces))
+                    group.create_task(self._compare_cluster(snapshot, feed, feed_suspects.namespaces))
 
     async def compare(self, within: float) -> None:
         """Search for manual changes in the namespaces of the networks, for at most `within` seconds."""
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(within):
-                await asyncio.gather(*map(self._compare_cluster, self._list_shown_feeds()))
+                await asyncio.gather(*map(partial(self._compare_cluster, self.now()), self._list_shown_feeds()))
 
     async def _compare_for_ever(self) -> None:
+        await self.settled(PATIENCE)
         while True:
-            await self.settled(PATIENCE)
-            await asyncio.sleep(TICK)  # the first frame comes first
+            await asyncio.sleep(AGED)  # the first frame comes first
             await self.compare(_COMPARISON)
 
-    async def _compare_cluster(self, feed: ClusterFeed, further_namespaces: Iterable[str] = ()) -> None:
-        snapshot = self.now()
+    async def _compare_cluster(
+        self, snapshot: Snapshot, feed: ClusterFeed, further_namespaces: Iterable[str] = ()
+    ) -> None:
         cluster = snapshot.cluster(feed.name)
         # during a run, changes may come from it
-        if feed.client is None or cluster is None or any(at_work(snapshot, each.name) for each in snapshot.networks):
+        is_busy = any(at_work(snapshot, network.name) for network in snapshot.networks)
+        if feed.client is None or cluster is None or is_busy or not feed.settled.is_set():
             return
         access = ConnectedCluster(feed.name, feed.context, None, feed.client)
         comparison = self._comparisons.setdefault(feed.way, ClusterComparison())

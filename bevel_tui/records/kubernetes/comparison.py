@@ -188,9 +188,10 @@ def _select_fields(obj: Object) -> dict[str, Any]:
     fields = {key: value for key, value in obj.items() if key not in ("apiVersion", "kind", "status", "stringData")}
     metadata = get_metadata(obj)
     fields["metadata"] = {key: metadata.get(key) for key in ("labels", "annotations")}
-    if texts := obj.get("stringData"):
-        encoded = {key: base64.b64encode(str(text).encode()).decode() for key, text in texts.items()}
-        fields["data"] = {**(obj.get("data") or {}), **encoded}
+    if obj.get("kind") in ("ConfigMap", "Secret"):  # a gateway's keys are ports, which YAML reads as numbers
+        fields["data"] = {str(key): value for key, value in (obj.get("data") or {}).items()}
+        for key, text in (obj.get("stringData") or {}).items():
+            fields["data"][str(key)] = base64.b64encode(str(text).encode()).decode()
     return fields
 
 

@@ -44,7 +44,7 @@ spec: {type: LoadBalancer, selector: {app: node}, ports: [{name: grpc, port: 705
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: node}
-data: {node.toml: "size=1\\nport=1\\n"}
+data: {node.toml: "size=1\\nport=1\\n", 30303: "node:30303"}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -131,6 +131,7 @@ EDITS = [
     (("Service", "add", "/spec/selector/track", "new"), "selector.track (added)", "", "new"),
     (("ConfigMap", "replace", "/data/node.toml", "size=1\nport=2\n"), "data.node.toml", "port=1", "port=2"),
     (("ConfigMap", "add", "/data/TIMEOUT", "60"), "data.TIMEOUT (added)", "", "60"),
+    (("ConfigMap", "replace", "/data/30303", "node:1"), "data.30303", "node:30303", "node:1"),
     (("Secret", "replace", "/data/word", "b3RoZXItb25l"), "data.word", MASK, MASK),
     (("NetworkPolicy", "replace", "/spec/ingress/0/ports/0/port", 80), "ingress[0].ports", "7051", "80"),
 ]  # fmt: skip
