@@ -130,14 +130,15 @@ def contract_deploy(**given: Any) -> None:
     if local := find_local_network(network):
         source = replace(source, default_registry=local.registry)
     preset_text = None
+    run_options = _make_run_options(given)
     # `deploy --local` with a name deploys the stored preset, so a local network keeps the contract without a file
     if (local and options.is_name(preset, network)) or contracts.add_contract(network, source) is None:
         network = options.load_deployed(preset, given["own"], decide=False)
     else:
         preset_text = _edit_preset(preset, source)
-        _confirm_run(network, source, given)
+        run_options = _confirm_run(network, source, given, run_options)
         source = replace(source, preset_folder=Path(preset).absolute().parent)
-    result = asyncio.run(_deploy_contract(network, source, given))
+    result = asyncio.run(_deploy_contract(network, source, given, run_options))
     if preset_text is not None:
         from bevel_tui.cli.common.output_file import write_output
 
@@ -247,8 +248,13 @@ def _edit_preset(preset: str, source: ContractSource) -> str | None:
     return None if new_text == text else new_text
 
 
-def _confirm_run(network: Network, source: ContractSource, given: dict[str, Any]) -> None:
-    """Ask if the run does more than the user has named: a first deployment, or other edits of the preset. Raises BevelError."""
+def _confirm_run(
+    network: Network, source: ContractSource, given: dict[str, Any], run_options: api.RunOptions
+) -> api.RunOptions:
+    """Ask if the run does more than the user has named: a first deployment, or other edits of the preset.
+
+    Returns the options for a run that does no more than the user has seen. Raises BevelError.
+    """
     from bevel_tui.api.inventory import read_deployed
     from bevel_tui.cli.common.confirmation import confirm, describe_contexts
     from bevel_tui.cli.common.effects_question import confirm_effects
@@ -262,10 +268,10 @@ def _confirm_run(network: Network, source: ContractSource, given: dict[str, Any]
         confirm(
             question, yes=given["yes"], remedy="Deploy the network first, or add --yes to deploy it with the contract."
         )
-        return
+        return run_options
     wanted = contracts.add_contract(network, source) or network
     if not (given["yes"] or source.arguments):
-        effects = asyncio.run(api.preview(wanted, _make_run_options(given))).effects
+        effects = asyncio.run(api.preview(wanted, run_options)).effects
         if repeated := "; ".join(effect.reason for effect in effects if effect.code == "first-call-repeated"):
             remedy = f"{repeated}. To confirm the call, pass its arguments again or add --yes."
             confirm("Make this call again?", yes=False, details=(repeated,), remedy=remedy)
@@ -280,7 +286,8 @@ def _confirm_run(network: Network, source: ContractSource, given: dict[str, Any]
         question = (
             f"The preset has other changes, too. Deploy them to network {network.name} in {describe_contexts(network)}?"
         )
-        asyncio.run(confirm_effects(question, wanted, _make_run_options(given)))
+        return asyncio.run(confirm_effects(question, wanted, run_options))
+    return run_options
 
 
 def _make_run_options(given: dict[str, Any]) -> api.RunOptions:
@@ -294,11 +301,11 @@ def _make_run_options(given: dict[str, Any]) -> api.RunOptions:
     )
 
 
-async def _deploy_contract(network: Network, source: ContractSource, given: dict[str, Any]) -> ContractResult:
+async def _deploy_contract(
+    network: Network, source: ContractSource, given: dict[str, Any], run_options: api.RunOptions
+) -> ContractResult:
     from bevel_tui.cli.common.run_output import show_run, write_summary
     from bevel_tui.cli.common.signals import cancel_on_signals
-
-    run_options = _make_run_options(given)
 
     async def show(events: AsyncIterator[AnyEvent]) -> None:
         code, view = await show_run(events, "text", given["color"])
