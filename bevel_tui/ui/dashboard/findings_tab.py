@@ -10,15 +10,13 @@ from textual.containers import Vertical
 from textual.content import Content
 from textual.widgets import Static
 
-from bevel_tui.records.actions import Action
 from bevel_tui.records.findings import Finding
 from bevel_tui.ui.dashboard.action_dialog import find_managed_verb
 from bevel_tui.ui.dashboard.finding_tree import Findings
-from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
+from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource, is_fix
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.causes import describe_cause, group_by_cause
-from bevel_tui.views.own_preset import read_verb
 from bevel_tui.views.problems import draw_problem, format_problem, from_error
 from bevel_tui.views.state_labels import Line, clean
 from bevel_tui.views.text_width import Canvas, wrap
@@ -90,16 +88,7 @@ def _find_offer(source: SnapshotSource, finding: Finding) -> tuple[str, str]:
     if source.manage is not None and (verb := find_managed_verb(finding)):
         return "a", verb.capitalize()
     first = next(iter(source.actions(finding)), None)
-    return ("a", first.title.removesuffix("?")) if first is not None and _is_fix(first, finding) else ("", "")
-
-
-def _is_fix(action: Action, finding: Finding) -> bool:
-    """Every pod can be restarted and every release reinstalled, but that only helps if the remedy says so."""
-    if action.kind == "restart-pod":
-        return finding.effect == "restarts"
-    if action.kind == "retry-release":
-        return read_verb(finding.command) in ("deploy", "plan")
-    return action.kind != "rerun-checks"
+    return ("a", first.title.removesuffix("?")) if first is not None and is_fix(first, finding) else ("", "")
 
 
 def _explain_no_findings(source: SnapshotSource) -> str:

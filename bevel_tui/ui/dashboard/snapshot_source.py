@@ -49,6 +49,15 @@ def _load_preset(path: str, _modified: int) -> Network:
     return api.load(path)
 
 
+def is_fix(action: Action, finding: Finding) -> bool:
+    """Every pod can be restarted and every release reinstalled, but that only helps if the remedy says so."""
+    if action.kind == "restart-pod":
+        return finding.effect == "restarts"
+    if action.kind == "retry-release":
+        return read_verb(finding.command) in ("deploy", "plan")
+    return action.kind != "rerun-checks"
+
+
 class Watch(Protocol):
     """The methods of `api.watch` that the dashboard needs."""
 
@@ -214,12 +223,14 @@ class SnapshotSource:
         return next((network for network in networks if network.name == name), None)
 
     def actions(self, about: Subject) -> tuple[Action, ...]:
-        """The possible actions for a finding, or for an object of the newest snapshot."""
+        """The possible actions for a finding, or for an object of the newest snapshot. Those that fix a finding come first."""
         if self.snapshot is None:
             return ()
         actions = api.actions(self.snapshot, about, kubeconfig=self.kubeconfig)
         if isinstance(about, Finding) and read_verb(about.command) in {"deploy", "plan"}:
             actions = add_deployment(actions, self.snapshot, about, self.kubeconfig)
+        if isinstance(about, Finding):
+            actions = tuple(sorted(actions, key=lambda action: not is_fix(action, about)))
         return tuple(
             action.model_copy(update={"command": use_own_preset(action.command, self.snapshot, self._preset_option)})
             for action in actions

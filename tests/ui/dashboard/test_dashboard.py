@@ -319,6 +319,12 @@ async def test_more_time_works_only_for_runs_of_this_process(readonly: bool) -> 
         assert given == ([] if readonly else [(None, 900.0)])
 
 
+async def test_a_restart_is_not_advertised_for_a_missing_image() -> None:
+    async with dashboard(Played(image_gone()), (80, 24)) as (pilot, _):
+        assert "Restart" not in text(pilot.app.screen, "preview")
+        assert "Fix" in text(pilot.app.screen, "preview")
+
+
 async def test_read_only_offers_nothing() -> None:
     async with dashboard(Played(image_gone()), readonly=True) as (pilot, source):
         await pilot.press("1", "enter")
