@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
+from functools import partial
 
 from bevel_tui.diagnosis.check_outcomes import CONNECTED, is_timed_out, may_be_lost_behind_gateway, read_check_facts
 from bevel_tui.diagnosis.finding import (
@@ -35,8 +36,8 @@ from bevel_tui.platforms.common.block_lag import find_lag
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
 from bevel_tui.records.checks import CheckResult, split_target
-from bevel_tui.records.findings import Finding, Severity
-from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, Snapshot
+from bevel_tui.records.findings import Finding
+from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, PlannedEndpoint, Snapshot
 
 #: code by a check's id; `lb-address` is missing, because a rule for the Service reports it
 _CODES = {
@@ -106,68 +107,75 @@ def report_failed_checks(snapshot: Snapshot) -> Iterator[Finding]:
     Names below one domain mostly share a wildcard record, so its problem is reported once. Unanswered checks are
     ignored in clusters whose networks are not deployed yet.
     """
-    networks = [
-        (may_be_deployed(snapshot, network), {e.cluster for e in network.endpoints}) for network in snapshot.networks
-    ]
-    waiting = {name for is_begun, names in networks if not is_begun for name in names}
-    waiting -= {name for is_begun, names in networks if is_begun for name in names}
-    results_by_subject: dict[tuple[str, str, str, str | None, str], list[CheckResult]] = {}
+    waiting = _list_waiting_clusters(snapshot)
+    results_by_subject: dict[tuple[str, DependencyNode], list[CheckResult]] = {}
     for result in snapshot.checks:
         code = choose_finding_code(result)
         if code is not None and (result.cluster not in waiting or result.code in _LASTING):
-            results_by_subject.setdefault(
-                (code, result.cluster, *_subject_of_check(snapshot, result, code)), []
-            ).append(result)
-    failing_clusters = {cluster for _, cluster, *_ in results_by_subject}
+            results_by_subject.setdefault((code, _locate_check(snapshot, result, code)), []).append(result)
+    failing_clusters = {subject.cluster for _, subject in results_by_subject}
     blocked_hosts = {cluster: _report_blocked_hosts(snapshot, cluster) for cluster in failing_clusters}
-    for (code, cluster, kind, object_namespace, name), results in results_by_subject.items():
-        first = results[0]
-        names = tuple(dict.fromkeys(result.target for result in results))
-        subject = f"{len(names)} names under {name}" if kind == "Domain" and len(names) > 1 else first.target
-        summary = first.summary.rstrip(".")
-        cause = f"{summary}." if summary.startswith(f"{subject} ") else f"{subject}: {summary}."
-        facts = read_check_facts(first)
-        more = [f"names: {', '.join(names[:6])}{' ...' if len(names) > 6 else ''}"] if len(names) > 1 else []
-        remedy, command = first.remedy or NO_REMEDY + " Check the logs of the components involved.", first.command
-        if first.code == "protocol-backend" and facts.http_status == _GATEWAY_TIMEOUT:
-            cause = f"{cause} The gateway timed out."
-            remedy = _CHECK_BACKEND
-        last_lines = (
-            _read_last_lines(snapshot, DependencyNode(cluster, kind, object_namespace or "", name))
-            if code in _STOPPED
-            else ()
-        )
-        if last_lines:
-            sentence, remedy = _explain_last_lines(last_lines, remedy, is_halted=code == "LEDGER-HEIGHT")
-            cause = f"{cause} {sentence}"
-        if code == "LEDGER-PEERS" and not last_lines:
-            remedy += " To test the connections from inside the clusters, run bevel-tui check."
-        if code == "DNS-RECORD" and (filters := _read_record_filters(snapshot, cluster)):
-            cause = f"{cause} external-dns runs with {filters}."
-            remedy = f"Check whether these options keep external-dns from creating the record, and remove them if so. Otherwise: {remedy}"
-        if first.code in _CHANGED:
-            remedy, command = _restore_route(snapshot, first) or (remedy, command)
-        finding = make_finding(
-            code,
-            cluster,
-            kind,
-            name,
-            cause,
-            remedy,
-            where=object_namespace,
-            command=command,
-            evidence=(*first.evidence, *more, *last_lines),
-            severity=_severity_of_checks(results),
-            blames=_blamed_objects(kind, object_namespace, name),
-            facts=facts,
-        )
-        if code in CONNECTED and is_timed_out(finding) and _has_passed_elsewhere(snapshot, first):
-            finding = extend_cause(finding, "Other addresses behind the gateway respond.")
-            finding = replace_remedy(finding, _CHECK_BACKEND, kubectl(None, "get pods -A -o wide"))
-        policies = list(_report_blocking_policies(snapshot, finding, blocked_hosts[cluster]))
+    for (code, subject), results in results_by_subject.items():
+        finding = _refine_remedy(snapshot, _report_results(snapshot, code, subject, results), results[0])
+        policies = list(_report_blocking_policies(snapshot, finding, blocked_hosts[subject.cluster]))
         policy_keys = (f"NetworkPolicy/{policy.namespace}/{policy.name}" for policy in policies)
         yield from policies
         yield finding.model_copy(update={"blames": (*finding.blames, *policy_keys)})
+
+
+def _list_waiting_clusters(snapshot: Snapshot) -> set[str]:
+    """The clusters in which no network is deployed yet."""
+    clusters: dict[bool, set[str]] = {True: set(), False: set()}
+    for network in snapshot.networks:
+        clusters[may_be_deployed(snapshot, network)].update(endpoint.cluster for endpoint in network.endpoints)
+    return clusters[False] - clusters[True]
+
+
+def _report_results(snapshot: Snapshot, code: str, subject: DependencyNode, results: list[CheckResult]) -> Finding:
+    first, names = results[0], tuple(dict.fromkeys(result.target for result in results))
+    label, more = first.target, []
+    if len(names) > 1:
+        label = f"{len(names)} names under {subject.name}" if subject.kind == "Domain" else label
+        more = [f"names: {', '.join(names[:6])}{' ...' if len(names) > 6 else ''}"]
+    summary = first.summary.rstrip(".")
+    cause = f"{summary}." if summary.startswith(f"{label} ") else f"{label}: {summary}."
+    remedy = first.remedy or NO_REMEDY + " Check the logs of the components involved."
+    if last_lines := _read_last_lines(snapshot, subject) if code in _STOPPED else ():
+        sentence, remedy = _explain_last_lines(last_lines, remedy, is_halted=code == "LEDGER-HEIGHT")
+        cause = f"{cause} {sentence}"
+    elif code == "LEDGER-PEERS":
+        remedy += " To test the connections from inside the clusters, run bevel-tui check."
+    return make_finding(
+        code,
+        subject.cluster,
+        subject.kind,
+        subject.name,
+        cause,
+        remedy,
+        where=subject.namespace or None,
+        command=first.command,
+        evidence=(*first.evidence, *more, *last_lines),
+        severity=None if any(result.status == "failed" for result in results) else "warning",
+        blames=_list_blames(subject),
+        facts=read_check_facts(first),
+    )
+
+
+def _refine_remedy(snapshot: Snapshot, finding: Finding, result: CheckResult) -> Finding:
+    """Add what the cluster's objects and the other checks say about a failed check."""
+    if result.code == "protocol-backend" and finding.facts.http_status == _GATEWAY_TIMEOUT:
+        return replace_remedy(extend_cause(finding, "The gateway timed out."), _CHECK_BACKEND)
+    if finding.code == "DNS-RECORD" and (filters := _read_record_filters(snapshot, finding.cluster)):
+        remedy = "Check whether these options keep external-dns from creating the record, and remove them if so."
+        return replace_remedy(
+            extend_cause(finding, f"external-dns runs with {filters}."), f"{remedy} Otherwise: {finding.remedy}"
+        )
+    if result.code in _CHANGED and (restoration := _restore_route(snapshot, result)):
+        return replace_remedy(finding, *restoration)
+    if finding.code in CONNECTED and is_timed_out(finding) and _has_passed_elsewhere(snapshot, result):
+        finding = extend_cause(finding, "Other addresses behind the gateway respond.")
+        return replace_remedy(finding, _CHECK_BACKEND, kubectl(None, "get pods -A -o wide"))
+    return finding
 
 
 def is_outdated(snapshot: Snapshot, result: CheckResult, seconds_ago: float) -> bool:
@@ -178,8 +186,7 @@ def is_outdated(snapshot: Snapshot, result: CheckResult, seconds_ago: float) -> 
     code = choose_finding_code(result)
     if code not in ANSWERS:
         return False
-    blames = _blamed_objects(*_subject_of_check(snapshot, result, code))
-    services = list_blamed_services(snapshot, result.cluster, blames)
+    services = list_blamed_services(snapshot, result.cluster, _list_blames(_locate_check(snapshot, result, code)))
     return any(has_newly_settled_pod(*service, within=seconds_ago) for service in services)
 
 
@@ -274,18 +281,7 @@ def find_lagging_nodes(snapshot: Snapshot) -> Iterator[Finding]:
     """Yield LEDGER-BEHIND for each node that a check found behind the others, even if it is only catching up."""
     for result in snapshot.checks:
         if (result.code, result.status) == ("ledger-behind", "warning"):
-            kind, node_namespace, name = _subject_of_check(snapshot, result, "LEDGER-BEHIND")
-            yield make_finding(
-                "LEDGER-BEHIND",
-                result.cluster,
-                kind,
-                name,
-                f"{result.target}: {result.summary}.",
-                result.remedy or UNKNOWN,
-                where=node_namespace,
-                command=result.command,
-                evidence=result.evidence,
-            )
+            yield _report_results(snapshot, "LEDGER-BEHIND", _locate_check(snapshot, result, "LEDGER-BEHIND"), [result])
 
 
 def report_lagging_nodes(snapshot: Snapshot) -> Iterator[Finding]:
@@ -299,9 +295,9 @@ def report_lagging_nodes(snapshot: Snapshot) -> Iterator[Finding]:
             yield finding
 
 
-def _blamed_objects(kind: str, object_namespace: str | None, name: str) -> tuple[str, ...]:
+def _list_blames(subject: DependencyNode) -> tuple[str, ...]:
     """The object itself as the blamed one, so that `rollouts` can determine whether it is being replaced."""
-    return (f"{kind}/{object_namespace or ''}/{name}",) if kind in {"Host", "Service"} else ()
+    return ("/".join(subject[1:]),) if subject.kind in {"Host", "Service"} else ()
 
 
 def _restore_route(snapshot: Snapshot, result: CheckResult) -> tuple[str, str] | None:
@@ -324,11 +320,6 @@ def _restore_route(snapshot: Snapshot, result: CheckResult) -> tuple[str, str] |
                 ):
                     return advise_rollback(release.name, release.namespace, release.revision)
     return None
-
-
-def _severity_of_checks(results: Iterable[CheckResult]) -> Severity | None:
-    """The severity ``warning`` if the checks only gave warnings. Otherwise None, for the code's own severity."""
-    return None if any(result.status == "failed" for result in results) else "warning"
 
 
 def choose_finding_code(result: CheckResult) -> str | None:
@@ -357,39 +348,29 @@ def _by_category(result: CheckResult) -> str | None:
     }.get(result.category)
 
 
-def _subject_of_check(snapshot: Snapshot, result: CheckResult, code: str) -> tuple[str, str | None, str]:
-    """The object for a check's finding, as used for dependencies."""
-    if code == "SVC-PORT":
-        for network in snapshot.networks:
-            for endpoint in network.endpoints:
-                if endpoint.cluster == result.cluster and endpoint.gateway:
-                    service_namespace, _, service_name = endpoint.gateway.partition("/")
-                    return "Service", service_namespace, service_name
-    host, port = split_target(result.target)
+def _locate_check(snapshot: Snapshot, result: CheckResult, code: str) -> DependencyNode:
+    """The object for a check's finding."""
+    place, (host, port) = partial(DependencyNode, result.cluster), split_target(result.target)
+    endpoints = [e for network in snapshot.networks for e in network.endpoints if e.cluster == result.cluster]
+    if code == "SVC-PORT" and (gateway := next((e.gateway for e in endpoints if e.gateway), "")):
+        return place("Service", *gateway.split("/", 1))
     if result.id == "route-backend":
         service_name, _, service_namespace = host.partition(".")
-        return "Service", service_namespace, service_name
-    if code.startswith("LEDGER-"):
-        for network in snapshot.networks:
-            for endpoint in network.endpoints:
-                if endpoint.cluster == result.cluster and endpoint.host == host:
-                    return "Ledger", locate_node(snapshot, endpoint).namespace or None, endpoint.release
-    if code.startswith("DNS-"):
-        for network in snapshot.networks:
-            domain = network.domains.get(result.cluster)
-            if domain and (host == domain or host.endswith(f".{domain}")):
-                return "Domain", None, domain
-    if not is_address(host):
-        return "Host", None, host
-    endpoint_hosts = {
-        endpoint.host
-        for network in snapshot.networks
-        for endpoint in network.endpoints
-        if endpoint.cluster == result.cluster and (endpoint.host == host or endpoint.port == port)
-    }
-    if host in endpoint_hosts or len(endpoint_hosts) != 1:
-        return "Host", None, host if port is None else f"{host}:{port}"
-    return "Host", None, endpoint_hosts.pop()
+        return place("Service", service_namespace, service_name)
+    if code.startswith("LEDGER-") and (endpoint := next((e for e in endpoints if e.host == host), None)):
+        return locate_node(snapshot, endpoint)
+    for network in snapshot.networks if code.startswith("DNS-") else ():
+        if (domain := network.domains.get(result.cluster)) and f".{host}".endswith(f".{domain}"):
+            return place("Domain", "", domain)
+    return place("Host", "", _name_address(host, port, endpoints) if is_address(host) else host)
+
+
+def _name_address(address: str, port: int | None, endpoints: Iterable[PlannedEndpoint]) -> str:
+    """The host of the only endpoint at this port, or else the address itself."""
+    hosts = {endpoint.host for endpoint in endpoints if endpoint.host == address or endpoint.port == port}
+    if address in hosts or len(hosts) != 1:
+        return address if port is None else f"{address}:{port}"
+    return hosts.pop()
 
 
 def report_ledger_problems(snapshot: Snapshot) -> Iterator[Finding]:
