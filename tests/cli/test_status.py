@@ -9,6 +9,7 @@ from click.testing import CliRunner, Result
 
 from bevel_tui import api
 from bevel_tui.cli import cli
+from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.snapshot import Snapshot
 from tests.ui.dashboard import recorded
 
@@ -58,7 +59,8 @@ def test_no_problem_never_stands_beside_an_unknown_ledger(tmp_path: Path) -> Non
         assert "Unknown" in done.output and "No problem" not in done.output
 
 
-def test_status_of_an_unfinished_network_ends_with_resume(tmp_path: Path) -> None:
+def test_status_of_an_unfinished_network_ends_with_resume(tmp_path: Path, monkeypatch) -> None:
+    monkeypatch.setattr(TextStream, "preset_option", "")  # an earlier command of this process may have set it
     done = status("--snapshot", saved(recorded.unfinished(), tmp_path))
     assert "Unfinished" in done.output.splitlines()[0]
     assert done.output.splitlines()[-1].endswith("bevel-tui deploy besu-two-clusters")
