@@ -84,7 +84,10 @@ def _list_addresses(view: RunView, canvas: Canvas, example: str) -> list[Line]:
     ]
     if len(endpoints) > len(shown):
         lines.append(((f"and {len(endpoints) - len(shown)} more", "dim"),))
-    return [*lines, (), *command(canvas, example, indent=0)] if lines and example and is_tall else lines
+    has_room = is_tall and all(
+        len(part) + 4 <= canvas.width for part in example.split()
+    )  # the key for copying has it, too
+    return [*lines, (), *command(canvas, example, indent=0)] if lines and example and has_room else lines
 
 
 def ledger_line(found: CheckResult | None, canvas: Canvas, *, is_explained: bool = False) -> list[Line]:
