@@ -142,7 +142,20 @@ def command(canvas: Canvas, text: str, *, indent: int = 2) -> list[Line]:
             line = f"  {word_}"
         else:
             line = longer
-    return [((" " * indent, ""), (piece, "cyan")) for piece in (*lines, line)]
+    return [part for piece in (*lines, line) for part in _break_long_word(piece, indent, canvas.width)]
+
+
+def _break_long_word(line: str, indent: int, width: int) -> list[Line]:
+    """A line of a command in parts that fit. Further parts have no indent, which would split the word for a shell.
+
+    A line with single quotes stays whole, because a backslash does not continue it there.
+    """
+    parts: list[Line] = []
+    while "'" not in line and indent + 10 < width < indent + len(line):
+        room = min(width - indent - 1, len(line) - 3)  # the last part keeps more than its own backslash
+        parts.append(((" " * indent, ""), (f"{line[:room]}\\", "cyan")))
+        line, indent = line[room:], 0
+    return [*parts, ((" " * indent, ""), (line, "cyan"))]
 
 
 def _restore_styles(whole: str, pieces: list[str], given: list[tuple[str, str]], hang: int) -> list[Line]:
