@@ -35,8 +35,17 @@ def test_besu_versions_that_would_not_start_are_refused(
     old = change(BESU, ("defaults", 2024))
     past = Past.of(network(change(old, (VERSION, founded)))).after(network(change(old, (VERSION, applied))))
     found = list_effects(past, network(change(BESU, (VERSION, wanted))))
-    assert [(one.path, one.kind) for one in found] == ([(VERSION, "never")] if reason else [])
-    assert not reason or reason in found[0].reason
+    refusals = [one for one in found if one.kind != "note"]
+    assert [(one.path, one.kind) for one in refusals] == ([(VERSION, "never")] if reason else [])
+    assert not reason or reason in refusals[0].reason
+
+
+@pytest.mark.parametrize(("applied", "is_told"), [("26.8.0", True), ("26.8.1", False)])
+def test_upgrade_announces_the_limit_for_transactions(applied: str, is_told: bool) -> None:
+    effects = list_effects(
+        Past.of(network(change(BESU, (VERSION, applied)))), network(change(BESU, (VERSION, "26.11.2")))
+    )
+    assert ("transaction-size-limit" in [one.code for one in effects]) is is_told
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""Common parts of names: preserved names, and the naming rules of Bevel's charts.
+"""Common parts of names: limits, preserved names, and the naming rules of Bevel's charts.
 
 `platforms.names_and_ports` returns the names of a network. It uses this module and the platforms' `names` modules.
 """
@@ -6,18 +6,21 @@
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 
 from bevel_tui.platforms.common.naming import NamedRelease, PortMap
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.network import Cluster, Network, Organization
+from bevel_tui.records.preset_problem import PresetProblem, error
 
 #: the most characters of a label value, which limits most names
 LABEL = 63
 #: a pod's label controller-revision-hash is ``<StatefulSet>-<up to 10 characters>``, and a label value has a limit
 STATEFUL_SET = LABEL - 11
 HELM_RELEASE = 53
+#: RFC 5280, ub-common-name. openssl makes no certificate with a longer one
+COMMON_NAME = 64
 
 
 def shorten_name(name: str, limit: int) -> str:
@@ -25,6 +28,25 @@ def shorten_name(name: str, limit: int) -> str:
     if len(name) <= limit:
         return name
     return f"{name[: limit - 7].rstrip('-')}-{hashlib.sha256(name.encode()).hexdigest()[:6]}".lstrip("-")
+
+
+def check_common_names(network: Network, named: Callable[[Organization], Iterable[str]]) -> Iterator[PresetProblem]:
+    """Report organizations for which a chart would make no certificate. `named` returns the common names of an
+    organization's certificates."""
+    cluster_indexes = {cluster.name: i for i, cluster in enumerate(network.clusters)}
+    for organization in network.organizations:
+        if organization.state == "existing":
+            continue  # it has its certificates
+        long = [name for name in named(organization) if len(name) > COMMON_NAME]
+        if long and organization.cluster in cluster_indexes:
+            worst = max(long, key=len)
+            yield error(
+                "certificate-name",
+                ("clusters", cluster_indexes[organization.cluster], "domain"),
+                f"{worst} has {len(worst)} characters, but a certificate's common name is limited to "
+                f"{COMMON_NAME}, so Bevel's Job would fail to create the certificate; shorten the domain or the name of "
+                f"{organization.name}",
+            )
 
 
 def with_preserved_names(organization: Organization, releases: Iterable[NamedRelease]) -> tuple[NamedRelease, ...]:

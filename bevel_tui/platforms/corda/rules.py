@@ -6,7 +6,7 @@ import re
 import unicodedata
 from collections.abc import Iterator
 
-from bevel_tui.platforms.common import certificate_names
+from bevel_tui.platforms.common import shared_names
 from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.common.versions.supported_node_versions import (
     CANNOT_START,
@@ -156,7 +156,7 @@ def check_certificate_names(network: Network) -> Iterator[PresetProblem]:
     """Common names in the gateway's certificates have a length limit."""
     if not names.is_corda(network):
         return
-    yield from certificate_names.check_common_names(
+    yield from shared_names.check_common_names(
         network,
         lambda organization: [
             host

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from bevel_tui.platforms.common import certificate_names, organizations
+from bevel_tui.platforms.common import organizations, shared_names
 from bevel_tui.platforms.common.versions.supported_node_versions import report_obstacle
 from bevel_tui.platforms.ethereum import names, node_versions
 from bevel_tui.platforms.ethereum.besu_settings import Besu
@@ -121,7 +121,7 @@ def check_certificate_names(network: Network) -> Iterator[PresetProblem]:
         managed = (r for r in releases(network, organization) if names.has_tessera(network, r))
         return [f"{release.name}.{domain}" for release in managed][:1] if domain else []
 
-    yield from certificate_names.check_common_names(network, managers)
+    yield from shared_names.check_common_names(network, managers)
 
 
 RULES = (check_validators, check_nodes, transaction_manager, check_version, check_certificate_names)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from bevel_tui.platforms.common import certificate_names, organizations
+from bevel_tui.platforms.common import organizations, shared_names
 from bevel_tui.platforms.fabric import chaincode_rules, names
 from bevel_tui.platforms.fabric.settings import Channel, Fabric, FabricRoles
 from bevel_tui.records.network import Network, Organization
@@ -221,7 +221,7 @@ def check_ca_names(network: Network) -> Iterator[PresetProblem]:
         domain = organizations.domain_of(network, organization) if network.gateway.type != "none" else None
         return [".".join(filter(None, ("ca", organizations.namespace_of(network, organization), domain)))]
 
-    yield from certificate_names.check_common_names(network, authority)
+    yield from shared_names.check_common_names(network, authority)
 
 
 def check_console_route(network: Network) -> Iterator[PresetProblem]:
