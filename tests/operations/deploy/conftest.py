@@ -68,6 +68,7 @@ class MemoryCluster:
     """An API server in memory, as far as the engine uses one, with controllers that make workloads ready."""
 
     def __init__(self, context: str) -> None:
+        self.server = f"https://{context}.example.test"
         self.context = context
         self.objects: dict[tuple[str, str, str | None, str], dict[str, Any]] = {}
         self.writes: list[tuple[str, str, str]] = []
