@@ -525,7 +525,9 @@ async def test_the_connection_map_may_name_the_host(world):
 async def test_a_failing_check_is_repeated_until_it_heals(world):
     answers = iter([(503, {}, b""), (503, {}, b"")])
     world.gateway.sites[RPC.host] = lambda *a: next(answers, None) or node(*a)
-    results = await world.check(RPC, retry=5.0)
+    attempts = []
+    results = await world.check(RPC, retry=5.0, report_retry=lambda result, _: attempts.append(result.status))
+    assert attempts == ["failed", "ok"], "the first failure and its end"
     assert failed(results) == set()
     assert len([r for r in results if r.id == "protocol"]) == 1, "only the last word is told"
 

@@ -17,7 +17,7 @@ from bevel_tui.views.deployment.run_progress import count_steps, state_result
 from bevel_tui.views.host_table import list_check_problems
 from bevel_tui.views.next_steps import NextStep, lines
 from bevel_tui.views.problems import from_run
-from bevel_tui.views.run_parts import BAD
+from bevel_tui.views.run_parts import BAD, refused
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Span, clean, few, glyph, plural, style, word
 from bevel_tui.views.time_formats import duration
@@ -114,7 +114,8 @@ def _print_failures(printer: TextStream, view: RunView, finished: RunFinished) -
 
 def _print_failed_steps(printer: TextStream, view: RunView, finished: RunFinished) -> None:
     """The form of `-o plain`, which scripts search: each failed step, then ``cause:`` and ``remedy:``."""
-    failed = [step for step in view.steps.values() if step.state in BAD]
+    # the error of a refusal has the details, such as the output of a build
+    failed = [step for step in view.steps.values() if step.state in BAD and not refused(finished)]
     heading = ("  cause:  ", "")
     for step in failed:
         sign = (f"{glyph(step.state, unicode=printer.unicode)} ", style(step.state))
