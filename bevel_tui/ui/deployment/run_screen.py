@@ -244,8 +244,9 @@ class DeployScreen(BaseScreen):
         lines = [*result, *problems] if is_deployed else [*problems, *result]
         self.set_class(bool(lines), "-needed")
         self.set_class(bool(lines) and (self._tab == "needs" or not self._chose_tab), "-needs-first")
-        self.set_class(view.finished is not None, "-ended")
-        is_alone = not self._shows_steps and (view.finished is not None or self.has_class("-low"))
+        is_idle = view.finished is not None or bool(view.held)
+        self.set_class(is_idle, "-ended")
+        is_alone = not self._shows_steps and (is_idle or self.has_class("-low"))
         is_sized_by_styles = is_alone or (self.has_class("-narrow") and self._shows_steps)
         room = self.query_one("#side").size.height * 3 // (5 if self._shows_steps else 4)
         needs.styles.height = None if is_sized_by_styles else min(len(lines), room)
