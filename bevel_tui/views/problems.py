@@ -161,10 +161,8 @@ def draw_problem(problem: Problem, canvas: Canvas, *, evidence: bool = True) -> 
     return _wrap_paragraphs(list_paragraphs(problem, unicode=canvas.unicode, evidence=evidence), problem, canvas)
 
 
-def draw_problem_frame(
-    problem: Problem, canvas: Canvas, *, evidence: bool = True, keys: Line = (), title: str = ""
-) -> list[Line]:
-    """A problem in a frame, with `title` or the title of its code above and the `keys` that help below."""
+def draw_problem_frame(problem: Problem, canvas: Canvas, *, evidence: bool = True, title: str = "") -> list[Line]:
+    """A problem in a frame, with `title` or the title of its code above."""
     from bevel_tui.diagnosis.catalogue import BY_CODE
 
     if not title:
@@ -172,7 +170,7 @@ def draw_problem_frame(
     paragraphs = list_paragraphs(problem, unicode=canvas.unicode, evidence=evidence, heading=("", ""), indent=0)
     lines = _wrap_paragraphs(paragraphs, problem, Canvas(canvas.width - 4))
     heading = (f"{glyph(problem.severity, unicode=canvas.unicode)} {title}", style(problem.severity))
-    return draw_frame(lines, canvas, [heading], edge=style(problem.severity), note=problem.code, foot=keys)
+    return draw_frame(lines, canvas, [heading], edge=style(problem.severity), note=problem.code)
 
 
 def _wrap_paragraphs(paragraphs: Iterable[Paragraph], problem: Problem, canvas: Canvas) -> list[Line]:

@@ -103,9 +103,9 @@ def draw_headline(canvas: Canvas, state: str, sentence: str, *, badge: str = "")
 
 
 def draw_frame(
-    lines: Sequence[Line], canvas: Canvas, title: Sequence[Span], *, edge: str = "dim", note: str = "", foot: Line = ()
+    lines: Sequence[Line], canvas: Canvas, title: Sequence[Span], *, edge: str = "dim", note: str = ""
 ) -> list[Line]:
-    """Lines that are 4 cells narrower than the canvas, in a frame. `note` stands right of the title, `foot` below."""
+    """Lines that are 4 cells narrower than the canvas, in a frame. `note` stands right of the title."""
     corners, rule, bar = ("╭╮╰╯", "─", "│") if canvas.unicode else ("++++", "-", "|")
 
     def draw_border(start: str, label: Line, end: str, right: str = "") -> Line:
@@ -117,7 +117,7 @@ def draw_frame(
     body = [
         ((f"{bar} ", edge), *line, (" " * (canvas.width - 4 - measure(line)), ""), (f" {bar}", edge)) for line in lines
     ]
-    return [draw_border(corners[0], tuple(title), corners[1], note), *body, draw_border(corners[2], foot, corners[3])]
+    return [draw_border(corners[0], tuple(title), corners[1], note), *body, draw_border(corners[2], (), corners[3])]
 
 
 def measure(spans: Iterable[Span]) -> int:
