@@ -248,7 +248,9 @@ def _failed_verdict(code: str, summary: str, evidence: tuple[str, ...], remedy: 
     return CheckOutcome("failed", summary, evidence, remedy, code=code, command=command)
 
 
-_REDEPLOY = "Deploy again. A deployment creates the objects that are missing."
+_REDEPLOY = (
+    "Deploy again to create a missing object. For a changed one, `bevel-tui diagnose` shows how to undo the change."
+)
 #: reads the present routes of a cluster; None: no access
 ReadEdge = Callable[[], Awaitable[RouteObjects | None]]
 #: there is nothing to compare: the check passes without a result
