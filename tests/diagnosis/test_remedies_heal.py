@@ -55,6 +55,7 @@ NOT_TYPED = {
     "RUN-FAILED",  # its command is that of HELM-MISSING
     "POD-HUNG",  # these two need a whole ledger: tests/sandbox/test_partition.py
     "LEDGER-ROUNDS",
+    "LEDGER-CHANNEL",  # its command is a plain deployment
 }
 #: two networks share the work, by their defaults
 HALVES = {2024: BROKEN[: len(BROKEN) // 2], 2026: BROKEN[len(BROKEN) // 2 :]}
