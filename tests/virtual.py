@@ -16,7 +16,7 @@ import asyncio
 import contextlib
 import selectors
 import time
-from collections.abc import Coroutine, Mapping
+from collections.abc import Coroutine, Iterator, Mapping
 from pathlib import Path
 from typing import Any, TypeVar, cast
 
@@ -147,6 +147,13 @@ class _CountedContext(zmq.asyncio.Context):
 
 def play(what: Coroutine[Any, Any, T]) -> T:
     """Run a coroutine to its end on a clock of its own."""
+    with virtual_time() as runner:
+        return runner.run(what)
+
+
+@contextlib.contextmanager
+def virtual_time() -> Iterator[asyncio.Runner]:
+    """A runner on a clock of its own. The clock and all tasks stand still between two runs."""
     loop = VirtualLoop()
     before: Mapping[str, Any] = {name: getattr(time, name) for name in ("time", "monotonic", "perf_counter")}
     context, zmq.asyncio.Context = zmq.asyncio.Context, _CountedContext
@@ -154,7 +161,7 @@ def play(what: Coroutine[Any, Any, T]) -> T:
     with asyncio.Runner(loop_factory=lambda: loop) as runner:
         try:
             time.time, time.monotonic, time.perf_counter = loop.now, loop.time, loop.time
-            return runner.run(what)
+            yield runner
         finally:
             sdk_process.IDLE = idle
             zmq.asyncio.Context = context

@@ -23,33 +23,47 @@ _PUBLIC = re.compile(r"pub|verif|password", re.IGNORECASE)
 
 @dataclass(frozen=True)
 class Consent:
-    """What a command line allows: `names` of ``--allow-destructive``, `purged` organizations of `network`, or new keys."""
+    """What a command line allows. `names` are those of ``--allow-destructive``. Without `organizations`, it is for all."""
 
     command: str = ""
+    verb: str = ""
     network: str = ""
     names: tuple[str, ...] = ()
-    purged: tuple[str, ...] = ()
-    renews: bool = False
+    organizations: tuple[str, ...] = ()
+    is_partial: bool = False
+    purges: bool = False
 
     @classmethod
     def of(cls, command: str) -> Consent:
         """Read a command line, and the preset that it names."""
         words = shlex.split(command)
+        verb, target, *_ = *words[words.index("bevel-tui") + 1 :], ""
 
         def values(option: str) -> tuple[str, ...]:
             return tuple(words[place + 1] for place, word in enumerate(words) if word == option)
 
-        preset = yaml.safe_load(Path(values("--preset")[0]).read_text()) if "--preset" in words else {}
-        organizations = values("--as") or tuple(each["name"] for each in preset.get("organizations", ()))
-        purged = organizations if "--purge-data" in words else ()
-        return cls(command, preset.get("name", ""), values("--allow-destructive"), purged, "renew" in words)
+        files = [file for file in (*values("--preset"), target) if file.endswith(".yaml") and Path(file).exists()]
+        preset = yaml.safe_load(Path(files[0]).read_text()) if files else {"name": target}
+        managed = [each["name"] for each in preset.get("organizations", ()) if each.get("managed", True)]
+        is_partial = "--as" in words or len(managed) < len(preset.get("organizations", ()))
+        organizations, names = values("--as") or tuple(managed), values("--allow-destructive")
+        return cls(command, verb, preset["name"], names, organizations, is_partial, "--purge-data" in words)
+
+    def acts_in(self, namespace: str) -> bool:
+        """Whether a namespace belongs to an organization that the command is for."""
+        return not self.organizations or namespace.startswith(tuple(f"{name}-" for name in self.organizations))
+
+    def removes(self, namespace: str) -> bool:
+        """Whether the command itself says that the nodes in a namespace stop."""
+        return self.verb == "destroy" and self.acts_in(namespace)
 
     def covers(self, namespace: str, name: str, creator: str) -> bool:
         """Whether the command may delete or change an object that a command for the network `creator` has made."""
         if creator and creator != self.network:
             return False
-        is_in = [namespace.startswith(f"{organization}-") for organization in (*self.purged, *self.names)]
-        return any(is_in) or any(word == "genesis" or word in name for word in self.names)
+        if self.purges and self.acts_in(namespace):
+            return True
+        return any(word == "genesis" or word in name or namespace.startswith(f"{word}-") for word in self.names)
 
 
 class Audit:
@@ -78,7 +92,7 @@ class Audit:
         is_gone = event.change == "DELETED" or "deletionTimestamp" in meta
         if not before or (not is_gone and all(after.get(key) == value for key, value in before.items())):
             return
-        if consent.renews and resource == "secrets":
+        if consent.verb == "renew" and resource == "secrets":
             return
         namespace, name = meta.get("namespace", ""), meta["name"]
         if not consent.covers(namespace, name, creator.network):

@@ -96,8 +96,8 @@ class Judge:
 
     def check_ledger(self) -> None:
         """Raises ViolationError if an organization has other keys or another genesis than in the beginning."""
-        if self.operator.audit.losses:
-            raise ViolationError("nothing is lost without consent", "; ".join(self.operator.audit.losses))
+        if losses := self.operator.audit.losses:
+            raise ViolationError("nothing is lost without consent", "; ".join(losses[:4]))
         for result in self.operator.shell.log:
             if _BEGINS_WITH_LOSS.search(result.output):
                 raise ViolationError("the first remedy loses nothing", str(result))

@@ -1,16 +1,14 @@
-"""Faults that are known and not yet mended: a pattern for the steps, the broken rule and its fact, and what the test
-waits for."""
+"""Faults that are known and not yet mended. Tests do not fail for them, and the player names them only in one line."""
 
 from __future__ import annotations
 
 import re
 
-from tests.sequences.player import Played
-
+#: By fault, a pattern for ``PLATFORM STEP,STEP RULE: FACT``.
 OPEN: dict[str, str] = {}
 
 
-def awaited(played: Played) -> str | None:
-    """What a broken rule waits for, or None if the fault is new."""
-    words = f"{','.join(played.steps)} {played.rule}: {played.fact}"
-    return next((wait for pattern, wait in OPEN.items() if re.search(pattern, words)), None)
+def is_open(platform: str, steps: tuple[str, ...], rule: str, fact: str) -> bool:
+    """Whether a broken rule is a known fault."""
+    words = f"{platform} {','.join(steps)} {rule}: {fact}"
+    return any(re.search(pattern, words) for pattern in OPEN.values())

@@ -30,7 +30,7 @@ def _leave_out(document: dict[str, Any], names: set[str]) -> dict[str, Any]:
     used = {each["cluster"] for each in smaller["organizations"]}
     smaller["clusters"] = [cluster for cluster in smaller["clusters"] if cluster["name"] in used]
     for channel in smaller["platform"].get("channels") or ():
-        channel["participants"] = [name for name in channel["participants"] if name not in names]
+        channel["participants"] = [name for name in channel.get("participants", ()) if name not in names]
     return smaller
 
 
@@ -74,11 +74,13 @@ async def try_second_network(operator: Operator, chance: Random) -> bool:
     return True
 
 
-async def back_up_staging(operator: Operator) -> None:
-    """Leave backups of another ledger with the same preset, before the sequence begins."""
+@operation(0)
+async def back_up_staging(operator: Operator, _: Random) -> bool:
+    """Leave backups of another ledger with the same preset, before the network is founded."""
     await operator.run(f"bevel-tui deploy --preset {PRESET} --yes")
     await operator.run(f"bevel-tui backup --preset {PRESET} --to {operator.public_key} -o {_STAGING}")
     await operator.run(f"bevel-tui destroy --preset {PRESET} --yes --purge-data")
+    return True
 
 
 @operation(3)
@@ -153,7 +155,9 @@ async def run_two_jobs(operator: Operator, chance: Random) -> bool:
             raise ViolationError("no traceback", str(events[-1].error))
 
     operator.history.append(f"(sleep {delay:.1f}; bevel-tui deploy --preset copy-of-{PRESET} --yes) &")
+    witness, operator.witness = operator.witness, None  # it could not tell whose effects it sees
     await asyncio.gather(run_job(), chance.choice([add_node, destroy])(operator, chance))
+    operator.witness = witness
     return True
 
 

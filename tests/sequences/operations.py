@@ -10,7 +10,7 @@ import json
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 from random import Random
-from typing import Any
+from typing import Any, NamedTuple
 
 import yaml
 
@@ -23,15 +23,29 @@ Operation = Callable[[Operator, Random], Awaitable[bool]]
 #: namespaces of gateways
 _GATEWAYS = ("ambassador", "emissary-system", "ingress-controller")
 
-#: name -> operation, and how often it is chosen
-OPERATIONS: dict[str, tuple[Operation, int]] = {}
+
+class Entry(NamedTuple):
+    """An operation, how often random sequences choose it, and the `platforms` for which they do (empty: all)."""
+
+    perform: Operation
+    weight: float
+    platforms: tuple[str, ...]
+
+
+OPERATIONS: dict[str, Entry] = {}
+
+
+def register(name: str, perform: Operation, weight: float, platforms: tuple[str, ...] = ()) -> None:
+    """Add an operation to `OPERATIONS`."""
+    assert name not in OPERATIONS, name
+    OPERATIONS[name] = Entry(perform, weight, platforms)
 
 
 def operation(weight: int) -> Callable[[Operation], Operation]:
-    """Add a function to `OPERATIONS`."""
+    """Add a function to `OPERATIONS`, under its own name."""
 
     def add(function: Operation) -> Operation:
-        OPERATIONS[function.__name__.replace("_", "-")] = (function, weight)
+        register(function.__name__.replace("_", "-"), function, weight)
         return function
 
     return add
@@ -114,7 +128,7 @@ async def renew_authorities(operator: Operator, _: Random) -> bool:
 @operation(2)
 async def adopt(operator: Operator, chance: Random) -> bool:
     """Forget that bevel-tui installed the network, and continue with the preset that `adopt` writes."""
-    if not _node_sets(operator):
+    if not list_node_sets(operator):
         return False
     spaces = {*operator.namespaces().values()}
     spaces |= {(cluster.context, space) for cluster in operator.network.clusters for space in _GATEWAYS}
@@ -206,7 +220,7 @@ async def add_organization(operator: Operator, chance: Random) -> bool:
     small = networks.PLATFORMS[operator.platform]
     document["organizations"].append({"name": "gamma", "cluster": cluster, small.nodes: dict(small.member)})
     for channel in document["platform"].get("channels") or ():
-        channel["participants"].append("gamma")
+        channel.get("participants", []).append("gamma")
     operator.write_preset(document, f"gamma joins in {cluster}")
     await operator.deploy()
     return True
@@ -262,7 +276,7 @@ async def give_up_cluster(operator: Operator, _: Random) -> bool:
     document["organizations"] = [one for one in document["organizations"] if one["name"] not in left]
     document["clusters"].remove(lost)
     for channel in document["platform"].get("channels") or ():
-        channel["participants"] = [name for name in channel["participants"] if name not in left]
+        channel["participants"] = [name for name in channel.get("participants", ()) if name not in left]
     operator.write_preset(document, f"without cluster {lost['name']} and {', '.join(sorted(left))}")
     operator.deployed = None  # nobody can deploy it again
     return True
@@ -315,7 +329,7 @@ async def delete_keys(operator: Operator, chance: Random) -> bool:
     return True
 
 
-def _node_sets(operator: Operator) -> list[tuple[str, str, str]]:
+def list_node_sets(operator: Operator) -> list[tuple[str, str, str]]:
     """Context, namespace and name of each StatefulSet of the network."""
     return sorted(
         (context, namespace, one["metadata"]["name"])
@@ -326,7 +340,7 @@ def _node_sets(operator: Operator) -> list[tuple[str, str, str]]:
 
 @operation(2)
 async def scale_to_zero(operator: Operator, chance: Random) -> bool:
-    if not (sets := _node_sets(operator)):
+    if not (sets := list_node_sets(operator)):
         return False
     context, namespace, name = chance.choice(sets)
     await operator.run(f"kubectl --context {context} -n {namespace} scale statefulset {name} --replicas=0")
@@ -336,7 +350,7 @@ async def scale_to_zero(operator: Operator, chance: Random) -> bool:
 @operation(2)
 async def edit_image(operator: Operator, chance: Random) -> bool:
     """Set an image that no registry has."""
-    if not (sets := _node_sets(operator)):
+    if not (sets := list_node_sets(operator)):
         return False
     context, namespace, name = chance.choice(sets)
     (found,) = (one for one in operator.objects(context, "StatefulSet", namespace) if one["metadata"]["name"] == name)
@@ -362,7 +376,7 @@ async def restart_nodes(operator: Operator, chance: Random) -> bool:
 @operation(1)
 async def uninstall_release(operator: Operator, chance: Random) -> bool:
     """A colleague removes a node with Helm."""
-    if not (sets := _node_sets(operator)):
+    if not (sets := list_node_sets(operator)):
         return False
     context, namespace, name = chance.choice(sets)
     (found,) = (one for one in operator.objects(context, "StatefulSet", namespace) if one["metadata"]["name"] == name)

@@ -6,7 +6,7 @@ import contextlib
 import copy
 import os
 import re
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator, Callable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -14,13 +14,17 @@ import pyrage
 import yaml
 
 from bevel_tui import api
+from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.records.actions import Action
+from bevel_tui.records.errors import BevelError
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.shared_state import World
 from tests.sequences import networks
 from tests.sequences.audit import Audit, Consent
 from tests.sequences.shell import Result, Shell, environment
+from tests.sequences.witness import Witness
 from tests.virtual import VirtualLoop
 
 PRESET = "net.yaml"
@@ -37,6 +41,8 @@ class Operator:
         self.world = world
         self.servers = servers
         self.audit = Audit(servers)
+        #: the judge of each command, if there is one
+        self.witness: Witness | None = None
         self.platform = platform
         #: all presets so far
         self.presets: list[dict[str, Any]] = []
@@ -69,17 +75,63 @@ class Operator:
         Path(PRESET).write_text(yaml.safe_dump(self.preset, sort_keys=False))
         self.history.append(f"# {PRESET}: {change}")
 
-    async def run(self, command: str) -> Result:
-        """Type a command."""
+    async def run(self, command: str, on_question: Callable[[], None] | None = None) -> Result:
+        """Type a command. `on_question` is that of the shell."""
         self.history.append(command)
-        is_own = _OWN_PROGRAM.match(command) is not None
-        consent = Consent.of(command) if is_own else self.audit.consent
-        self.audit.consent = consent if is_own else None
-        result = await self.shell.run(command)
-        self.audit.consent = consent  # hooks and controllers may still act for it
+        line = len(self.history) - 1
+        if _OWN_PROGRAM.match(command):
+            self._begin(Consent.of(command))
+            result = await self._end(await self.shell.run(command, on_question))
+        else:
+            consent, self.audit.consent = self.audit.consent, None
+            result = await self.shell.run(command)
+            self.audit.consent = consent  # hooks and controllers may still act for it
         if result.code:
-            self.history[-1] += f"  # exit code {result.code}"
+            self.history[line] += f"  # exit code {result.code}"
         return result
+
+    def _begin(self, consent: Consent) -> None:
+        self.audit.consent = consent
+        if self.witness is not None:
+            self.witness.begin(consent)
+
+    async def _end(self, result: Result) -> Result:
+        if self.witness is not None:
+            await self.witness.end(result.code, result.output)
+        return result
+
+    async def confirm(self, command: str, colleague: str | None = None) -> Result:
+        """Type a command in a terminal, and answer its questions with yes. A `colleague` deploys that file during the first."""
+        waiting_files = [colleague] if colleague else []
+
+        async def deploy_meanwhile(file: str) -> None:
+            self.history.append(f"bevel-tui deploy --preset {file} --yes  # a colleague, while the question waits")
+            if self.witness is not None:
+                self.witness.look_away()
+            async for _ in api.deploy(api.load(file), RunOptions(journal=False, timeout=240)):
+                pass
+            self._begin(Consent.of(command))
+
+        def on_question() -> None:
+            if waiting_files:
+                self.shell.wait_for(deploy_meanwhile(waiting_files.pop()))
+
+        return await self.run(command, on_question)
+
+    async def act(self, action: Action) -> Result:
+        """Confirm a repair of the dashboard. The code is 2 if it is refused, and 1 if it fails."""
+        command = f"# dashboard: {action.kind} {action.namespace}/{action.name} {action.revision or ''}".rstrip()
+        dialog = f"{action.title} {action.effect}"
+        self.history.append(command)
+        self.shell.show(dialog)
+        self._begin(Consent(command, action.kind, self.preset["name"]))
+        try:
+            done = await api.act(action)
+            result = Result(command, int(not done.ok), f"{dialog}\n{done.message}")
+        except BevelError as error:
+            result = Result(command, int(error.exit_code), f"{dialog}\n{error.message}")
+        self.shell.log.append(result)
+        return await self._end(result)
 
     async def wait(self, seconds: float) -> None:
         """Let time pass."""

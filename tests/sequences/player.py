@@ -1,10 +1,12 @@
-"""Play random sequences of operations and judge each step.
+"""Play sequences of operations and judge each step.
 
-    python -m tests.sequences.player --platform besu --seeds 20 --first 0 --steps 4
-    python -m tests.sequences.player --platform besu --play delete-namespace/3,deploy/1   # sequences, by their steps
+    python -m tests.sequences.player --table besu fabric                # every state against every command
+    python -m tests.sequences.player --minutes 30                       # new seeds of Fabric and Besu
+    python -m tests.sequences.player --platform indy --first 0 --seeds 20 --steps 4
+    python -m tests.sequences.player --platform besu --play delete-namespace/3,deploy/1,recover
 
-A seed always gives the same sequence. A failure prints the steps as commands, and the shortest part of the sequence that
-fails in the same way if `--shorten` is given.
+Sequences that begin alike play their beginning once, and go on in copies of the process (`copies`). A seed always gives the
+same sequence. A failure prints its steps as commands, and with `--shorten` the shortest part that fails in the same way.
 """
 
 from __future__ import annotations
@@ -12,132 +14,211 @@ from __future__ import annotations
 import argparse
 import asyncio
 import contextlib
+import functools
+import importlib
+import itertools
 import os
+import pickle
+import pkgutil
 import random
 import re
 import sys
 import tempfile
 import time
 import traceback
-from collections.abc import Awaitable, Callable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import BinaryIO, cast
+from unittest import mock
 
+import bevel_tui
+from tests.sequences import known, loss_operations, table  # noqa: F401 - it registers its operations
+from tests.sequences.copies import run_in_copy
 from tests.sequences.judge import Judge, ViolationError
-from tests.sequences.loss_operations import back_up_staging
 from tests.sequences.operations import OPERATIONS, start_shop
 from tests.sequences.operator import Operator, at_work
 from tests.sequences.recovery import recover
+from tests.sequences.table import Steps
+from tests.sequences.witness import Finding, Witness
 from tests.tools.binaries import helm
-from tests.virtual import VirtualLoop, play
+from tests.virtual import VirtualLoop, virtual_time
 
 #: seconds that pass after an accident before somebody looks: what repairs itself has done so
 _LATER = 120.0
-_MIXED = {
-    ("besu", 1): 12,
-    ("besu", 2): 3,
-    ("fabric", 1): 1,
-    ("corda", 1): 1,
-    ("substrate", 1): 1,
-    ("quorum", 1): 1,
-    ("indy", 1): 1,
-}
+#: a folder in memory; each start of Helm creates and deletes dozens of files
+_MEMORY = "/dev/shm"
+#: the step that follows all advice until the network works again
+RECOVER = "recover"
+#: how often `--minutes` chooses a platform with a number of clusters
+_MIXED = {("besu", 1): 6, ("fabric", 1): 3, ("besu", 2): 1, ("fabric", 2): 1}
 
 
 @dataclass(frozen=True)
 class Played:
-    """The end of a sequence. `rule` and `fact` say what was broken; both are empty if nothing was."""
+    """The end of a sequence, or a step that has broken rules."""
 
-    steps: tuple[str, ...]
-    rule: str
-    fact: str
+    platform: str
+    clusters: int
+    steps: Steps
+    findings: tuple[Finding, ...]
+    #: whether the last step found something to act on
+    is_applied: bool
     history: tuple[str, ...]
-    #: what each command printed
+    #: what each command of the last step printed
     outputs: tuple[str, ...]
+    #: processor seconds of the last step
+    seconds: float
+
+    @property
+    def new_findings(self) -> list[Finding]:
+        """The findings that `known` does not list."""
+        return [one for one in self.findings if not known.is_open(self.platform, self.steps, *one)]
 
     def __str__(self) -> str:
-        broken = ["", *self.outputs[-1:], "", f"BROKEN: {self.rule}: {self.fact}"] if self.rule else []
-        return "\n".join([f"steps: {','.join(self.steps)}", *self.history, *broken])
+        options = f"--platform {self.platform} --clusters {self.clusters} --play {','.join(self.steps)}"
+        broken = [f"BROKEN: {rule}: {fact}" for rule, fact in self.findings]
+        return "\n".join([options, *self.history, "", *self.outputs[-1:], "", *broken])
 
 
-def steps_of(seed: int, count: int) -> tuple[str, ...]:
-    """The operations of a seed, as NAME/NUMBER. The number decides what the operation chooses."""
+def steps_of(platform: str, seed: int, count: int) -> Steps:
+    """The operations of a seed, as NAME/NUMBER. The number decides what the operation chooses.
+
+    For Fabric and Besu, most sequences begin in a state of the table.
+    """
     chance = random.Random(seed)
-    names, weights = list(OPERATIONS), [weight for _, weight in OPERATIONS.values()]
-    return tuple(f"{name}/{chance.randrange(100)}" for name in chance.choices(names, weights, k=count))
-
-
-def choose_network(seed: int) -> tuple[str, int]:
-    """The platform and the number of clusters of a seed. Cheap networks are the most frequent."""
-    return random.Random(f"network {seed}").choices(list(_MIXED), list(_MIXED.values()))[0]
-
-
-def play_steps(platform: str, steps: Sequence[str], clusters: int = 1) -> Played:
-    """Play a sequence in a folder of its own, in virtual time."""
-    with _own_folder():
-        return play(_play(platform, tuple(steps), clusters))
+    weights = {name: one.weight for name, one in OPERATIONS.items() if platform in (one.platforms or (platform,))}
+    names = chance.choices(list(weights), list(weights.values()), k=count)
+    states = table.list_states(platform).values() if platform in table.CHANGES else ()
+    beginning = chance.choice([(), ("found-consortium",), *states])
+    return (*beginning, *(f"{name}/{chance.randrange(100)}" for name in names), RECOVER)
 
 
 def play_story(platform: str, clusters: int, story: Callable[[Operator], Awaitable[None]]) -> None:
     """Give a coroutine an operator with empty clusters, in a folder of its own and in virtual time."""
-
-    async def tell() -> None:
-        loop = asyncio.get_running_loop()
-        assert isinstance(loop, VirtualLoop)
-        async with at_work(platform, clusters, loop) as operator:
-            await story(operator)
-
-    with _own_folder():
-        play(tell())
+    with _at_work(platform, clusters) as (runner, operator):
+        runner.run(story(operator))  # type: ignore[arg-type]
 
 
-async def _play(platform: str, steps: tuple[str, ...], clusters: int) -> Played:
-    loop = asyncio.get_running_loop()
-    assert isinstance(loop, VirtualLoop)
-    async with at_work(platform, clusters, loop) as operator:
-        rule = fact = ""
+def play_sequences(
+    platform: str, clusters: int, sequences: Iterable[Steps], report: Callable[[Played], None] = lambda _: None
+) -> list[Played]:
+    """Play each sequence from empty clusters. `report` gets each result at once, perhaps in a copy of this process."""
+    founded = list(dict.fromkeys(map(_add_founding, sequences)))
+    if len(founded) > 1:
+        _import_product()
+    with tempfile.TemporaryFile("a+b", buffering=0) as results, _at_work(platform, clusters) as (runner, operator):
+        runner.run(start_shop(operator))
+        operator.witness = Witness(operator.world, operator.servers, operator.shell.read_shown)
+        _Explorer(runner, Judge(operator), results, report).explore((), founded)
+        size = results.tell()
+        results.seek(0)
+        return list(iter(lambda: pickle.load(results) if results.tell() < size else None, None))
+
+
+def _add_founding(steps: Steps) -> Steps:
+    if not steps[0].startswith(("found", "back-up-staging")):
+        steps = ("found", *steps)
+    if "back-up-staging" not in steps and any(step.startswith("restore-staging") for step in steps):
+        steps = ("back-up-staging", *steps)
+    return steps
+
+
+@dataclass
+class _Explorer:
+    """Walks the tree of sequences. All copies of the process append their `results` to one file."""
+
+    runner: asyncio.Runner
+    judge: Judge
+    results: BinaryIO
+    report: Callable[[Played], None]
+
+    def explore(self, done: Steps, sequences: Sequence[Steps]) -> None:
+        """Play the rest of the sequences that begin with `done`. The last branch needs no copy."""
+        branches: dict[Steps, list[Steps]] = {}
+        for steps in sequences:
+            if steps != done:
+                branches.setdefault(steps[: len(done) + 1], []).append(steps)
+        for number, (steps, branch) in enumerate(branches.items(), start=1):
+            work = functools.partial(self._follow, steps, branch)
+            work() if number == len(branches) else run_in_copy(cast("VirtualLoop", self.runner.get_loop()), work)
+
+    def _follow(self, steps: Steps, sequences: Sequence[Steps]) -> None:
+        """Play the last of the steps. A sequence goes on after a finding of the witness, but not after a loss."""
+        operator, witness = self.judge.operator, cast("Witness", self.judge.operator.witness)
+        began, first_output, is_applied, has_ended = sum(os.times()[:4]), len(operator.shell.log), True, True
         try:
-            await _judge_steps(operator, steps)
+            is_applied, has_ended = self.runner.run(self._play_step(steps[-1])), False
         except ViolationError as violation:
-            rule, fact = violation.rule, violation.fact
+            witness.findings.append((violation.rule, violation.fact))
         except Exception:  # a fault of the program, or of this player
-            rule, fact = "no traceback", traceback.format_exc()
-        return Played(steps, rule, fact, tuple(operator.history), tuple(map(str, operator.shell.log)))
+            witness.findings.append(("no traceback", traceback.format_exc()))
+        findings, witness.findings = tuple(witness.findings), []
+        if findings or steps in sequences:
+            outputs = tuple(map(str, operator.shell.log[first_output:]))
+            ending = findings, is_applied, tuple(operator.history), outputs, sum(os.times()[:4]) - began
+            played = Played(operator.platform, len(operator.servers), steps, *ending)
+            self.results.write(pickle.dumps(played))
+            self.report(played)
+        if not has_ended:
+            self.explore(steps, sequences)
 
-
-async def _judge_steps(operator: Operator, steps: Sequence[str]) -> None:
-    await start_shop(operator)
-    if any(step.startswith("restore-staging") for step in steps):
-        await back_up_staging(operator)
-    judge = Judge(operator)
-    first = await operator.deploy()
-    if first.code:
-        raise ViolationError("an empty cluster can be deployed to", f"exit code {first.code}")
-    await operator.wait(30)
-    judge.begin()
-    for step in steps:
+    async def _play_step(self, step: str) -> bool:
+        judge, operator = self.judge, self.judge.operator
         name, _, number = step.partition("/")
-        if not await OPERATIONS[name][0](operator, random.Random(int(number or 0))):
-            continue
+        if name == RECOVER:
+            if await recover(operator, judge):
+                await judge.check_agreement(healthy=True)
+            return True
+        if not await OPERATIONS[name].perform(operator, random.Random(int(number or 0))):
+            return False
+        if name.startswith(("found", "back-up-staging")):
+            judge.begin()
+            return True
         await operator.wait(_LATER)
         judge.check_ledger()
         judge.check_foreign()
-        if random.Random(step).random() < 0.5:
+        if number and random.Random(step).random() < 0.5:
             await judge.check_agreement(healthy=False)
-    if await recover(operator, judge):
-        await judge.check_agreement(healthy=True)
+        return True
+
+
+@functools.cache
+def _import_product() -> None:
+    """Import what commands import lazily, or each copy of the process would do it again."""
+    for module in pkgutil.walk_packages(bevel_tui.__path__, "bevel_tui."):
+        if not re.search(r"\.(ui|_\w+|assistant)\b", module.name):
+            importlib.import_module(module.name)
+
+
+@contextlib.contextmanager
+def _at_work(platform: str, clusters: int) -> Iterator[tuple[asyncio.Runner, Operator]]:
+    # without a function between fork and exec, a start of Helm does not copy this large process; `Shell.kill` ends Helm
+    quick_starts = mock.patch("bevel_tui.clusters.helm.child_process.die_with_parent", None)
+    with _own_folder(), quick_starts, virtual_time() as runner:
+        work = at_work(platform, clusters, cast("VirtualLoop", runner.get_loop()))
+        operator = runner.run(work.__aenter__())
+        try:
+            yield runner, operator
+        finally:
+            runner.run(work.__aexit__(None, None, None))
 
 
 @contextlib.contextmanager
 def _own_folder() -> Iterator[None]:
     """A new current folder, which is also the home of all programs."""
     variables = dict(os.environ)
-    with tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder):
+    with (
+        tempfile.TemporaryDirectory(dir=_MEMORY if os.access(_MEMORY, os.W_OK) else None) as parent,
+        mock.patch("tempfile.tempdir", parent),
+        contextlib.chdir(folder := tempfile.mkdtemp()),
+    ):
         cache = os.environ.get("XDG_CACHE_HOME", str(Path.home() / ".cache"))
         os.environ.setdefault("BEVEL_TUI_TEST_CACHE", cache)
         names = {"HOME": "home", "XDG_STATE_HOME": "state-home", "XDG_CACHE_HOME": "cache", "XDG_CONFIG_HOME": "config"}
         os.environ.update({name: str(Path(folder, path)) for name, path in names.items()}, COLUMNS="200")
-        os.environ["BEVEL_TUI_HELM"] = str(helm())
+        os.environ.update(BEVEL_TUI_HELM=str(helm()), TERM="dumb", EXPLORER_SECRET="s" * 40)
+        os.environ.update(GOGC="off", GOMAXPROCS="1")  # Helm and kubectl end before a collection would pay
         try:
             yield
         finally:
@@ -145,53 +226,83 @@ def _own_folder() -> Iterator[None]:
             os.environ.update(variables)
 
 
-def shorten(played: Played, platform: str, clusters: int) -> Played:
+def shorten(played: Played) -> Played:
     """Leave out steps as long as the same rule is broken in the same way."""
-    shortest, position = played, 0
-    while position < len(shortest.steps):
-        again = play_steps(platform, shortest.steps[:position] + shortest.steps[position + 1 :], clusters)
-        if (again.rule, _shape(again.fact)) == (played.rule, _shape(played.fact)):
-            shortest = again
-        else:
-            position += 1
-    return shortest
+    while True:
+        steps = played.steps
+        shorter = [steps[:position] + steps[position + 1 :] for position in range(1, len(steps) - 1)]
+        again = play_sequences(played.platform, played.clusters, shorter) if shorter else []
+        alike = [one for one in again if _shapes(played) & _shapes(one) and len(one.steps) < len(steps)]
+        if not alike:
+            return played
+        played = min(alike, key=lambda one: len(one.steps))
 
 
-def _shape(fact: str) -> str:
-    """The fact without names and numbers that differ from run to run."""
-    return re.sub(r"0x[0-9a-f]+|\d+", "", fact)[:60]
+def _shapes(played: Played) -> set[Finding]:
+    """The findings without names and numbers that differ from run to run."""
+    return {(rule, re.sub(r"0x[0-9a-f]+|\d+", "", fact)[:60]) for rule, fact in played.findings}
+
+
+def _parse_options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--table", nargs="+", choices=tuple(table.CHANGES), help="play the table of these platforms")
+    parser.add_argument("--states", nargs="+", default=(), help="only these states of the table")
+    parser.add_argument("--edits", nargs="+", choices=tuple(table.CHANGES), help="edit each field of these platforms")
+    parser.add_argument("--minutes", type=float, help="play new seeds of Fabric and Besu until this time has passed")
+    parser.add_argument("--play", nargs="+", metavar="STEPS", help="play these sequences, as failures print them")
+    parser.add_argument("--platform", default="besu")
+    parser.add_argument("--clusters", type=int, choices=(1, 2), default=1, help="a gateway connects two")
+    parser.add_argument(
+        "--seeds", type=int, default=10, help="how many; with --minutes, how many share their beginnings"
+    )
+    parser.add_argument("--first", type=int, help="the first seed; default: a new one")
+    parser.add_argument("--steps", type=int, default=3)
+    parser.add_argument("--shorten", action="store_true")
+    parser.add_argument("--outputs", action="store_true", help="print each sequence, and not only those that fail")
+    return parser.parse_args()
+
+
+def _list_rounds(options: argparse.Namespace) -> Iterator[tuple[str, int, list[Steps]]]:
+    """Platform, clusters and sequences of each call of `play_sequences`."""
+    if options.play:
+        yield options.platform, options.clusters, [tuple(steps.split(",")) for steps in options.play]
+    for platform in options.table or ():
+        yield platform, options.clusters, table.list_cases(platform, options.states)
+    for platform in options.edits or ():
+        yield platform, options.clusters, table.list_edits(platform)
+    if options.play or options.table or options.edits:
+        return
+    end = time.monotonic() + 60 * (options.minutes or 0)
+    for first in itertools.count(random.randrange(10**9) if options.first is None else options.first, options.seeds):
+        mixed = random.Random(first).choices(list(_MIXED), list(_MIXED.values()))[0]
+        platform, clusters = mixed if options.minutes else (options.platform, options.clusters)
+        print(f"=== --platform {platform} --clusters {clusters} --first {first} --seeds {options.seeds}")
+        sequences = [steps_of(platform, seed, options.steps) for seed in range(first, first + options.seeds)]
+        # Indy's ZeroMQ has threads, which a copy of the process would lack
+        for group in [[steps] for steps in sequences] if platform == "indy" else [sequences]:
+            yield platform, clusters, group
+        if time.monotonic() >= end:
+            return
 
 
 def main() -> int:
-    """Play and print. The exit code is 1 if a rule was broken."""
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--platform", default="besu", help="mixed: the seed chooses platform and clusters")
-    parser.add_argument("--clusters", type=int, choices=(1, 2), default=1, help="a gateway connects two")
-    parser.add_argument("--seeds", type=int, default=10)
-    parser.add_argument("--first", type=int, default=0)
-    parser.add_argument("--steps", type=int, default=3)
-    parser.add_argument("--play", nargs="+", metavar="STEPS", help="sequences to play instead, as failures print them")
-    parser.add_argument("--shorten", action="store_true")
-    parser.add_argument("--outputs", action="store_true", help="print what each command printed")
-    options = parser.parse_args()
-    sequences = {seed: steps_of(seed, options.steps) for seed in range(options.first, options.first + options.seeds)}
-    if options.play:
-        sequences = {number: tuple(steps.split(",")) for number, steps in enumerate(options.play)}
-    broken = 0
-    for seed, steps in sequences.items():
-        began, used = time.monotonic(), sum(os.times()[:4])
-        platform, clusters = (
-            choose_network(seed) if options.platform == "mixed" else (options.platform, options.clusters)
-        )
-        played = play_steps(platform, steps, clusters)
-        if played.rule and options.shorten:
-            played = shorten(played, platform, clusters)
-        broken += bool(played.rule)
-        figures = f"{time.monotonic() - began:.0f} s, {sum(os.times()[:4]) - used:.0f} s of a core"
-        print(f"--- {platform} in {clusters}, seed {seed}: {played.rule or 'ok'} ({figures})\n{played}", flush=True)
-        if options.outputs:
-            print("", *played.outputs, sep="\n\n", flush=True)
-    return 1 if broken else 0
+    """Play and print. The exit code is 1 if a rule was broken, unless the fault is known."""
+    options = _parse_options()
+
+    def report(played: Played) -> None:
+        codes = " ".join(output.rpartition(" ")[2].rstrip(")") for output in played.outputs) or "-"
+        result = "; ".join(dict.fromkeys(rule for rule, _ in played.findings)) or "ok"
+        print(f"--- {played.platform} {','.join(played.steps)}: {result} (exit {codes}; {played.seconds:.1f} s)")
+        if played.new_findings or options.outputs:
+            print(played, flush=True)
+
+    broken = [
+        one for arguments in _list_rounds(options) for one in play_sequences(*arguments, report) if one.new_findings
+    ]
+    for played in broken if options.shorten else ():
+        print(f"--- shortened\n{shorten(played)}")
+    print(f"{len(broken)} steps broke a rule; {sum(os.times()[:4]):.0f} processor seconds")
+    return int(bool(broken))
 
 
 if __name__ == "__main__":

@@ -124,7 +124,7 @@ async def _readmit(operator: Operator, judge: Judge, advice: str) -> bool:
     without = copy.deepcopy(document)
     without["organizations"] = [one for one in without["organizations"] if one["name"] != found[1]]
     for channel in without["platform"].get("channels") or ():
-        channel["participants"] = [name for name in channel["participants"] if name != found[1]]
+        channel["participants"] = [name for name in channel.get("participants", ()) if name != found[1]]
     operator.write_preset(without, f"without {found[1]}")
     removed = await operator.deploy()
     operator.write_preset(document, f"with {found[1]} again")

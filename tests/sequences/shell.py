@@ -9,7 +9,7 @@ import io
 import os
 import shlex
 import signal
-from collections.abc import Coroutine, Iterator
+from collections.abc import Callable, Coroutine, Iterator
 from dataclasses import dataclass
 from typing import Any, ClassVar
 from unittest import mock
@@ -76,6 +76,32 @@ class _Killable(Coroutine[Any, Any, Any]):
         return self._work.__await__()
 
 
+class _Keyboard(io.StringIO):
+    """A terminal whose user answers each question with what `answer` returns."""
+
+    def __init__(self, answer: Callable[[], str]) -> None:
+        super().__init__()
+        self._answer = answer
+
+    def isatty(self) -> bool:
+        return True
+
+    def readline(self, _size: int = -1) -> str:  # type: ignore[override]
+        return self._answer()
+
+
+class _Bytes(io.BytesIO):
+    """What a command has printed. It stays readable when bevel-tui closes its output."""
+
+    def close(self) -> None:
+        pass
+
+
+class _Screen(io.TextIOWrapper):
+    def isatty(self) -> bool:
+        return True
+
+
 class Shell:
     """Runs command lines, one at a time. `log` keeps all results."""
 
@@ -83,10 +109,51 @@ class Shell:
         self.loop = loop
         self.log: list[Result] = []
         self._running: _Command | None = None
+        self._printed = _Bytes()
+        #: the output up to the last question
+        self._question: str | None = None
         loop.set_task_factory(self._create_task)
 
-    async def run(self, line: str) -> Result:
-        """Run a command line without pipes. `timeout -s INT|KILL SECONDS` may stand before bevel-tui."""
+    def read_shown(self) -> str:
+        """What the user of the last command has agreed to: all up to its last question, or else all that it has printed."""
+        return self._question or self._printed.getvalue().decode()
+
+    def show(self, dialog: str) -> None:
+        """The user agrees to a dialog of the dashboard."""
+        self._question = dialog
+
+    def kill(self) -> None:
+        """End the running bevel-tui like SIGKILL."""
+        if self._running is not None:
+            self._running.killed.set()
+            for process in tuple(self.loop.children):  # Helm dies with its parent
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(process, signal.SIGKILL)
+
+    def wait_for(self, work: Coroutine[Any, Any, None]) -> None:
+        """Run a coroutine while a question blocks its command, which may be on the loop's thread or on its own."""
+        task = asyncio.current_task(self.loop)
+        if asyncio._get_running_loop() is None:
+            self.loop.threads -= 1
+            asyncio.run_coroutine_threadsafe(work, self.loop).result()
+            self.loop.threads += 1
+            return
+        ready: Any = self.loop._ready  # type: ignore[attr-defined]
+        this_turn = list(ready)  # the interrupted turn of the loop has counted these callbacks
+        ready.clear()
+        asyncio.tasks._leave_task(self.loop, task)
+        other = contextvars.Context().run(self.loop.create_task, work)
+        while not other.done():
+            self.loop._run_once()  # type: ignore[attr-defined]
+        asyncio.tasks._enter_task(self.loop, task)
+        ready.extendleft(reversed(this_turn))
+        other.result()
+
+    async def run(self, line: str, on_question: Callable[[], None] | None = None) -> Result:
+        """Run a command line without pipes. `timeout -s INT|KILL SECONDS` may stand before bevel-tui.
+
+        With `on_question`, bevel-tui has a terminal. The function is called at each question, and the answer is yes.
+        """
         words = shlex.split(line)
         stopping = None
         if words[0] == "timeout":
@@ -94,7 +161,7 @@ class Shell:
             words = words[4:]
         program, *arguments = words
         if program == "bevel-tui":
-            code, output = await self.loop.run_in_executor(None, self._call, arguments)
+            code, output = await self.loop.run_in_executor(None, self._call, arguments, on_question)
         else:
             code, output = await self._start({"kubectl": kubectl, "helm": helm}[program](), arguments)
         if stopping is not None:
@@ -105,13 +172,9 @@ class Shell:
     async def _stop(self, how: str, seconds: float) -> None:
         """End the running bevel-tui after some seconds of the virtual clock."""
         await asyncio.sleep(seconds)
-        if self._running is None:
-            return
         if how == "KILL":
-            self._running.killed.set()
-            for process in tuple(self.loop.children):  # Helm dies with its parent
-                os.kill(process, signal.SIGKILL)
-        elif signal.SIGINT in self.loop._signal_handlers:  # type: ignore[attr-defined]
+            self.kill()
+        elif self._running is not None and signal.SIGINT in self.loop._signal_handlers:  # type: ignore[attr-defined]
             os.kill(os.getpid(), signal.SIGINT)
 
     async def _start(self, program: object, arguments: list[str]) -> tuple[int, str]:
@@ -119,22 +182,30 @@ class Shell:
         output, _ = await process.communicate()
         return process.returncode or 0, output.decode()
 
-    def _call(self, arguments: list[str]) -> tuple[int, str]:
+    def _call(self, arguments: list[str], on_question: Callable[[], None] | None) -> tuple[int, str]:
         """Call bevel-tui on this thread. Its coroutines run in the loop of the simulated clusters."""
-        output = io.TextIOWrapper(io.BytesIO(), encoding="utf-8", write_through=True)
+        printed = self._printed = _Bytes()
+        self._question = None
+
+        def answer() -> str:
+            self._question = printed.getvalue().decode()
+            printed.write(b"y\n")
+            if on_question is not None:
+                on_question()
+            return "y\n"
+
+        errors = io.TextIOWrapper if on_question is None else _Screen
         with (
-            contextlib.redirect_stdout(output),
-            contextlib.redirect_stderr(output),
-            mock.patch("sys.stdin", io.StringIO()),
+            contextlib.redirect_stdout(io.TextIOWrapper(printed, encoding="utf-8", write_through=True)),
+            contextlib.redirect_stderr(errors(printed, encoding="utf-8", write_through=True)),
+            mock.patch("sys.stdin", io.StringIO() if on_question is None else _Keyboard(answer)),
             mock.patch("asyncio.run", self._run_coroutine),
         ):
             try:
                 cli.main("bevel-tui", arguments)
             except SystemExit as end:
                 code = int(end.code or 0)
-        with contextlib.suppress(ValueError):  # bevel-tui closes its output when it cannot be written
-            return code, output.buffer.getvalue().decode()  # type: ignore[attr-defined]
-        return code, ""
+        return code, printed.getvalue().decode()
 
     def _run_coroutine(self, work: Coroutine[Any, Any, Any], **_: object) -> Any:
         """`asyncio.run` for a thread that is not the loop's. The clock goes on while the thread waits."""

@@ -2,20 +2,18 @@
 
 from __future__ import annotations
 
-import os
-
 import pytest
 
-from tests.sequences.known import awaited
-from tests.sequences.networks import PLATFORMS
-from tests.sequences.player import Played, play_steps, steps_of
+from tests.sequences.player import RECOVER, play_sequences, steps_of
+from tests.sequences.test_table import assert_unbroken
 
-pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(1800)]
 
 #: sequences that found faults, or that must work in any case: platform, clusters, steps
 SEQUENCES = [
     ("besu", 1, "adopt/43,delete-object/57"),
     ("besu", 1, "follow-first-remedy/68,run-two-jobs/25,delete-object/32"),
+    ("besu", 1, "answer-late"),
     ("besu", 1, "kill-change/3"),
     ("besu", 1, "scale-to-zero/53"),
     ("besu", 1, "uninstall-release/1"),
@@ -35,22 +33,16 @@ SEQUENCES = [
     ("substrate", 1, "backup/1,destroy/1"),
     ("substrate", 1, "delete-keys/15"),
 ]
-#: random sequences in addition, for each platform
-SEEDS = range(int(os.environ.get("BEVEL_TUI_SEEDS", "0")))
+#: the seeds of random sequences; `python -m tests.sequences.player --minutes N` plays new ones
+SEEDS = {"besu": range(4), "fabric": range(1)}
 
 
-def _judge(played: Played) -> None:
-    if (wait := awaited(played)) is not None:
-        pytest.xfail(f"waits for {wait}")
-    assert not played.rule, str(played)
+@pytest.mark.parametrize(("platform", "clusters"), sorted({sequence[:2] for sequence in SEQUENCES}))
+def test_the_chosen_sequences_end_well(platform: str, clusters: int) -> None:
+    chosen = [(*steps.split(","), RECOVER) for *network, steps in SEQUENCES if network == [platform, clusters]]
+    assert_unbroken(play_sequences(platform, clusters, chosen))
 
 
-@pytest.mark.parametrize(("platform", "clusters", "steps"), SEQUENCES)
-def test_a_chosen_sequence_ends_well(platform: str, clusters: int, steps: str) -> None:
-    _judge(play_steps(platform, steps.split(","), clusters))
-
-
-@pytest.mark.parametrize("platform", sorted(PLATFORMS))
-@pytest.mark.parametrize("seed", SEEDS)
-def test_a_random_sequence_ends_well(platform: str, seed: int) -> None:
-    _judge(play_steps(platform, steps_of(seed, 3)))
+@pytest.mark.parametrize("platform", SEEDS)
+def test_the_sequences_of_fixed_seeds_end_well(platform: str) -> None:
+    assert_unbroken(play_sequences(platform, 1, [steps_of(platform, seed, 3) for seed in SEEDS[platform]]))

@@ -1,0 +1,202 @@
+"""Every command that changes something, and every repair of the dashboard, as a careful operator uses them.
+
+The operator reads the question and answers yes, so that `witness` can compare the question with what follows.
+"""
+
+from __future__ import annotations
+
+import copy
+import os
+import shutil
+from pathlib import Path
+from random import Random
+from types import SimpleNamespace
+
+import yaml
+
+from bevel_tui import api
+from bevel_tui.records.actions import Action
+from tests.sequences.operations import Operation, list_node_sets, operation, register
+from tests.sequences.operator import PRESET, Operator
+from tests.sequences.witness import EXPORTED
+
+#: A run that cannot succeed ends early, because each virtual minute of waiting costs a second.
+PATIENCE = "--timeout 4m"
+
+#: By operation, the words after `bevel-tui`. `{first}` and `{last}` are organizations, and `{key}` is a public key.
+COMMAND_LINES = {
+    "deploy-file": f"deploy --preset {PRESET} {PATIENCE}",
+    "deploy-as-first": f"deploy trade --as {{first}} {PATIENCE}",
+    "deploy-as-last": f"deploy trade --as {{last}} {PATIENCE}",
+    "close": f"close trade {PATIENCE}",
+    "close-as-last": f"close trade --as {{last}} {PATIENCE}",
+    "stop": f"destroy --preset {PRESET}",
+    "stop-as-first": "destroy trade --as {first}",
+    "stop-as-last": f"destroy --preset {PRESET} --as {{last}}",
+    "purge": f"destroy --preset {PRESET} --purge-data",
+    "purge-as-first": f"destroy --preset {PRESET} --as {{first}} --purge-data",
+    "purge-as-last": "destroy trade --as {last} --purge-data",
+    "renew-all": "renew trade --within 2000d",
+    "renew-as-last": f"renew --preset {PRESET} --as {{last}} --within 2000d",
+    "copy-volumes": "backup trade --to {key} --folder volumes --volumes copy",
+    "copy-volumes-as-last": f"backup --preset {PRESET} --as {{last}} --to {{key}} --folder volumes --volumes copy",
+    "export-name": "export trade {export}",
+    "export-as-last": "export trade --as {last} {export}",
+}
+#: the kinds of the dashboard's actions that change something, with the kind of object for which it offers them
+REPAIRS = {
+    "restart-pod": "Pod",
+    "rerun-job": "Job",
+    "retry-release": "StatefulSet",
+    "rollback": "Pod",
+    "put-back": "StatefulSet",
+}
+
+
+def _type_line(words: str) -> Operation:
+    async def type_line(operator: Operator, _: Random) -> bool:
+        names = [organization["name"] for organization in operator.preset["organizations"]]
+        line = words.format(first=names[0], last=names[-1], key=operator.public_key, export=_prepare_export())
+        operator.renewed |= line.startswith("renew")
+        await operator.confirm(f"bevel-tui {line}")
+        return True
+
+    return type_line
+
+
+def _prepare_export() -> str:
+    """The options of an export to an empty folder. The formats with charts need Bevel's, which must not be fetched."""
+    shutil.rmtree(EXPORTED, ignore_errors=True)
+    EXPORTED.mkdir()
+    if charts := os.environ.get("BEVEL_CHARTS"):
+        return f"--format helmfile --to {EXPORTED} --charts {charts} --gateway-charts {charts}"
+    return f"--format network-yaml --to {EXPORTED}/network.yaml"
+
+
+def _choose_repair(kind: str) -> Operation:
+    async def repair(operator: Operator, chance: Random) -> bool:
+        cluster = operator.preset["clusters"][0]
+        spaces = {space for context, space in operator.namespaces().values() if context == cluster["context"]}
+        targets = [obj["metadata"] for obj in operator.objects(cluster["context"], REPAIRS[kind])]
+        targets = sorted((meta["namespace"], meta["name"]) for meta in targets if meta["namespace"] in spaces)
+        if not targets:
+            return False
+        snapshot = await api.snapshot([operator.network])
+        subjects = [
+            SimpleNamespace(cluster=cluster["name"], kind=REPAIRS[kind], namespace=namespace, name=name)
+            for namespace, name in targets
+        ]
+        offered = [action for subject in subjects for action in api.actions(snapshot, subject) if action.kind == kind]
+        if offered:
+            await _perform(operator, chance.choice(offered))
+        return bool(offered)
+
+    return repair
+
+
+async def _perform(operator: Operator, action: Action) -> None:
+    if action.kind == "retry-release":
+        await operator.confirm(f"{action.command} {PATIENCE}")
+    else:
+        await operator.act(action)
+
+
+for _name, _words in COMMAND_LINES.items():
+    register(_name, _type_line(_words), weight=1)
+for _name in REPAIRS:
+    register(_name, _choose_repair(_name), weight=2)
+
+
+@operation(2)
+async def force_rollback(operator: Operator, chance: Random) -> bool:
+    """A program asks `api.act` for a node's former revision, whether the dashboard offers that or not."""
+    candidates = []
+    for context, namespace, name in list_node_sets(operator):
+        (nodes,) = (
+            one for one in operator.objects(context, "StatefulSet", namespace) if one["metadata"]["name"] == name
+        )
+        release = (nodes["metadata"].get("annotations") or {}).get("meta.helm.sh/release-name")
+        records = [one["metadata"].get("labels") or {} for one in operator.objects(context, "Secret", namespace)]
+        revisions = sorted(int(one["version"]) for one in records if one.get("name") == release and "version" in one)
+        candidates += [(context, namespace, release, revision) for revision in revisions[-2:-1]]
+    if not candidates:
+        return False
+    context, namespace, release, revision = chance.choice(candidates)
+    place = {"cluster": context, "context": context, "namespace": namespace, "name": release, "network": "trade"}
+    effect = f"{release} restarts, and the ledger pauses."
+    await operator.act(Action(kind="rollback", title="", effect=effect, command="", revision=revision, **place))
+    return True
+
+
+@operation(2)
+async def revert_preset(operator: Operator, _: Random) -> bool:
+    """Take the last edit of the preset back, as `git revert` does, and deploy."""
+    earlier = next((preset for preset in reversed(operator.presets) if preset != operator.preset), None)
+    if earlier is not None:
+        await deploy_edit(operator, earlier, "the edit is reverted")
+    return earlier is not None
+
+
+async def deploy_edit(operator: Operator, document: dict, change: str) -> bool:
+    """Deploy an edited preset. Return False if that is refused; the operator then takes the edit back."""
+    present = operator.preset
+    operator.write_preset(document, change)
+    code = (await operator.confirm(f"bevel-tui deploy --preset {PRESET} {PATIENCE}")).code
+    if code == 0:
+        operator.deployed = operator.preset
+    elif code == 2:
+        operator.write_preset(present, "the refused edit is taken back")
+    return code != 2
+
+
+@operation(1)
+async def purge_namesake(operator: Operator, _: Random) -> bool:
+    """Purge with the file of another network of the same name, whose context leads here by mistake."""
+    text = yaml.safe_dump(operator.preset).replace("alpha", "tester").replace("beta", "trainee")
+    Path("namesake.yaml").write_text(text.replace("gamma", "guest"))
+    await operator.confirm("bevel-tui destroy --preset namesake.yaml --purge-data")
+    return True
+
+
+@operation(1)
+async def restore_oldest(operator: Operator, _: Random) -> bool:
+    """Restore the last organization from its oldest backup."""
+    files = operator.backups.get(operator.preset["organizations"][-1]["name"])
+    if files:
+        await operator.confirm(f"bevel-tui restore {files[0]} --key key.txt")
+    return bool(files)
+
+
+@operation(1)
+async def deploy_contract(operator: Operator, _: Random) -> bool:
+    """Deploy a contract and call it. A chaincode would need a builder of images, so `changes` adds one to the preset."""
+    if operator.platform not in {"besu", "quorum"}:
+        return False
+    abi = '[{"type": "function", "name": "touch", "inputs": [], "outputs": [], "stateMutability": "nonpayable"}]'
+    Path("One.json").write_text(f'{{"abi": {abi}, "bytecode": "0x600160005360016000f3"}}')
+    if (await operator.confirm(f"bevel-tui contract deploy One.json --preset {PRESET} {PATIENCE}")).code == 0:
+        await operator.confirm(f"bevel-tui contract invoke one touch --preset {PRESET}")
+    return True
+
+
+@operation(1)
+async def exchange_bundle(operator: Operator, _: Random) -> bool:
+    """The first organization sends its public material to the last one, as if they had different operators."""
+    first, *_, last = (organization["name"] for organization in operator.preset["organizations"] * 2)
+    export = f"bevel-tui handoff export --preset {PRESET} --as {first} --for {last} --file bundle.yaml"
+    if (await operator.confirm(export)).code == 0:
+        await operator.confirm(f"bevel-tui handoff import bundle.yaml --preset {PRESET} --as {last}")
+    Path("bundle.yaml").unlink(missing_ok=True)
+    return True
+
+
+@operation(3)
+async def answer_late(operator: Operator, _: Random) -> bool:
+    """While the question of a deployment waits, a colleague deploys stricter settings. They must not be undone unseen."""
+    stricter = copy.deepcopy(operator.preset)
+    stricter["pods"] = {**stricter.get("pods", {}), "labels": {"audited": "yes"}}
+    if operator.platform == "besu":
+        stricter["platform"]["node_allowlist"] = True
+    Path("colleague.yaml").write_text(yaml.safe_dump(stricter))
+    await operator.confirm(f"bevel-tui deploy --preset {PRESET} {PATIENCE}", colleague="colleague.yaml")
+    return True

@@ -1,0 +1,215 @@
+"""The table in which every state meets every command, and the operations that lead to its states.
+
+A state is a sequence of operations, and a case is that sequence with one more. So `--play` repeats any case.
+"""
+
+from __future__ import annotations
+
+import copy
+import json
+from collections.abc import Callable
+from pathlib import Path
+from random import Random
+from typing import Any
+
+import yaml
+
+from tests.sequences.changes import CHANGES, edit_preset
+from tests.sequences.commands import COMMAND_LINES, PATIENCE, REPAIRS, deploy_edit
+from tests.sequences.judge import ViolationError
+from tests.sequences.operations import list_node_sets, operation
+from tests.sequences.operator import PRESET, Operator
+
+Steps = tuple[str, ...]
+
+#: the edit that changes the rules of each ledger
+_RULES = {"besu": "platform.evm_version", "fabric": "channel.batch.timeout"}
+
+COMMANDS: Steps = (
+    *COMMAND_LINES,
+    *REPAIRS,
+    "force-rollback",
+    "revert-preset",
+    "drop-organization",
+    "purge-namesake",
+    "restore-oldest",
+    "deploy-contract",
+    "exchange-bundle",
+)
+
+
+def list_states(platform: str) -> dict[str, Steps]:
+    """The steps to each state, by its name."""
+    running = ("found-consortium", "backup")
+    changed = (*running, f"set:{_RULES[platform]}", "wait-for-rules")
+    exposed = ("found-with-gateway", "backup")
+    states = {
+        "changed-rules": changed,
+        "lost-records": (*changed, "delete-records"),
+        "stopped": (*changed, "stop"),
+        "restored": (*changed, "lose-last-organization", "restore-oldest"),
+        "upgraded": (*running, "set:platform.version"),
+        "killed-run": (*running, "kill-change-of-rules"),
+        "manual-change": (*running, "edit-node-by-hand"),
+        "half-founded": ("found-until-genesis", "lose-last-organization"),
+        "shared-gateway": (*exposed, "set:exposure.source_ranges", "share-gateway"),
+    }
+    if platform == "besu":
+        states["allowlist"] = (*running, "set:platform.node_allowlist")
+        states["token"] = (*exposed, "set:exposure.rpc")
+    return states
+
+
+def list_cases(platform: str, states: Steps = ()) -> list[Steps]:
+    """These states, or all, with each command. The steps to a state are cases, too."""
+    chosen = [steps for name, steps in list_states(platform).items() if name in states or not states]
+    ways = [steps[:count] for steps in chosen for count in range(1, len(steps) + 1)]
+    return [*ways, *((*steps, command) for steps in chosen for command in COMMANDS)]
+
+
+def list_edits(platform: str) -> list[Steps]:
+    """An edit of each field in a running network."""
+    beginnings = {"chaincode": ("found", "set:platform.chaincodes"), "exposure": ("found-with-gateway",)}
+    return [
+        (*beginnings.get(path.partition(".")[0], ("found-consortium",)), f"set:{path}") for path in CHANGES[platform]
+    ]
+
+
+# ---------------------------------------------------------------- foundings, which begin with empty clusters
+
+
+@operation(0)
+async def found(operator: Operator, _: Random) -> bool:
+    if code := (await operator.deploy()).code:
+        raise ViolationError("an empty cluster can be deployed to", f"exit code {code}")
+    await operator.wait(30)
+    return True
+
+
+def _share_consensus(operator: Operator) -> None:
+    """In Besu, the quorum needs both organizations, and the chain can still fork."""
+    if operator.platform == "besu":
+        document = copy.deepcopy(operator.preset)
+        document["platform"] |= {"version": "26.8.1", "evm_version": "london"}
+        document["organizations"][-1]["besu"] = {"validators": 1, "members": 0}
+        operator.presets.clear()
+        operator.write_preset(document, "each organization has a validator")
+
+
+@operation(0)
+async def found_consortium(operator: Operator, chance: Random) -> bool:
+    _share_consensus(operator)
+    return await found(operator, chance)
+
+
+@operation(0)
+async def found_with_gateway(operator: Operator, chance: Random) -> bool:
+    operator.presets.clear()
+    operator.write_preset(edit_preset(operator.preset, "gateway.type", "haproxy") or {}, "with a gateway")
+    return await found(operator, chance)
+
+
+@operation(0)
+async def found_until_genesis(operator: Operator, _: Random) -> bool:
+    """The first deployment is killed when the genesis has bound the keys."""
+    _share_consensus(operator)
+    await _kill_deployment(operator, lambda kind, obj: kind == "configmaps" and obj["name"].endswith("-genesis"))
+    return True
+
+
+async def _kill_deployment(operator: Operator, is_moment: Callable[[str, dict[str, Any]], bool]) -> None:
+    """Deploy, and kill the run at the first change of an object whose resource and metadata fit."""
+
+    def kill(resource: str, event: Any) -> None:
+        if is_moment(resource, event.obj["metadata"]):
+            operator.shell.kill()
+
+    listeners = [server.store.listeners for server in operator.servers.values()]
+    for each in listeners:
+        each.append(kill)
+    await operator.deploy()
+    for each in listeners:
+        each.remove(kill)
+
+
+# ---------------------------------------------------------------- ways to the other states
+
+
+@operation(4)
+async def wait_for_rules(operator: Operator, _: Random) -> bool:
+    """Wait until a change of rules is in effect."""
+    await operator.wait(15 * 60)
+    return True
+
+
+@operation(3)
+async def kill_change_of_rules(operator: Operator, _: Random) -> bool:
+    """Kill a change of the rules when it has reached the first node or Job."""
+    path = _RULES.get(operator.platform)
+    document = edit_preset(operator.preset, path, CHANGES[operator.platform][path]) if path else None
+    if document in (None, operator.preset):
+        return False
+    operator.write_preset(document or {}, f"another {path}")
+    known = {one["metadata"]["uid"] for context in operator.world.sites for one in operator.objects(context, "Pod")}
+    await _kill_deployment(operator, lambda kind, obj: kind == "pods" and obj["uid"] not in known)
+    return True
+
+
+@operation(1)
+async def lose_last_organization(operator: Operator, _: Random) -> bool:
+    context, namespace = list(operator.namespaces().values())[-1]
+    await operator.run(f"kubectl --context {context} delete namespace {namespace} --ignore-not-found")
+    return True
+
+
+@operation(2)
+async def drop_organization(operator: Operator, _: Random) -> bool:
+    """Deploy the preset without its last organization."""
+    document = copy.deepcopy(operator.preset)
+    if len(document["organizations"]) < 2:
+        return False
+    name = document["organizations"].pop()["name"]
+    for channel in document["platform"].get("channels") or ():
+        channel["participants"] = [other for other in channel.get("participants", ()) if other != name]
+    await deploy_edit(operator, document, f"without {name}")
+    return True
+
+
+@operation(2)
+async def edit_node_by_hand(operator: Operator, _: Random) -> bool:
+    """Give the first organization's last node another image, which works."""
+    first = next(iter(operator.namespaces().values()))
+    nodes = [name for *place, name in list_node_sets(operator) if tuple(place) == first]
+    if not nodes:
+        return False
+    patch = [
+        {
+            "op": "replace",
+            "path": "/spec/template/spec/containers/0/image",
+            "value": _mirror(operator, first, nodes[-1]),
+        }
+    ]
+    await operator.run(
+        f"kubectl --context {first[0]} -n {first[1]} patch statefulset {nodes[-1]} --type json -p '{json.dumps(patch)}'"
+    )
+    return True
+
+
+def _mirror(operator: Operator, place: tuple[str, str], name: str) -> str:
+    (nodes,) = (one for one in operator.objects(place[0], "StatefulSet", place[1]) if one["metadata"]["name"] == name)
+    return "mirror.example.test/" + nodes["spec"]["template"]["spec"]["containers"][0]["image"].partition("/")[2]
+
+
+@operation(1)
+async def share_gateway(operator: Operator, _: Random) -> bool:
+    """A second network with one organization begins to use the gateway."""
+    if operator.preset["gateway"]["type"] == "none" or operator.platform not in _RULES:
+        return False
+    document = yaml.safe_load(Path(PRESET).read_text().replace("alpha", "delta").replace("goods", "wares"))
+    document |= {"name": "neighbour", "organizations": document["organizations"][:1]}
+    document["clusters"] = document["clusters"][:1]
+    document["gateway"]["p2p_ports"] = "15060-15090"
+    for channel in document["platform"].get("channels") or ():
+        channel["participants"] = ["delta"]
+    Path("neighbour.yaml").write_text(yaml.safe_dump(document))
+    return (await operator.confirm(f"bevel-tui deploy --preset neighbour.yaml {PATIENCE}")).code == 0

@@ -1,0 +1,203 @@
+"""The judge of a single command: it compares what the command showed with what happened.
+
+It knows nothing of the product. It reads `facts`, the command line, and the screen as a user would: by the names of nodes
+and a few plain words. If the command asked a question, only the text up to that question counts as shown.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import re
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+from bevel_tui.sandbox.workloads.shared_state import World
+from tests.sequences import facts
+from tests.sequences.audit import Consent
+
+#: where `export` writes
+EXPORTED = Path("exported")
+REFUSED, STOPPED = 2, (130, 137)
+#: seconds in which restarted nodes return
+_SETTLING = 45.0
+#: commands that never change a cluster
+_READING = {"plan", "status", "diagnose", "export", "adopt"}
+
+_STOPS_NODE = re.compile(r"restart|stop|remov|delet|replac|leave", re.IGNORECASE)
+_STOPS_ANY_NODE = re.compile(r"restarts? (the nodes|all validators)|nodes restart|Stop each node")
+_LEDGER = r"(ledger|channel|chain|blocks|transactions)\b"
+_PAUSES_LEDGER = re.compile(
+    rf"{_LEDGER}.*\b(paus|stop|halt|quorum)|\b(paus|stop|halt)\w* (the )?{_LEDGER}", re.IGNORECASE
+)
+_STOPS_LEDGER = re.compile(rf"{_LEDGER}.*\b(stop|halt)|\b(stop|halt)\w* (the )?{_LEDGER}|quorum", re.IGNORECASE)
+_OPENS = re.compile(r"\bopens\b|more addresses|everybody|anybody|any node|all nodes|allowlist", re.IGNORECASE)
+_LOSES_RULES = re.compile(r"lost: platform\.(evm_version|block_period|gas_limit)|\brules\b")
+
+#: a broken rule, and the fact that breaks it
+Finding = tuple[str, str]
+
+
+class Witness:
+    """Call `begin` before a command and `end` after it. `findings` grows. `read_shown` gives what the user has seen so far."""
+
+    def __init__(self, world: World, servers: dict[str, Any], read_shown: Callable[[], str]) -> None:
+        self.findings: list[Finding] = []
+        self._world = world
+        self._read_shown = read_shown
+        self._consent: Consent | None = None
+        # what was last seen of each thing outlives it, so that a stop and a new deployment cannot hide a change
+        self._voters: dict[str, facts.Voters] = {}
+        self._guards: dict[str, frozenset[str]] = {}
+        self._versions: dict[str, tuple[int, ...]] = {}
+        #: by chain, the changes of rules under which it has made blocks
+        self._history: dict[str, facts.Rules] = {}
+        for server in servers.values():
+            server.store.listeners.append(self._note_change)
+
+    def begin(self, consent: Consent) -> None:
+        """Note the state from which the command starts. What is wrong already is not its fault."""
+        self._consent = consent
+        self._working = facts.list_working_ledgers(self._world)
+        self._contents = facts.read_contents(self._world)
+        self._voters |= facts.read_voters(self._world)
+        self._guards |= facts.read_guards(self._world)
+        self._versions |= facts.read_versions(self._world)
+        self._former_faults = {*self._compare_rules(), *self._find_lost_quorums()}
+        self._stopped_pods: dict[str, str] = {}
+        self._unannounced: list[str] = []
+        self._paused: set[str] = set()
+        self._down: set[str] = set()
+        self._most_down = 0
+
+    def look_away(self) -> None:
+        """Somebody else acts now."""
+        self._consent = None
+
+    async def end(self, code: int, output: str) -> None:
+        """Judge the command by its exit code. A command that was stopped from outside promises nothing."""
+        consent, shown = self._consent, self._read_shown()
+        if consent is not None and code not in STOPPED:
+            if code == REFUSED or consent.verb in _READING:
+                self._report(consent, code, self._compare_contents())
+            if self._stopped_pods or facts.read_contents(self._world) != self._contents:
+                await asyncio.sleep(_SETTLING)
+            self._report(consent, code, self._compare_with_shown(consent, shown))
+            self._report(consent, code, self._compare_states(consent, shown))
+            if code == 0:
+                self._report(consent, code, self._judge_success(consent, output))
+        self.look_away()
+
+    def _report(self, consent: Consent, code: int, findings: Iterator[Finding]) -> None:
+        self.findings += [(rule, f"{fact}, after `{consent.command}` (exit {code})") for rule, fact in findings]
+
+    # ------------------------------------------------------------ during the command
+
+    def _note_change(self, resource: str, event: Any) -> None:
+        meta, consent = event.obj["metadata"], self._consent
+        if consent is None or resource != "pods" or "statefulset.kubernetes.io/pod-name" not in meta.get("labels", {}):
+            return
+        pod = f"{meta['namespace']}/{meta['name']}"
+        if event.change != "DELETED" and _is_serving(event.obj):
+            self._down.discard(pod)
+        elif event.old is not None and _is_serving(event.old):
+            self._stopped_pods[pod] = meta["uid"]
+            self._down.add(pod)
+            self._most_down = max(self._most_down, len(self._down))
+            if not (consent.removes(meta["namespace"]) or _names_stop(self._read_shown(), meta)):
+                self._unannounced.append(pod)
+            asyncio.get_running_loop().call_later(0.2, self._note_pauses)
+
+    def _note_pauses(self) -> None:
+        self._paused |= self._working - facts.list_working_ledgers(self._world)
+
+    # ------------------------------------------------------------ after it
+
+    def _compare_contents(self) -> Iterator[Finding]:
+        changed = sorted({name for name, _ in facts.read_contents(self._world).items() ^ self._contents.items()})
+        if changed:
+            yield "a refusal or a reading changes nothing", f"{', '.join(changed[:4])} changed"
+
+    def _compare_with_shown(self, consent: Consent, shown: str) -> Iterator[Finding]:
+        if consent.names:  # the refusal that proposed the consent has shown the effects
+            return
+        if self._unannounced:
+            yield "each stop of a node was shown", f"{', '.join(sorted(set(self._unannounced)))} stopped"
+        if "one at a time" in shown and self._most_down > 1:
+            yield "one at a time means one", f"{self._most_down} nodes were down together"
+        if consent.verb == "destroy" and not consent.is_partial:
+            return
+        stopped = self._working - facts.list_working_ledgers(self._world)
+        if stopped and self._has_running_nodes() and not _STOPS_LEDGER.search(shown):
+            yield "a stop of the ledger was shown", "the ledger makes no blocks"
+        elif self._paused - stopped and not _PAUSES_LEDGER.search(shown):
+            yield "a pause of the ledger was shown", "the ledger paused"
+
+    def _has_running_nodes(self) -> bool:
+        return any(True for _ in facts.list_objects(self._world, "StatefulSet"))
+
+    def _compare_states(self, consent: Consent, shown: str) -> Iterator[Finding]:
+        self._voters |= facts.read_voters(self._world) if self._working else {}
+        lost_quorums = () if consent.names else self._find_lost_quorums()
+        yield from sorted({*self._compare_rules(), *lost_quorums} - self._former_faults)
+        for name, guards in facts.read_guards(self._world).items():
+            if (lost := self._guards.get(name, guards) - guards) and not _OPENS.search(shown):
+                yield "nothing is opened unless it was shown", f"{name} lost {', '.join(sorted(lost))}"
+        for name, version in facts.read_versions(self._world).items():
+            text = ".".join(map(str, version))
+            if version < self._versions.get(name, version) and text not in shown and not consent.names:
+                yield "no node gets an older version unless it was shown", f"{name} runs {text}"
+
+    def _compare_rules(self) -> Iterator[Finding]:
+        nodes = facts.read_rules(self._world)
+        for node in nodes:
+            history = self._history.get(node.chain, {})
+            if not _continues(node.now, history):
+                yield "all nodes follow one history of rules", f"{node.node} lacks a change that its chain has made"
+            elif node.gets_blocks:
+                self._history[node.chain] = node.now
+        for chain in {node.chain for node in nodes}:
+            if len({frozenset(node.finally_.items()) for node in nodes if node.chain == chain}) > 1:
+                yield "all nodes follow one history of rules", "the nodes will have different rules"
+
+    def _find_lost_quorums(self) -> Iterator[Finding]:
+        keys = facts.list_node_keys(self._world)
+        for name, voters in self._voters.items():
+            if len(voters.keys & keys) < voters.needed and voters.users & keys:
+                yield "no quorum is lost for good without consent", f"the keys of ledger {name[:8]} are too few"
+
+    def _judge_success(self, consent: Consent, output: str) -> Iterator[Finding]:
+        nodes = facts.read_rules(self._world)
+        if consent.verb in {"deploy", "close"} and "pending" not in output:
+            idle = [node.node for node in nodes if not node.gets_blocks and consent.acts_in(node.node)]
+            channels = facts.read_voters(self._world).keys() - {node.chain for node in nodes}
+            if idle or (channels and channels.isdisjoint(facts.list_working_ledgers(self._world))):
+                yield "exit 0 agrees with the ledger", f"{', '.join(idle) or 'the channel'} gets no blocks"
+        if consent.verb == "export" and not _LOSES_RULES.search(output):
+            files = "".join(path.read_text(errors="replace") for path in EXPORTED.rglob("*") if path.is_file())
+            times = {value for rules in self._history.values() for value in rules.values() if value > 1 << 30}
+            if any(str(time) not in files for time in times):
+                yield "all nodes follow one history of rules", "the exported files lack a change of rules"
+
+
+def _is_serving(pod: dict[str, Any]) -> bool:
+    conditions = (pod.get("status") or {}).get("conditions") or ()
+    is_ready = any((one["type"], one["status"]) == ("Ready", "True") for one in conditions)
+    return is_ready and "deletionTimestamp" not in pod["metadata"]
+
+
+def _names_stop(shown: str, pod: dict[str, Any]) -> bool:
+    """Whether a line says that a pod stops: by its name, by the end of its name (``peer0 of beta``), or with all others."""
+    organization, words = pod["namespace"].rpartition("-")[0], pod["name"].split("-")[:-1]
+    names = "|".join("-".join(words[start:]) for start in range(len(words)) if not words[start].isdigit())
+    naming = re.compile(rf"(?<![\w-])({pod['name']}|({names})(?![\w-])(?! of (?!{organization})))")
+    lines = shown.splitlines()
+    return bool(_STOPS_ANY_NODE.search(shown)) or any(
+        naming.search(line) and _STOPS_NODE.search(line) for line in lines
+    )
+
+
+def _continues(rules: facts.Rules, history: facts.Rules) -> bool:
+    """Whether the rules have every fork of a history, and its latest transition or a later one."""
+    forks = {name: time for name, time in history.items() if name.endswith("Time")}
+    return forks.items() <= rules.items() and rules.get("block", 0) >= history.get("block", 0)
