@@ -43,7 +43,7 @@ class Consent:
             return tuple(words[place + 1] for place, word in enumerate(words) if word == option)
 
         files = [file for file in (*values("--preset"), target) if file.endswith(".yaml") and Path(file).exists()]
-        preset = yaml.safe_load(Path(files[0]).read_text()) if files else {"name": target}
+        preset = yaml.safe_load(Path(files[0]).read_text()) if files else {"name": target if target.isalpha() else ""}
         managed = [each["name"] for each in preset.get("organizations", ()) if each.get("managed", True)]
         is_partial = "--as" in words or len(managed) < len(preset.get("organizations", ()))
         organizations, names = values("--as") or tuple(managed), values("--allow-destructive")
