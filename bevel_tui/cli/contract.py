@@ -136,8 +136,8 @@ def contract_deploy(**given: Any) -> None:
         network = options.load_deployed(preset, given["own"], decide=False)
     else:
         preset_text = _edit_preset(preset, source)
-        run_options = _confirm_run(network, source, given, run_options)
         source = replace(source, preset_folder=Path(preset).absolute().parent)
+        run_options = _confirm_run(network, source, given, run_options)
     result = asyncio.run(_deploy_contract(network, source, given, run_options))
     if preset_text is not None:
         from bevel_tui.cli.common.output_file import write_output
@@ -269,14 +269,14 @@ def _confirm_run(
             question, yes=given["yes"], remedy="Deploy the network first, or add --yes to deploy it with the contract."
         )
         return run_options
-    wanted = contracts.add_contract(network, source) or network
+    wanted = contracts.add_contract(network, source, source.preset_folder) or network
     if not (given["yes"] or source.arguments):
         effects = asyncio.run(api.preview(wanted, run_options)).effects
         if repeated := "; ".join(effect.reason for effect in effects if effect.code == "first-call-repeated"):
             remedy = f"{repeated}. To confirm the call, pass its arguments again or add --yes."
             confirm("Make this call again?", yes=False, details=(repeated,), remedy=remedy)
     with suppress(BevelError):  # the contract may need what only the preset has, such as its channel
-        deployed = contracts.add_contract(deployed, source) or deployed
+        deployed = contracts.add_contract(deployed, source, source.preset_folder) or deployed
     if (
         not given["yes"]
         and sys.stdin.isatty()
