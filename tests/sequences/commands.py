@@ -116,7 +116,8 @@ async def force_rollback(operator: Operator, chance: Random) -> bool:
             one for one in operator.objects(context, "StatefulSet", namespace) if one["metadata"]["name"] == name
         )
         release = (nodes["metadata"].get("annotations") or {}).get("meta.helm.sh/release-name")
-        records = [one["metadata"].get("labels") or {} for one in operator.objects(context, "Secret", namespace)]
+        secrets = operator.servers[context].store.collection("secrets").all(namespace)
+        records = [one["metadata"].get("labels") or {} for one in secrets]
         revisions = sorted(int(one["version"]) for one in records if one.get("name") == release and "version" in one)
         candidates += [(context, namespace, release, revision) for revision in revisions[-2:-1]]
     if not candidates:

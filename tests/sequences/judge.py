@@ -15,7 +15,7 @@ _FOREIGN = ("Namespace", "ConfigMap", "Secret", "Service", "Deployment", "Storag
 _CONTROLLERS = "deployment.kubernetes.io/"
 _NOT_DEPLOYED = re.compile(r"Nothing is deployed|No part of network \w+ is installed")
 #: a remedy whose first sentence names a loss
-_BEGINS_WITH_LOSS = re.compile(r"remedy[^:\n]*:(?:(?!\. )[^\n])*(?:--allow-destructive|--purge-data)")
+_BEGINS_WITH_LOSS = re.compile(r"(?:remedy[^:\n]*:|Fix  )(?:(?!\. )[^\n])*(?:--allow-destructive|--purge-data)")
 
 
 class ViolationError(AssertionError):

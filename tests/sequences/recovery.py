@@ -14,7 +14,7 @@ from tests.sequences.shell import Result
 ROUNDS = 5
 _NEW_LEDGER = "--allow-destructive genesis"
 #: lines with advice, as `deploy`, `check`, `diagnose` and errors print them
-_ADVICE = re.compile(r"^\s*(?:remedy[^:]*:|run:|\$) (.*)$", re.MULTILINE)
+_ADVICE = re.compile(r"^\s*(?:remedy[^:]*:|run:|\$|Fix |Run |Inspect ) +(.*)$", re.MULTILINE)
 _COMMAND = re.compile(r"\b(?:bevel-tui|kubectl|helm) .*")
 #: what ends a command inside a sentence
 _END = re.compile(r"(?:\)|[.,;:](?= |$)|,? (?:then|and|if|or|which|deletes|shows|brings)\b| \().*$")
@@ -39,7 +39,7 @@ async def recover(operator: Operator, judge: Judge) -> bool:
         if result.code == 0:
             await _repair_adopted_releases(operator, judge)
             return not goes_on_without
-        diagnosis = await operator.run(f"bevel-tui diagnose --preset {PRESET}")
+        diagnosis = await operator.run(f"bevel-tui diagnose --preset {PRESET} -o wide")
         if diagnosis.code == 0 and operator.preset == operator.deployed:
             raise ViolationError("commands agree", f"deploy {result.code}, diagnose 0")
         advice = f"{result.output}\n{diagnosis.output}"
@@ -95,7 +95,7 @@ async def _repair_adopted_releases(operator: Operator, judge: Judge) -> None:
     """Follow the remedies of `diagnose` that let Helm repair a release. A deployment leaves adopted releases as they are."""
     if all(organization.state == "new" for organization in operator.network.organizations):
         return
-    diagnosis = await operator.run(f"bevel-tui diagnose --preset {PRESET}")
+    diagnosis = await operator.run(f"bevel-tui diagnose --preset {PRESET} -o wide")
     rollbacks = [command for command in dict.fromkeys(remedies(diagnosis)) if _ROLLS_BACK.search(command)]
     for command in rollbacks:
         await _follow(operator, judge, command)

@@ -30,6 +30,9 @@ def test_each_command_keeps_the_rules_in_each_state(platform: str, part: str) ->
     assert {played.steps for played in results} == set(cases)
     ways = {steps[:count] for steps in states.values() for count in range(1, len(steps) + 1)}
     assert [str(played) for played in results if played.steps in ways and not played.is_applied] == []
+    if part == "plain":  # the dashboard offers a rollback only after a failed revision, and a chaincode is an edit
+        applied = {played.steps[-1] for played in results if played.is_applied}
+        assert set(table.COMMANDS) - applied <= {"rollback", "deploy-contract"}
 
 
 @pytest.mark.parametrize("platform", table.CHANGES)
