@@ -87,6 +87,7 @@ def command(
       bevel-tui backup --to age1... --volumes copy
     """
     from bevel_tui.cli.output.choose_renderer import results
+    from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes
 
     if releases and volumes == "none":
         raise click.UsageError("--release needs --volumes.")
@@ -95,7 +96,10 @@ def command(
     if volumes != "none":
         stopped_nodes = ", ".join(releases) or "each node with volumes"
         place = f"network {network.name} in {describe_contexts(network)}"
-        confirm(f"Stop {stopped_nodes} of {place}, a few at a time, to save the volumes?", yes=yes)
+        own_nodes = [node for node in list_stoppable_nodes(network) if node.managed]
+        pauses = list_pauses(network, [node.id for node in own_nodes if not releases or node.release in releases])
+        question = f"Stop {stopped_nodes} of {place}, a few at a time, to save the volumes?"
+        confirm(question, yes=yes, details=tuple(map(str, pauses)))
     wanted = BackupOptions(
         recipients=keys, folder=folder, volumes=volumes, releases=releases, vault=vault, kubeconfig=kubeconfig
     )
