@@ -247,6 +247,7 @@ def _parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--table", nargs="+", choices=tuple(table.CHANGES), help="play the table of these platforms")
     parser.add_argument("--states", nargs="+", default=(), help="only these states of the table")
+    parser.add_argument("--commands", nargs="+", default=table.COMMANDS, help="only these commands of the table")
     parser.add_argument("--edits", nargs="+", choices=tuple(table.CHANGES), help="edit each field of these platforms")
     parser.add_argument("--minutes", type=float, help="play new seeds of Fabric and Besu until this time has passed")
     parser.add_argument("--play", nargs="+", metavar="STEPS", help="play these sequences, as failures print them")
@@ -267,7 +268,7 @@ def _list_rounds(options: argparse.Namespace) -> Iterator[tuple[str, int, list[S
     if options.play:
         yield options.platform, options.clusters, [tuple(steps.split(",")) for steps in options.play]
     for platform in options.table or ():
-        yield platform, options.clusters, table.list_cases(platform, options.states)
+        yield platform, options.clusters, table.list_cases(platform, options.states, options.commands)
     for platform in options.edits or ():
         yield platform, options.clusters, table.list_edits(platform)
     if options.play or options.table or options.edits:
@@ -295,6 +296,8 @@ def main() -> int:
         print(f"--- {played.platform} {','.join(played.steps)}: {result} (exit {codes}; {played.seconds:.1f} s)")
         if played.new_findings or options.outputs:
             print(played, flush=True)
+        elif codes.endswith(("1", "4", "5")):  # no rule forbids a failure, but a reader should judge it
+            print(*re.findall(r"(?m)^ *(?:✗|cause:|error ).*", played.outputs[-1])[:3], sep="\n", flush=True)
 
     broken = [
         one for arguments in _list_rounds(options) for one in play_sequences(*arguments, report) if one.new_findings

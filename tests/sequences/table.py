@@ -60,11 +60,11 @@ def list_states(platform: str) -> dict[str, Steps]:
     return states
 
 
-def list_cases(platform: str, states: Steps = ()) -> list[Steps]:
-    """These states, or all, with each command. The steps to a state are cases, too."""
+def list_cases(platform: str, states: Steps = (), commands: Steps = COMMANDS) -> list[Steps]:
+    """These states, or all, with each of the commands. The steps to a state are cases, too."""
     chosen = [steps for name, steps in list_states(platform).items() if name in states or not states]
     ways = [steps[:count] for steps in chosen for count in range(1, len(steps) + 1)]
-    return [*ways, *((*steps, command) for steps in chosen for command in COMMANDS)]
+    return [*ways, *((*steps, command) for steps in chosen for command in commands)]
 
 
 def list_edits(platform: str) -> list[Steps]:

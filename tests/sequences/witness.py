@@ -85,7 +85,9 @@ class Witness:
             self._report(consent, code, self._compare_with_shown(consent, shown))
             self._report(consent, code, self._compare_states(consent, shown))
             if code == 0:
-                self._report(consent, code, self._judge_success(consent, output))
+                self._report(consent, code, self._judge_success(consent, shown, output))
+            elif crash := re.search(r"Internal error.*", output):
+                self._report(consent, code, iter([("no traceback", crash[0])]))
         self.look_away()
 
     def _report(self, consent: Consent, code: int, findings: Iterator[Finding]) -> None:
@@ -166,9 +168,9 @@ class Witness:
             if len(voters.keys & keys) < voters.needed and voters.users & keys:
                 yield "no quorum is lost for good without consent", f"the keys of ledger {name[:8]} are too few"
 
-    def _judge_success(self, consent: Consent, output: str) -> Iterator[Finding]:
+    def _judge_success(self, consent: Consent, shown: str, output: str) -> Iterator[Finding]:
         nodes = facts.read_rules(self._world)
-        if consent.verb in {"deploy", "close"} and "pending" not in output:
+        if consent.verb in {"deploy", "close"} and not (consent.is_partial and _STOPS_LEDGER.search(shown)):
             idle = [node.node for node in nodes if not node.gets_blocks and consent.acts_in(node.node)]
             channels = facts.read_voters(self._world).keys() - {node.chain for node in nodes}
             if idle or (channels and channels.isdisjoint(facts.list_working_ledgers(self._world))):
