@@ -13,6 +13,7 @@ from bevel_tui import cli
 from bevel_tui.network import schema
 from bevel_tui.records.actions import ActionKind
 from tests.sequences import changes, commands, table
+from tests.sequences.assertions import PARTS as TABLE_PARTS
 from tests.sequences.operations import OPERATIONS
 
 #: commands that change no cluster, and write no files that others deploy
@@ -78,3 +79,8 @@ def test_each_field_has_an_edit(platform):
     exempt = "|".join([*UNEDITED, FOREIGN[platform]])
     wanted = [field for field in (*document["properties"], *fields) if not re.fullmatch(exempt, field)]
     assert [field for field in wanted if not any(path.startswith(f"{field}.") for path in edited)] == []
+
+
+def test_each_state_of_the_table_is_in_a_test_file():
+    states = {name for platform in PARTS for name in table.list_states(platform)}
+    assert states == {name for names in TABLE_PARTS.values() for name in names}

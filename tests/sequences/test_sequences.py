@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from tests.sequences.assertions import assert_unbroken
 from tests.sequences.player import RECOVER, play_sequences, steps_of
-from tests.sequences.test_table import assert_unbroken
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(1800)]
 
