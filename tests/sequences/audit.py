@@ -114,7 +114,7 @@ def _read_protected(resource: str, obj: dict[str, Any]) -> dict[str, Any]:
     if resource == "persistentvolumeclaims":
         return {"uid": meta["uid"]}
     is_rendered = (meta.get("labels") or {}).get("app.kubernetes.io/managed-by") == "Helm"
-    if resource != "secrets" or is_rendered:
+    if resource != "secrets" or is_rendered or meta["name"].endswith("-rpc-tls"):  # any new key can serve JSON-RPC
         return {}
     entries = (obj.get("data") or {}).items()
     return {key: value for key, value in entries if value and _KEY.search(key) and not _is_public(key, value)}

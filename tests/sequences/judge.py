@@ -13,6 +13,7 @@ from tests.sequences.operator import PRESET, Operator
 _FOREIGN = ("Namespace", "ConfigMap", "Secret", "Service", "Deployment", "StorageClass")
 #: prefix of annotations that Kubernetes writes itself
 _CONTROLLERS = "deployment.kubernetes.io/"
+_REPLACEABLE = ("fabric-passwords", "bevel-rpc-tls", "bevel-rpc-token")
 _NOT_DEPLOYED = re.compile(r"Nothing is deployed|No part of network \w+ is installed")
 #: a remedy whose first sentence names a loss
 _BEGINS_WITH_LOSS = re.compile(r"(?:remedy[^:\n]*:|Fix  )(?:(?!\. )[^\n])*(?:--allow-destructive|--purge-data)")
@@ -33,8 +34,8 @@ def is_of_helm(obj: dict[str, Any]) -> bool:
 
 
 def is_record(obj: dict[str, Any]) -> bool:
-    """Whether an object is Helm's record of a release, or has passwords that a deployment may replace."""
-    return obj.get("type") == "helm.sh/release.v1" or obj["metadata"]["name"] == "fabric-passwords"
+    """Whether an object is Helm's record of a release, or has credentials that a deployment may replace."""
+    return obj.get("type") == "helm.sh/release.v1" or obj["metadata"]["name"] in _REPLACEABLE
 
 
 def _differ(data: dict[str, str], former: dict[str, str]) -> bool:

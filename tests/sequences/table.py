@@ -209,6 +209,7 @@ async def share_gateway(operator: Operator, _: Random) -> bool:
     document |= {"name": "neighbour", "organizations": document["organizations"][:1]}
     document["clusters"] = document["clusters"][:1]
     document["gateway"]["p2p_ports"] = "15060-15090"
+    document["organizations"][0]["domain"] = f"delta.{document['clusters'][0]['domain']}"
     for channel in document["platform"].get("channels") or ():
         channel["participants"] = ["delta"]
     Path("neighbour.yaml").write_text(yaml.safe_dump(document))
