@@ -78,7 +78,9 @@ class Judge:
 
     def _block(self) -> str | None:
         ledger = self.operator.world.ledgers.get(Ledger)
-        hashes = {ledger.block_hash(node, 1) for node in ledger.nodes()} if ledger else set()
+        spaces = {namespace for _, namespace in self.operator.namespaces().values()}
+        nodes = [node for node in ledger.nodes() if node.pod["metadata"]["namespace"] in spaces] if ledger else []
+        hashes = {ledger.block_hash(node, 1) for node in nodes}
         return "/".join(sorted(filter(None, hashes))) or None
 
     def _has_records(self) -> bool:
