@@ -68,8 +68,6 @@ def break_and_repair(screen: Terminal) -> None:
     screen.keys("1", "Enter")
     screen.wait("Finding", "a Actions")
     screen.keys("a")
-    screen.wait("1 Reinstall the release")
-    screen.keys("1")
     screen.wait("Reinstall release validator-carrier-2?")
     screen.keys("d")
     screen.wait("is deployed")
