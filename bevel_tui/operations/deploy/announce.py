@@ -10,7 +10,7 @@ from bevel_tui.operations.deploy.probe.cross_cluster_checks import final_check_s
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
-from bevel_tui.plan.decide.decision import list_available_corrections
+from bevel_tui.plan.decide.decision import list_available_corrections, may_change
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.adopted_release_values import list_kept_secrets
 from bevel_tui.records.effects import Effect
@@ -74,7 +74,9 @@ def announce_effects(run: Run, proposal: Proposal) -> None:
     """Say what happens to a network that exists, and which corrections it still lacks afterwards."""
     if proposal.former_state is None and not _has_ledger_releases(proposal):
         return
-    emit_effects(run, proposal.effects)
+    # without records, an effect also states who has access, which is no news if nothing changes
+    if proposal.running.has_records or any(map(may_change, proposal.decisions.values())):
+        emit_effects(run, proposal.effects)
     if corrections := list_available_corrections(proposal.decisions):
         security = sum(correction.is_security for correction in corrections)
         text = (
