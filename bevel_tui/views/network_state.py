@@ -169,7 +169,7 @@ def _judge_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bool,
 def judge_run(view: RunView, *, purges: bool = False) -> NetworkState | None:
     """The state in which a run has, or has left, its network. `purges`: a removal deletes the data, too.
 
-    None if the run does not tell: it has changed nothing, or it is a removal that has left something running.
+    None if the run does not tell: it has changed nothing, was rolled back, or is a removal that has left something running.
     """
     finished = view.finished
     domains = [
@@ -177,7 +177,7 @@ def judge_run(view: RunView, *, purges: bool = False) -> NetworkState | None:
     ]
     if finished is None:
         return _await_records(domains) if domains else _DEPLOYING
-    if refused(finished):
+    if refused(finished) or view.rolling_back:
         return None
     if view.command == "destroy":
         is_kept = any(step.kind == "release" and step.kept_by is not None for step in view.steps.values())

@@ -70,6 +70,7 @@ def test_the_end_of_a_run_has_the_same_states():
     view = RunView.of(recording("besu-haproxy"))
     interrupted = RunFinished(time=0, outcome="interrupted", exit_code=130, duration=1, steps={"ok": 1})
     assert judge_run(replace(view, finished=interrupted)) == judge(recorded.unfinished())
+    assert judge_run(replace(view, finished=interrupted, rolling_back=True)) is None
     assert judge_run(replace(view, command="destroy")) == judge(recorded.stopped())
     assert judge_run(replace(view, command="destroy"), purges=True).name == "removed"
 
