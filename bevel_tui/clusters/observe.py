@@ -72,7 +72,7 @@ async def observe(
 
 def _list_likely_questions(network: Network, clusters: Container[str], command: Command) -> Iterator[Question[Any]]:
     """Yield what the rules and checks of a deployment would ask one round after the other."""
-    if command.name != "deploy" or command.scope == "plan":
+    if not command.goal.runs_preset or command.scope == "plan":
         return
     for step in (command.plan or command.planner(network, None)).steps:
         if not isinstance(step, ReleaseStep) or not step.managed or step.cluster not in clusters:

@@ -53,12 +53,14 @@ def get_remembered_answers() -> RememberedAnswers | None:
 def remember_answers(max_age: float = math.inf) -> Iterator[None]:
     """Begin a reading, or continue the one of the caller. Either way, its answers are forgotten at the end. `max_age` is in seconds."""
     answers = get_remembered_answers() or RememberedAnswers()
-    is_outermost, answers.max_age = answers is not _READING.get(), max_age
+    is_outermost = answers is not _READING.get()
+    former_age, answers.max_age = answers.max_age, max_age
     token = _READING.set(answers)
     try:
         yield
     finally:
         forget_answers(ends_reading=is_outermost)
+        answers.max_age = former_age
         _READING.reset(token)
 
 

@@ -70,6 +70,8 @@ async def test_old_answers_and_those_of_other_readings_are_forgotten(cluster):
     client, paths, _ = cluster
     for max_age in (60.0, 60.0, 0.0):
         with remember_answers(max_age):
+            with remember_answers():
+                pass
             await client.get(REF)
             await client.get(REF)
     assert len(paths) == 4
