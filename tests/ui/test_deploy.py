@@ -349,6 +349,9 @@ async def test_a_copy_has_the_records_of_every_cluster():
 async def test_a_retried_link_shows_until_it_passes():
     async with Shown(retrying(), (80, 24)) as shown:
         assert BLOCKED.summary in shown.text and "00:40" in shown.text
+        final = CheckResult(id="lb-address", cluster="east", target="edge", status="failed", summary="has no address")
+        await shown.tell(ev.CheckDone(result=final))
+        assert final.summary in shown.text and BLOCKED.summary in shown.text
         await shown.tell(ev.CheckRetried(result=BLOCKED.model_copy(update={"status": "ok"}), seconds_left=30))
         assert BLOCKED.summary not in shown.text
 

@@ -66,6 +66,18 @@ def test_the_rules_for_changes_lock_the_settings(preset, locked, free):
     assert {path: is_locked[path] for path in locked | free} == {path: path in locked for path in locked | free}
 
 
+def test_an_internal_load_balancer_stays_with_its_cluster():
+    draft = Draft()
+    draft.pick(["oslo", "lima"])
+    draft.set(("clusters", 1, "provider"), "aws")
+    draft.set(("gateway", "type"), "haproxy")
+    draft.set(("~", "scheme", 1), "internal")
+    draft.pick(["lima"])
+    assert "internal" in draft.document()["clusters"][0]["gateway_annotations"].values()
+    draft.set(("clusters", 0, "gateway_annotations"), "half-typed")
+    assert draft.judge().at(("clusters", 0, "gateway_annotations"))
+
+
 def test_no_running_network_can_change_its_ledger():
     for name in {api.load(name).platform.type: name for name in shipped.names()}.values():
         draft = Draft.of(api.load(name))

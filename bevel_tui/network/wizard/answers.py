@@ -245,13 +245,14 @@ class Draft:
         organizations = self._tree["organizations"]
         if not any(organizations) and len(organizations) == proposals.organization_count(len(self.clusters)):
             organizations.clear()  # they are only proposed, so their number follows the clusters
-        edges = {c["context"]: self._switches.pop(("edge", str(i)), None) for i, c in enumerate(self.clusters)}
+        former_contexts = self.contexts
+        of_clusters = {key: self._switches.pop(key) for key in list(self._switches) if len(key) > 1}
         for entry in self._tree["clusters"]:
             self._parked[entry["context"]] = entry
         self._tree["clusters"] = [self._parked.get(context, {"context": context}) for context in contexts]
-        for i, context in enumerate(contexts):
-            if edges.get(context):
-                self._switches["edge", str(i)] = str(edges[context])
+        for (name, position), answer in of_clusters.items():  # a switch follows its cluster to the new position
+            if (context := former_contexts[int(position)]) in contexts:
+                self._switches[name, str(contexts.index(context))] = answer
 
     @property
     def contexts(self) -> tuple[str, ...]:
@@ -383,7 +384,8 @@ class Draft:
             entry.pop("domain", None)
         if self.gateway == "none":
             entry.pop("gateway_annotations", None)
-        if self.asks_for_scheme(index) and self.get((SWITCH, "scheme", index)) == "internal":
+        is_mapping = isinstance(entry.get("gateway_annotations", {}), dict)  # not while the user types the first key
+        if is_mapping and self.asks_for_scheme(index) and self.get((SWITCH, "scheme", index)) == "internal":
             internal = {AWS_SCHEME: "internal", AWS_INTERNAL: "true", AWS_TARGETS: OWN_SOURCE}
             entry["gateway_annotations"] = {**entry.get("gateway_annotations", {}), **internal}
         entry.pop("existing_gateway", None)

@@ -103,6 +103,8 @@ class SettingsScreen(BaseScreen):
         self._locks: dict[str, str] = {}
         #: signs and clauses, by the key and the value of an edit
         self._effects: dict[tuple[str, str], list[tuple[str, str]]] = {}
+        #: the effects that stay true whatever else is edited
+        self._lasting_effects: dict[tuple[str, str], list[tuple[str, str]]] = {}
 
     def body(self) -> ComposeResult:
         table = SettingsTable(id="settings", panel=True)
@@ -141,7 +143,7 @@ class SettingsScreen(BaseScreen):
     # ------------------------------------------------------------ drawing
 
     def _show_answers(self) -> None:
-        self._settings = list_settings(self.setup.draft)
+        self._settings, self._effects = list_settings(self.setup.draft), dict(self._lasting_effects)
         self._draw()
         self._compare_edits()
 
@@ -235,14 +237,18 @@ class SettingsScreen(BaseScreen):
         if not setting.is_table:
             alone.set(self._former[key].field.path, self._read_answer(self.setup.draft, setting))
         # some edits are valid only together with others, such as Vault and its address
-        network = (None if setting.is_table else alone.judge().network) or self.setup.draft.judge().network
+        network_alone = None if setting.is_table else alone.judge().network
+        network = network_alone or self.setup.draft.judge().network
         if network is None:
             return [("!", "needs further answers; the review lists them")]
         try:
             await asyncio.to_thread(api.prepare)
-            return _list_effects(await api.preview(self.setup.aim(network), self.setup.make_options(journal=False)))
+            effects = _list_effects(await api.preview(self.setup.aim(network), self.setup.make_options(journal=False)))
         except BevelError as error:
             return [("!", f"effect unknown: {error.message}")]
+        if network_alone is not None:
+            self._lasting_effects[key, setting.text] = effects
+        return effects
 
     @staticmethod
     def _read_answer(draft: Draft, setting: Setting) -> Any:

@@ -51,15 +51,18 @@ def list_run_problems(view: RunView) -> list[Problem]:
 
 def list_failed_checks(view: RunView) -> list[tuple[str, Problem]]:
     """A title and a problem for each cause of failed checks, also while they are repeated. Warnings wait for the end."""
-    retried = list_check_problems(attempt.result for attempt in view.list_failing_links())
-    if retried:
-        return [("A check fails, and is repeated", replace(problem, severity="warning")) for problem in retried]
+    retried = [attempt.result for attempt in view.list_failing_links()]
+    repeated = {(check.id, check.target, check.vantage) for check in retried}
     checks = [check for check in view.checks if view.finished is not None or check.status == "failed"]
+    checks = [check for check in checks if (check.id, check.target, check.vantage) not in repeated]
     problems = list_check_problems(check for check in checks if check.id != "ledger-works")
     line = ledger(checks)
     if line is not None and line.status == "failed" and all(each.severity != "error" for each in problems):
         problems.insert(0, replace(from_check(line), cause=f"Ledger {line.summary}", places=()))
-    return [("A check has failed" if each.severity == "error" else "A check warns", each) for each in problems]
+    titled = [("A check has failed" if each.severity == "error" else "A check warns", each) for each in problems]
+    return titled + [
+        ("A check fails, and is repeated", replace(each, severity="warning")) for each in list_check_problems(retried)
+    ]
 
 
 def list_record_texts(domains: Sequence[DnsWaiting]) -> list[tuple[str, str]]:
