@@ -6,6 +6,7 @@ import json
 import shlex
 
 import pytest
+import yaml
 
 from bevel_tui import api
 from bevel_tui.api.evidence import examine_clusters
@@ -207,5 +208,8 @@ def test_eks_without_nodes_is_judged_before_the_first_change(server, fields, cod
 
 @pytest.mark.parametrize(("groups", "scheme"), [((), "public"), (("elbv2.k8s.aws",), "internal")])
 def test_warning_names_the_scheme_of_the_clusters_controller(groups, scheme):
-    (problem,) = judge_empty_cluster(ApiServer(EKS.version, groups=frozenset(groups)))
+    server = ApiServer(EKS.version, groups=frozenset(groups))
+    (problem,) = judge_empty_cluster(server)
     assert f"will be {scheme}" in problem.cause and problem.severity == "warning"
+    fields_for_internal = yaml.safe_load(problem.remedy.split("`")[3])
+    assert judge_empty_cluster(server, **fields_for_internal) == []

@@ -86,12 +86,14 @@ def _check_scheme(cluster: Cluster, *, is_internal: bool) -> Iterator[Problem]:
     if cluster.provider == "aws" or has_aws_scheme(cluster.gateway_annotations):
         return
     result = "public, because the controller that is built into EKS creates it"
+    annotations = f"{AWS_SCHEME}: internal"
     if is_internal:
+        annotations += f", {AWS_TARGETS}: {OWN_SOURCE}"
         result = "internal, as is the default of the cluster's controller, so that only its VPC can reach it"
     cause = f"the preset does not choose a scheme for the gateway's load balancer on EKS. It will be {result}"
     remedy = (
         f"For a public one, set `provider: aws` for cluster {cluster.name} in the preset. For an internal one, set "
-        f"`gateway_annotations: {{{AWS_SCHEME}: internal}}` there. Choose now, because another scheme replaces the address."
+        f"`gateway_annotations: {{{annotations}}}` there. Choose now, because another scheme replaces the address."
     )
     yield make_problem("balancer-scheme", cause, remedy, is_certain=False)
 
