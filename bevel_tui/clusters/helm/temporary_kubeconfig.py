@@ -22,6 +22,7 @@ from bevel_tui.clusters.helm.child_process import write_private
 from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.clusters.kube.contexts import kubeconfig_paths
 from bevel_tui.clusters.kube.credentials import Credentials, find_credentials
+from bevel_tui.clusters.kube.exec_plugins import Credential
 from bevel_tui.records.errors import BevelError
 
 _VERSION = "client.authentication.k8s.io/v1"
@@ -82,20 +83,21 @@ async def _serve_credentials(credentials: Credentials, folder: Path) -> AsyncIte
 
 
 async def _answer(questions: asyncio.StreamReader, answers: BinaryIO, credentials: Credentials) -> None:
+    given, ends = None, 0
     while await questions.readline():
-        line = await _render_credential(credentials)
-        answers.write(f"{line}\n".encode())  # the plugin is reading, so this does not wait
+        try:
+            # client-go asks again before the expiry only after a server has refused the credential
+            given = await credentials.get(refused=given if time.time() < ends else None)
+        except BevelError:
+            answers.write(b"\n")
+            continue
+        ends = int(min(given.expires if credentials.login is None else credentials.login.due, time.time() + 3600))
+        answers.write(f"{_render_credential(given, ends)}\n".encode())  # the plugin is reading, so this does not wait
 
 
-async def _render_credential(credentials: Credentials) -> str:
-    """Return the current credential as an ExecCredential that expires when ours is renewed. Empty if the login fails."""
-    try:
-        credential = await credentials.get()
-    except BevelError:
-        return ""
-    status = {"token": credential.token}
+def _render_credential(credential: Credential, ends: int) -> str:
+    """Return an ExecCredential that expires at `ends`, in seconds since the epoch."""
+    status = {"token": credential.token, "expirationTimestamp": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(ends))}
     if credential.pair is not None:
         status["clientCertificateData"], status["clientKeyData"] = (part.decode() for part in credential.pair)
-    ends = min(credential.expires if credentials.login is None else credentials.login.due, time.time() + 3600)
-    status["expirationTimestamp"] = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(ends))
     return json.dumps({"apiVersion": _VERSION, "kind": "ExecCredential", "status": status})

@@ -266,10 +266,10 @@ async def test_helm_gets_the_current_credential_through_no_file(company, tmp_pat
     operation = HelmOperation(verb="install", release="r", namespace="n", kubeconfig=tmp_path / "config", context="c0")
     async with await KubeClient.connect("c0", path) as client, private_kubeconfig(operation, folder) as given:
         plugin = json.loads(given.read_text())["users"][0]["user"]["exec"]
-        for token in ("secret-1", "secret-2"):
+        for token in ("secret-1", "secret-2"):  # Helm asks again after a 401
             child = await asyncio.create_subprocess_exec(plugin["command"], *plugin["args"], stdout=-1)
             assert json.loads((await child.communicate())[0])["status"]["token"] == token
-            await client.authorize(refused=await client.authorize())
+            assert (await client.authorize()).token == token
         assert "secret-" not in given.read_text()
     assert list(folder.iterdir()) == []
 
