@@ -365,11 +365,12 @@ def test_a_yes_holds_only_while_nothing_is_new(colleague):
     assert raised.value.code is Code.CONFIRMATION
 
 
-def test_an_effect_that_was_not_shown_needs_a_new_yes():
+@pytest.mark.parametrize("typed", [(), ("quorum",)])
+def test_an_effect_that_was_not_shown_needs_a_new_yes(typed):
     world = Chain(chain(rpc="token"))
     shown = replace(describe_shown(world.propose(chain())), effects=frozenset())
     with pytest.raises(BevelError, match="has changed"):
-        require_consent(world.propose(chain(), shown=shown))
+        require_consent(world.propose(chain(), shown=shown, allowed=typed))
 
 
 def test_a_refusal_under_the_lease_stops_the_run():

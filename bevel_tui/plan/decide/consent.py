@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running import stored_records
+from bevel_tui.platforms.common.membership import QUORUM
 from bevel_tui.records.effects import ShownEffects
 from bevel_tui.records.errors import BevelError, Code
 
@@ -31,8 +32,8 @@ def require_consent(proposal: Proposal) -> None:
     news = []
     if shown.stored_preset not in (None, read_stored_preset(proposal)):
         news.append("another run has stored another preset")
-    # a consent that the user has typed since changes the effects, for example into those of a new ledger
-    if shown.allowed == frozenset(proposal.command.allowed):
+    # other consents that the user has typed since can change the plan, for example into that of a new ledger
+    if set(proposal.command.allowed) <= {*shown.allowed, QUORUM}:
         news += [str(effect) for effect in proposal.effects if effect not in shown.effects]
     if news:
         raise BevelError(

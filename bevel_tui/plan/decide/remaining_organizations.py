@@ -97,7 +97,9 @@ def list_departure_effects(proposal: Proposal) -> list[Effect]:
     if not names:
         return []
     own = join_names([each.name for each in organizations if each.name in leaving])
-    end = "for good" if proposal.command.purge else "until the next deployment"
+    lasting = {node for node in list_ledger_nodes(past.applied) if node.organization in remaining}
+    is_final = proposal.command.purge and _list_stopping_services(past, before, lasting)
+    end = "for good" if is_final else "until the next deployment"
     sentence = f"without {own}, {join_names(names)} would stop for {join_names(remaining)} {end}"
     return [make_effect(LEDGER_STOPS, own, sentence, "warning")]
 
