@@ -210,8 +210,10 @@ def _is_unfinished(snapshot: Snapshot, diagnosis: Diagnosis, health: Health) -> 
     reports = [finding for finding in diagnosis.findings if finding.code == "HELM-MISSING"]
     if not reports or any(map(is_lost_organization, reports)) or list_refusals(snapshot, snapshot.networks[0]):
         return False
-    if all(state.state == "absent" for state in health.nodes if state.node.managed):
+    if {state.state for state in health.nodes if state.node.managed} == {"absent"}:
         return True
+    if _has_lost_nodes(snapshot, health):
+        return False
     installed, missing = set(), set()
     for step in snapshot.networks[0].steps:
         cluster = snapshot.cluster(step.cluster)
@@ -225,6 +227,11 @@ def _is_unfinished(snapshot: Snapshot, diagnosis: Diagnosis, health: Health) -> 
             missing.add(step.id)
     # an interrupted change of a serving network may add what installed releases will need
     return health.answer == "yes" or missing.isdisjoint(_find_needed(snapshot.networks[0], installed))
+
+
+def _has_lost_nodes(snapshot: Snapshot, health: Health) -> bool:
+    """Whether a ledger that has made blocks now lacks installed nodes. That is an outage, whatever else is missing."""
+    return any(figures.height for figures in snapshot.ledgers) and any(one.state == "down" for one in health.culprits)
 
 
 def _find_needed(network: NetworkFacts, step_ids: set[str]) -> set[str]:

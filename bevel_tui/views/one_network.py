@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
+from bevel_tui.diagnosis.health.judge import NETWORK_FACT
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.objects import get_metadata
@@ -33,7 +34,7 @@ def select_network(snapshot: Snapshot, diagnosis: Diagnosis, name: str | None) -
 
 def _select_checks(snapshot: Snapshot, name: str, other_hosts: set[str]) -> tuple[CheckResult, ...]:
     other_names = {network.name for network in snapshot.networks} - {name}
-    own_checks = [check for check in snapshot.checks if check.facts.get("network", name) == name]
+    own_checks = [check for check in snapshot.checks if check.facts.get(NETWORK_FACT, name) == name]
     return tuple(one for one in own_checks if one.target not in other_names and _host(one.target) not in other_hosts)
 
 

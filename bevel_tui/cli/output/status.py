@@ -134,6 +134,8 @@ def print_diagnosis(
             ledger_line(printer, [line])
     if diagnosis.findings:
         print_causes(printer, diagnosis, wide=wide)
+    elif not states:
+        printer.line("No problem found. No network was found, so no address and no ledger was examined.")
     elif all(state.name == "running" for state in states.values()):
         printer.line(("No problem found.", "green"), ("" if wide else " -o wide says what was not examined.", "dim"))
     elif any(state.is_about_ledger for state in states.values()):
