@@ -207,7 +207,10 @@ def test_a_genesis_binds_keys_before_the_records_do():
             world._install(begun, step)
     assert world.propose(network).error is None
     world.forget_everywhere(lambda ref: "buyer-bes" in (ref.namespace, ref.name))
-    assert list_refused(world.propose(network)) == ["create-keys"]
+    assert [(each.effect.action, each.effect.name) for each in world.propose(network).refusals] == [
+        ("create-keys", "genesis")
+    ]
+    assert world.propose(network, allowed=("genesis",)).error is None
 
 
 def test_a_sole_validator_with_a_restored_volume_needs_consent():

@@ -13,6 +13,7 @@ from bevel_tui.network import membership
 from bevel_tui.network.change_rules import is_in_genesis
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.permanent_facts import predict_facts
+from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.ownership import awaited_steps
 from bevel_tui.plan.running import cluster_identities, fingerprints, stored_records
@@ -205,6 +206,9 @@ def _examine_organization(
         lost = _describe_loss(proposal, past, organization, _EVERYTHING, f"contains nothing that belongs to {name}")
         if _is_name_taken(past, organization) and lost.name != GENESIS:
             return [replace(lost, facts=lost.facts | Fact.NAME_TAKEN, consents=frozenset())]
+        is_readmitted = Fact.IN_LEDGER in lost.facts and not in_vault and name not in proposal.command.allowed
+        if is_readmitted and not _keeps_consensus_without(past, name):  # nobody could remove it and add it again
+            return [replace(lost, name=GENESIS, consents=frozenset({GENESIS}))]
         return [lost]
     first = founder(past.founding)
     has_genesis_release = name == first.name and any(each.role == "genesis" for each in releases(past.founding, first))
@@ -305,6 +309,11 @@ def _is_name_taken(past: PermanentFacts, organization: Organization) -> bool:
         platform(past.founding.platform.type).keeps_names
         and former_subjects.get(organization.name) == organization.subject
     )
+
+
+def _keeps_consensus_without(past: PermanentFacts, name: str) -> bool:
+    others = {node for node in list_ledger_nodes(past.applied) if node.organization != name}
+    return all(service.quorum.is_met(others) for service in list_services(past.applied) if service.kind == "consensus")
 
 
 def _can_be_removed(past: PermanentFacts, name: str) -> bool:
