@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
@@ -333,10 +332,6 @@ async def test_login_key_appears_only_if_a_login_is_needed(monkeypatch: pytest.M
         await press(pilot, "L")
         assert logged == []
         await press(pilot, "down", "L")
-        assert logged == []
-        shows(pilot, "cannot be used to log in")
-        monkeypatch.setattr(app, "suspend", contextlib.nullcontext)
-        await press(pilot, "L")
         assert logged == ["gke-prod"]
 
 

@@ -321,8 +321,9 @@ class ClustersScreen(StepScreen):
             return row is not None and (row.state == "login" or (row.state == "dead" and row.has_plugin))
         return super().check_action(action, parameters)
 
+    @work(exclusive=True, group="login")
     async def action_login(self) -> None:
-        """Let the credential plugin use the terminal, then ask the cluster."""
+        """Wait for the login, then ask the cluster. The screen stays usable meanwhile."""
         current = self.current
         if current is None:
             return
