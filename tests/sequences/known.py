@@ -5,11 +5,7 @@ from __future__ import annotations
 import re
 
 #: By fault, a pattern for ``PLATFORM STEP,STEP RULE: FACT``.
-OPEN: dict[str, str] = {
-    "an organization that the quorum needs is advised to leave and return": (
-        r"besu found-until-genesis,lose-last-organization\S* every state can be left"
-    ),
-}
+OPEN: dict[str, str] = {}
 
 
 def is_open(platform: str, steps: tuple[str, ...], rule: str, fact: str) -> bool:
