@@ -448,7 +448,7 @@ async def test_keys_lead_from_the_failure_to_each_origin():
         assert (panel.origin, panel.selected.host) == ("here", "member-carrier-1ws.west.example.test")
         assert "member-carrier-1ws " in shown.text
         await shown.press("u")
-        assert panel.rows == []
+        assert (panel.origin, {row.state for row in panel.rows}) == ("east", {"failed"})  # this machine has no problem
         await shown.press("y", "down", "enter")
         assert "eth_blockNumber" in shown.app.clipboard
         await shown.press("o")

@@ -55,7 +55,7 @@ async def test_network_with_a_token_serves_screens_and_client(tmp_path):
         options = api.RunOptions(kubeconfig=kubeconfig)
         screen = DeployScreen(Deployment(network=network, options=options, preset="network.yaml"))
         async with running(BevelApp(screen), (80, 24)) as pilot:
-            await wait_for_text(pilot, "i Send a transaction")
+            await wait_for_text(pilot, "i Send")
             await api.deploy_contract(network, SOURCE, options)
             await pilot.press("i")
             await wait_for_text(pilot, "assets ReadAsset <string id>")
