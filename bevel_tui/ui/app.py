@@ -19,9 +19,12 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from textual import constants
 from textual.app import App, SystemCommand
 from textual.binding import Binding, BindingType
+from textual.css.query import NoMatches
 from textual.driver import Driver
 from textual.filter import LineFilter
 from textual.screen import Screen
+from textual.widget import MountError
+from textual.worker import WorkerFailed
 
 from bevel_tui.key_bindings import DEFAULTS, complete_keymap
 from bevel_tui.records.errors import ExitCode
@@ -79,6 +82,12 @@ class BevelApp(OrderedKeys[int]):
         """Run until the user leaves. After a crash, the exit code says that the program has failed."""
         code = await super().run_async(**options)
         return int(ExitCode.FAILED) if self.return_code else code
+
+    def _handle_exception(self, error: Exception) -> None:
+        """A callback that was due when the application began to exit may find its widgets gone. That is no crash."""
+        cause = error.error if isinstance(error, WorkerFailed) else error
+        if not (self._exit and isinstance(cause, MountError | NoMatches)):
+            super()._handle_exception(error)
 
     def _fatal_error(self) -> None:
         """End with a traceback. Textual's own one shows local variables, which may hold a passphrase."""
