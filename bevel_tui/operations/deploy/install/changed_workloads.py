@@ -111,7 +111,10 @@ async def _drop_claims(client: ClusterClient, live: MutableObject, deployed: Obj
     """Added fields keep their manager, so that later comparisons still find them."""
     managers = set()
     entries = live["metadata"].get("managedFields") or []
-    for entry in _list_rivals(live):
+    rivals = _list_rivals(live)
+    for entry in entries:
+        if entry not in rivals:
+            continue
         fields = omit_deployed_fields(entry.get("fieldsV1") or {}, deployed)
         if fields != entry.get("fieldsV1"):
             entry["fieldsV1"] = fields
