@@ -31,7 +31,7 @@ async def test_the_demo_deploys_breaks_and_heals_a_network():
             frames.append(draw_picture(app, "bevel-tui demo"))
 
     async with running(app, (120, 34)) as pilot:
-        await see("Demo 1/5", "2 of 2 selected", "Permissions")
+        await see("Demo 1/5", "2 of 2 selected", "bevel-west  ● ready")
         await pilot.press("ctrl+n", "ctrl+n")
         await see("Demo 1/5", "● HAProxy Ingress")
         await pilot.press("ctrl+r")
