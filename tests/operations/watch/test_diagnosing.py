@@ -45,6 +45,12 @@ async def test_a_broken_network_is_told_from_its_root_and_mended(tmp_path: Path)
         ended = await deploy(network, kubeconfig)
         assert ended.outcome == "failed" and "unknown option --frobnicate" in ended.error
 
+        # the run can give up at the crashing pod before the Job does
+        async with api.watch(contexts=contexts[:1], kubeconfig=kubeconfig) as watching:
+            async for seen in watching.snapshots():
+                if "JOB-BACKOFF" in {finding.code for finding in api.diagnose(seen).roots}:
+                    break
+
         # one context is enough: the inventory in it brings the other cluster along
         snapshot = await api.snapshot(contexts=contexts[:1], kubeconfig=kubeconfig, probe=True)
         diagnosis = api.diagnose(snapshot)
