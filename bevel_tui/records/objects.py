@@ -1,27 +1,394 @@
-"""Kubernetes objects as JSON, and the accessors for their common fields.
+"""Typed views for reading Kubernetes objects and other JSON: ``Pod(obj).statuses[0].waiting.reason``.
 
-Objects stay mappings, because snapshots store them and most kinds are custom resources. The API omits empty fields, and
-manifests may hold null, so each accessor returns an empty value for both.
+Objects stay plain JSON, because snapshots store them and most kinds are custom resources. A view wraps that JSON without
+a copy. The API omits empty fields, and manifests may hold null, so a view gives an empty value for both. A view of None is
+empty and false. Fields that many modules read have a name here; all others are read by their path.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Iterator, Mapping
 from datetime import datetime
-from typing import Any
+from typing import Any, Generic, Literal, Self, TypeVar, get_args
 
 from bevel_tui.records.steps import ObjectRef
 
 #: an object, or a part of one, that the code only reads
 Object = Mapping[str, Any]
+#: an object, or a part of one, that the code builds or changes
+MutableObject = dict[str, Any]
 #: the field selector that omits the large Secrets in which Helm stores its releases
 WITHOUT_HELM_RECORDS = "type!=helm.sh/release.v1"
 #: the API server gives every namespace this label with its name
 NAMESPACE_LABEL = "kubernetes.io/metadata.name"
-#: an object, or a part of one, that the code builds or changes
-MutableObject = dict[str, Any]
 #: where a container finds the token of its ServiceAccount
 TOKEN_FOLDER = "/var/run/secrets/kubernetes.io/serviceaccount"  # noqa: S105 - a path
+
+WorkloadKind = Literal["Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Job"]
+Value = TypeVar("Value")
+View = TypeVar("View", bound="JsonView")
+
+
+class JsonView(Mapping[str, Any]):
+    """A JSON object that is read by paths. `json` is the wrapped value, for code that stores or sends it."""
+
+    def __init__(self, json: Object | None = None) -> None:
+        self.json: Object = json.json if isinstance(json, JsonView) else json or {}
+
+    def __getitem__(self, key: str) -> Any:
+        return self.json[key]
+
+    def __bool__(self) -> bool:
+        return bool(self.json)
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self.json)
+
+    def __len__(self) -> int:
+        return len(self.json)
+
+    def __repr__(self) -> str:
+        return f"{type(self).__name__}({self.json!r})"
+
+    def value(self, *path: str) -> Any:
+        """The plain value at a path. None if a part of the path is missing or is no object."""
+        value = self.json
+        try:
+            for key in path:
+                value = value[key]
+        except (KeyError, TypeError):
+            return None
+        return value
+
+    def text(self, *path: str) -> str:
+        """The value as a string. Empty if it is missing."""
+        value = self.value(*path)
+        return "" if value is None else str(value)
+
+    def number(self, *path: str, default: int = 0) -> int:
+        """The value as an integer."""
+        value = self.value(*path)
+        return default if value is None else int(value)
+
+    def flag(self, *path: str) -> bool:
+        """Whether the value is present, and neither false nor empty."""
+        return bool(self.value(*path))
+
+    def time(self, *path: str) -> float | None:
+        """An RFC 3339 time as seconds since the epoch."""
+        return parse_time(self.value(*path))
+
+    def texts(self, *path: str) -> tuple[str, ...]:
+        """A list of strings."""
+        return tuple(map(str, self.value(*path) or ()))
+
+    def mapping(self, *path: str) -> Mapping[str, str]:
+        """A plain map of strings, such as labels."""
+        return self.value(*path) or {}
+
+    def part(self, *path: str) -> JsonView:
+        """The object at a path. It is empty if there is none."""
+        return self.part_as(JsonView, *path)
+
+    def parts(self, *path: str) -> tuple[JsonView, ...]:
+        """The objects in the list at a path."""
+        return self.parts_as(JsonView, *path)
+
+    def part_as(self, view: type[View], *path: str) -> View:
+        """Like `part`, with a more specific view."""
+        value = self.value(*path)
+        return view(value if isinstance(value, Mapping) else None)
+
+    def parts_as(self, view: type[View], *path: str) -> tuple[View, ...]:
+        """Like `parts`, with a more specific view."""
+        return tuple(map(view, self.value(*path) or ()))
+
+
+class JsonField(Generic[Value]):
+    """Gives a view an attribute, which one of its readers takes from a path."""
+
+    def __init__(self, read: Callable[..., Value], *arguments: object) -> None:
+        self._read, self._arguments = read, arguments
+
+    def __get__(self, view: JsonView, owner: type) -> Value:
+        return self._read(view, *self._arguments)
+
+
+def _text(*path: str) -> JsonField[str]:
+    return JsonField(JsonView.text, *path)
+
+
+def _number(*path: str) -> JsonField[int]:
+    return JsonField(JsonView.number, *path)
+
+
+def _flag(*path: str) -> JsonField[bool]:
+    return JsonField(JsonView.flag, *path)
+
+
+def _time(*path: str) -> JsonField[float | None]:
+    return JsonField(JsonView.time, *path)
+
+
+def _mapping(*path: str) -> JsonField[Mapping[str, str]]:
+    return JsonField(JsonView.mapping, *path)
+
+
+def _part(view: type[View], *path: str) -> JsonField[View]:
+    return JsonField[View](JsonView.part_as, view, *path)
+
+
+def _parts(view: type[View], *path: str) -> JsonField[tuple[View, ...]]:
+    return JsonField[tuple[View, ...]](JsonView.parts_as, view, *path)
+
+
+class ObjectCondition(JsonView):
+    """An entry of ``status.conditions``. A missing condition is neither true nor false."""
+
+    type = _text("type")
+    status = _text("status")
+    reason = _text("reason")
+    message = _text("message")
+    changed_at = _time("lastTransitionTime")
+
+    @property
+    def is_true(self) -> bool:
+        """Whether the status is True."""
+        return self.status == "True"
+
+    @property
+    def is_false(self) -> bool:
+        """Whether the status is False."""
+        return self.status == "False"
+
+
+class ObjectReference(JsonView):
+    """An owner of an object, or the subject of an event."""
+
+    kind = _text("kind")
+    name = _text("name")
+    namespace = _text("namespace")
+    uid = _text("uid")
+
+
+class KubeObject(JsonView):
+    """An object of any kind. Items of lists and objects of snapshots can lack `kind`."""
+
+    api_version = _text("apiVersion")
+    kind = _text("kind")
+    meta = _part(JsonView, "metadata")
+    spec = _part(JsonView, "spec")
+    status = _part(JsonView, "status")
+    name = _text("metadata", "name")
+    uid = _text("metadata", "uid")
+    resource_version = _text("metadata", "resourceVersion")
+    labels = _mapping("metadata", "labels")
+    annotations = _mapping("metadata", "annotations")
+    created_at = _time("metadata", "creationTimestamp")
+    is_being_deleted = _flag("metadata", "deletionTimestamp")
+    owners = _parts(ObjectReference, "metadata", "ownerReferences")
+    conditions = _parts(ObjectCondition, "status", "conditions")
+    #: of a pod, a claim, a volume or a namespace
+    phase = _text("status", "phase")
+    #: of a ConfigMap, or of a Secret in base64
+    data = _mapping("data")
+
+    @classmethod
+    def maybe(cls, json: Object | None) -> Self | None:
+        """A view, or None for None."""
+        return None if json is None else cls(json)
+
+    @property
+    def namespace(self) -> str | None:
+        """None for an object of the whole cluster."""
+        return self.text("metadata", "namespace") or None
+
+    @property
+    def ref(self) -> ObjectRef:
+        """The reference for a request. The object must state its apiVersion and kind."""
+        return ObjectRef(self["apiVersion"], self["kind"], self.name, self.value("metadata", "namespace"))
+
+    @property
+    def owner(self) -> ObjectReference:
+        """The controlling owner, or else the first one. It is empty if there is none."""
+        owners = self.owners
+        for owner in owners:
+            if owner.flag("controller"):
+                return owner
+        return owners[0] if owners else ObjectReference()
+
+    @property
+    def is_ready(self) -> bool:
+        """Whether the object has the condition Ready=True."""
+        return self.condition("Ready").is_true
+
+    def condition(self, condition_type: str) -> ObjectCondition:
+        """The condition of a type, with any status. It is empty if it is missing."""
+        for condition in self.conditions:
+            if condition.type == condition_type:
+                return condition
+        return ObjectCondition()
+
+
+class ContainerSpec(JsonView):
+    """A container in the spec of a pod."""
+
+    name = _text("name")
+    image = _text("image")
+    env = _parts(JsonView, "env")
+    ports = _parts(JsonView, "ports")
+    mounts = _parts(JsonView, "volumeMounts")
+    requests = _mapping("resources", "requests")
+    limits = _mapping("resources", "limits")
+
+
+class PodSpec(JsonView):
+    """The spec of a pod, or of a workload's template."""
+
+    containers = _parts(ContainerSpec, "containers")
+    init_containers = _parts(ContainerSpec, "initContainers")
+    volumes = _parts(JsonView, "volumes")
+    node_name = _text("nodeName")
+    node_selector = _mapping("nodeSelector")
+    service_account = _text("serviceAccountName")
+
+    @property
+    def all_containers(self) -> tuple[ContainerSpec, ...]:
+        """The init containers, then the containers."""
+        return self.init_containers + self.containers
+
+
+class ContainerState(JsonView):
+    """The details of a waiting, running or terminated container. It is empty if the container is in another state."""
+
+    reason = _text("reason")
+    message = _text("message")
+    exit_code = _number("exitCode")
+    started_at = _time("startedAt")
+    finished_at = _time("finishedAt")
+
+
+class ContainerStatus(JsonView):
+    """A container in the status of a pod."""
+
+    name = _text("name")
+    image = _text("image")
+    is_ready = _flag("ready")
+    restarts = _number("restartCount")
+    waiting = _part(ContainerState, "state", "waiting")
+    running = _part(ContainerState, "state", "running")
+    terminated = _part(ContainerState, "state", "terminated")
+    last_terminated = _part(ContainerState, "lastState", "terminated")
+
+
+class Pod(KubeObject):
+    """A pod."""
+
+    pod_spec = _part(PodSpec, "spec")
+    statuses = _parts(ContainerStatus, "status", "containerStatuses")
+    init_statuses = _parts(ContainerStatus, "status", "initContainerStatuses")
+
+    @property
+    def all_statuses(self) -> tuple[ContainerStatus, ...]:
+        """Those of the init containers, then those of the containers."""
+        return self.init_statuses + self.statuses
+
+    @property
+    def has_ended(self) -> bool:
+        """Whether the pod has ended or is being deleted."""
+        return self.phase in {"Succeeded", "Failed"} or self.is_being_deleted
+
+
+class Workload(KubeObject):
+    """A Deployment, StatefulSet, DaemonSet, ReplicaSet or Job."""
+
+    template = _part(Pod, "spec", "template")
+    pod_spec = _part(PodSpec, "spec", "template", "spec")
+    match_labels = _mapping("spec", "selector", "matchLabels")
+    claim_templates = _parts(KubeObject, "spec", "volumeClaimTemplates")
+    ready_replicas = _number("status", "readyReplicas")
+
+    @property
+    def replicas(self) -> int:
+        """The desired number of pods, which is 1 by default."""
+        return self.number("spec", "replicas", default=1)
+
+
+class KubeService(KubeObject):
+    """A Service."""
+
+    type = _text("spec", "type")
+    selector = _mapping("spec", "selector")
+    ports = _parts(JsonView, "spec", "ports")
+    balancer_entries = _parts(JsonView, "status", "loadBalancer", "ingress")
+
+
+class KubeEvent(KubeObject):
+    """An event of the core API."""
+
+    type = _text("type")
+    reason = _text("reason")
+    message = _text("message")
+    subject = _part(ObjectReference, "involvedObject")
+
+    @property
+    def count(self) -> int:
+        """The number of times that the event has occurred."""
+        return self.number("series", "count") or self.number("count") or 1
+
+    @property
+    def last_seen_at(self) -> float | None:
+        """The time of the last occurrence."""
+        return self.time("series", "lastObservedTime") or self.time("lastTimestamp") or self.time("eventTime")
+
+
+_VIEWS: Mapping[str, type[KubeObject]] = {
+    "Pod": Pod,
+    "Service": KubeService,
+    "Event": KubeEvent,
+    **dict.fromkeys(get_args(WorkloadKind), Workload),
+}
+
+
+def view_object(kind: str, obj: Object) -> KubeObject:
+    """The most specific view for a kind."""
+    return _VIEWS.get(kind, KubeObject)(obj)
+
+
+def get_mutable(obj: MutableObject, *path: str) -> MutableObject:
+    """The part at a path, to remove or replace fields in place. If it is missing, changes of the result have no effect."""
+    part = obj
+    for field in path:
+        part = part.get(field) or {}
+    return part
+
+
+def parse_time(timestamp: object) -> float | None:
+    """Convert an RFC 3339 time of the API server to seconds since the epoch. None without a time."""
+    if not isinstance(timestamp, str) or not timestamp:
+        return None
+    try:
+        return datetime.fromisoformat(timestamp).timestamp()
+    except ValueError:
+        return None
+
+
+def matches_selector(selector: Object, labels: Mapping[str, str]) -> bool:
+    """Whether labels match a label selector (matchLabels and matchExpressions). An empty selector matches all."""
+    selector = JsonView(selector)
+    if not selector.mapping("matchLabels").items() <= labels.items():
+        return False
+    for rule in selector.parts("matchExpressions"):
+        value, values = labels.get(rule.text("key")), rule.texts("values")
+        fits = {
+            "In": value in values,
+            "NotIn": value not in values,
+            "Exists": value is not None,
+            "DoesNotExist": value is None,
+        }.get(rule.text("operator"), False)
+        if not fits:
+            return False
+    return True
 
 
 def get_metadata(obj: Object) -> Object:
@@ -38,14 +405,6 @@ def get_status(obj: Object) -> Object:
     """The status, or an empty mapping. Objects of kind Status have a word there, which counts as no status."""
     status = obj.get("status")
     return status if isinstance(status, dict) else {}
-
-
-def get_mutable(obj: MutableObject, *path: str) -> MutableObject:
-    """The part at a path, to remove or replace fields in place. If it is missing, changes of the result have no effect."""
-    part = obj
-    for field in path:
-        part = part.get(field) or {}
-    return part
 
 
 def get_name(obj: Object) -> str:
@@ -99,33 +458,6 @@ def find_owner(obj: Object) -> tuple[str, str] | None:
         if reference.get("controller"):
             return str(reference.get("kind")), str(reference.get("name"))
     return (str(references[0].get("kind")), str(references[0].get("name"))) if references else None
-
-
-def parse_time(timestamp: object) -> float | None:
-    """Convert an RFC 3339 time of the API server to seconds since the epoch. None without a time."""
-    if not isinstance(timestamp, str) or not timestamp:
-        return None
-    try:
-        return datetime.fromisoformat(timestamp).timestamp()
-    except ValueError:
-        return None
-
-
-def matches_selector(selector: Mapping[str, Any], labels: Mapping[str, str]) -> bool:
-    """Whether labels match a label selector (matchLabels and matchExpressions). An empty selector matches all."""
-    if not (selector.get("matchLabels") or {}).items() <= labels.items():
-        return False
-    for rule in selector.get("matchExpressions") or ():
-        value, values = labels.get(str(rule.get("key"))), rule.get("values") or ()
-        fits = {
-            "In": value in values,
-            "NotIn": value not in values,
-            "Exists": value is not None,
-            "DoesNotExist": value is None,
-        }.get(str(rule.get("operator")), False)
-        if not fits:
-            return False
-    return True
 
 
 def ref_of(obj: Object) -> ObjectRef:

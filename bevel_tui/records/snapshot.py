@@ -9,12 +9,21 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
-from typing import Any, Literal
+from typing import Any, Literal, overload
 
 from pydantic import ConfigDict, with_config
 
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.objects import Object, get_metadata
+from bevel_tui.records.objects import (
+    KubeEvent,
+    KubeObject,
+    KubeService,
+    Object,
+    Pod,
+    Workload,
+    WorkloadKind,
+    view_object,
+)
 
 #: unknown fields in a saved snapshot are errors
 _STRICT = ConfigDict(extra="forbid")
@@ -161,18 +170,38 @@ class ClusterSnapshot:
     #: a cache for values computed from this snapshot: indexes, findings
     memo: dict[Any, Any] = field(default_factory=dict, init=False, compare=False, repr=False)
 
-    def of(self, kind: str) -> tuple[Object, ...]:
-        """All observed objects of a kind, for example ``Pod`` or ``Event``."""
-        return self.objects.get(kind, ())
+    @overload
+    def of(self, kind: Literal["Pod"]) -> tuple[Pod, ...]: ...
+    @overload
+    def of(self, kind: Literal["Service"]) -> tuple[KubeService, ...]: ...
+    @overload
+    def of(self, kind: Literal["Event"]) -> tuple[KubeEvent, ...]: ...
+    @overload
+    def of(self, kind: WorkloadKind) -> tuple[Workload, ...]: ...
+    @overload
+    def of(self, kind: str) -> tuple[KubeObject, ...]: ...
+    def of(self, kind: str) -> tuple[KubeObject, ...]:
+        """All observed objects of a kind. Each call returns the same views."""
+        key = ("views", kind)
+        if key not in self.memo:
+            self.memo[key] = tuple(view_object(kind, obj) for obj in self.objects.get(kind, ()))
+        views: tuple[KubeObject, ...] = self.memo[key]
+        return views
 
-    def find(self, kind: str, namespace: str | None, name: str) -> Object | None:
+    @overload
+    def find(self, kind: Literal["Pod"], namespace: str | None, name: str) -> Pod | None: ...
+    @overload
+    def find(self, kind: Literal["Service"], namespace: str | None, name: str) -> KubeService | None: ...
+    @overload
+    def find(self, kind: WorkloadKind, namespace: str | None, name: str) -> Workload | None: ...
+    @overload
+    def find(self, kind: str, namespace: str | None, name: str) -> KubeObject | None: ...
+    def find(self, kind: str, namespace: str | None, name: str) -> KubeObject | None:
         """One object, or None."""
         key = ("by-name", kind)
         if key not in self.memo:
-            self.memo[key] = {
-                (get_metadata(o).get("namespace") or None, get_metadata(o).get("name")): o for o in self.of(kind)
-            }
-        observed_object: Object | None = self.memo[key].get((namespace or None, name))
+            self.memo[key] = {(obj.namespace, obj.name): obj for obj in self.of(kind)}
+        observed_object: KubeObject | None = self.memo[key].get((namespace or None, name))
         return observed_object
 
     def covers(self, namespace: str | None) -> bool:

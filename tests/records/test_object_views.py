@@ -1,0 +1,44 @@
+"""Views read omitted and null fields as empty values, and never copy the JSON."""
+
+import pytest
+
+from bevel_tui.records.objects import JsonView, KubeEvent, KubeObject, Pod, Workload
+from bevel_tui.records.snapshot import ClusterSnapshot
+
+
+@pytest.mark.parametrize("json", [None, {}, {"metadata": None, "spec": None, "status": "Failure"}])
+def test_missing_and_null_fields_read_as_empty(json):
+    pod = Pod(json)
+    assert (pod.name, pod.namespace, pod.labels, pod.all_statuses, pod.created_at) == ("", None, {}, (), None)
+    assert not pod.status and not pod.owner and not pod.is_ready and not pod.condition("Ready").is_false
+
+
+def test_a_view_of_a_view_wraps_the_same_json():
+    json = {"metadata": {"name": "peer0"}}
+    assert Pod(KubeObject(json)).json is json
+    assert Pod(json) == json
+
+
+def test_zero_differs_from_a_missing_number():
+    assert Workload({"spec": {"replicas": 0}}).replicas == 0
+    assert Workload({"spec": {}}).replicas == 1
+    assert JsonView({"port": 0}).text("port") == "0"
+
+
+def test_the_controller_is_the_owner():
+    owners = [{"kind": "ConfigMap", "name": "a"}, {"kind": "Job", "name": "b", "controller": True}]
+    assert Pod({"metadata": {"ownerReferences": owners}}).owner.name == "b"
+    assert Pod({"metadata": {"ownerReferences": owners[:1]}}).owner.name == "a"
+
+
+def test_a_series_outweighs_the_fields_of_its_event():
+    series = {"count": 7, "lastObservedTime": "1970-01-01T00:01:00Z"}
+    event = KubeEvent({"count": 2, "lastTimestamp": "1970-01-01T00:00:10Z", "series": series})
+    assert (event.count, event.last_seen_at) == (7, 60)
+
+
+def test_a_snapshot_gives_one_view_for_each_object():
+    json = {"metadata": {"name": "p", "namespace": "n"}, "status": {"containerStatuses": [{"restartCount": 3}]}}
+    snapshot = ClusterSnapshot("east", 0, {"Pod": (json,)})
+    assert snapshot.find("Pod", "n", "p") is snapshot.of("Pod")[0]
+    assert snapshot.of("Pod")[0].statuses[0].restarts == 3
