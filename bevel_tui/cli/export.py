@@ -13,6 +13,7 @@ from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.output_file import must_be_new, write_output
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.text import address_names
+from bevel_tui.records.text.enumerations import join_names
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
@@ -111,13 +112,12 @@ def _keep_versions(network: Network, form: str) -> Network:
 def _compare_with_clusters() -> None:
     """Warn of what the files would change in a network that was found by its name. Raises BevelError if they would break it."""
     from bevel_tui.api.previews import compare_export
-    from bevel_tui.plan.ownership import join_words
 
     deployed = options.get_found_network()
     if deployed is not None and (names := asyncio.run(compare_export(deployed.network))):
         click.echo(
             "warning: the files describe a new network with this preset, not what has changed since its first deployment. "
-            f"These releases run with other values, or are missing: {join_words(names)}.",
+            f"These releases run with other values, or are missing: {join_names(names, most=4)}.",
             err=True,
         )
 

@@ -6,9 +6,9 @@ import base64
 from collections.abc import Iterable, Mapping
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.records.steps import Endpoint, ObjectRef
+from bevel_tui.tasks import gather_all
 
 
 async def read_ca_certificates(access: ConnectedCluster, endpoints: Iterable[Endpoint]) -> dict[str, str]:

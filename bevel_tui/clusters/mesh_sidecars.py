@@ -11,7 +11,6 @@ import json
 from collections.abc import Mapping
 from dataclasses import replace
 
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.plan.chart_manifests import find_behaviour, manifests
@@ -28,6 +27,7 @@ from bevel_tui.records.objects import (
     get_spec,
 )
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.tasks import gather_all
 
 #: ``labels`` and ``annotations`` for a pod
 Marks = Mapping[str, Mapping[str, str]]

@@ -11,7 +11,6 @@ from typing import Any
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.clusters.state import received_bundles
@@ -38,6 +37,7 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import HOME, STOPPED
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.tasks import gather_all
 
 #: by the type of a question, the function that answers it. It may raise BevelError and ApiError
 Readers = Mapping[type, Callable[[Any], Awaitable[Any]]]

@@ -10,9 +10,10 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from bevel_tui.network.services import list_ledger_nodes, list_services
-from bevel_tui.network.stop_rule import is_stoppable, join_names, list_paused_services
+from bevel_tui.network.stop_rule import is_stoppable, list_paused_services
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.network import Network
+from bevel_tui.records.text.enumerations import join_names
 
 #: a sentence names this many nodes or services
 _NAMED = 3

@@ -8,12 +8,12 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from bevel_tui.network.stop_rule import join_names
 from bevel_tui.platforms.common.membership import Member, Membership, list_nodes, list_nodes_with_keys
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.network import Network
+from bevel_tui.records.text.enumerations import join_names
 
 #: the beginning of the names that let listed nodes return; the organization follows
 KEYS = "keys/"

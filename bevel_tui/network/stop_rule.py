@@ -17,6 +17,7 @@ from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.network import Network
+from bevel_tui.records.text.enumerations import join_names
 
 State = Literal["working", "down", "unknown"]
 
@@ -114,11 +115,6 @@ def describe_pause(services: Iterable[Service], nodes: Sequence[LedgerNode]) -> 
 def make_sentence(clause: str) -> str:
     """The clause with a capital letter and a full stop."""
     return f"{clause[0].upper()}{clause[1:]}."
-
-
-def join_names(names: Sequence[object], conjunction: str = "and") -> str:
-    """``a, b and c``."""
-    return f" {conjunction} ".join(filter(None, (", ".join(map(str, names[:-1])), str(names[-1]))))
 
 
 def list_pauses(network: Network, restarting: Collection[str]) -> list[Effect]:

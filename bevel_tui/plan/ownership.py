@@ -19,6 +19,7 @@ from typing import Literal
 
 from bevel_tui.network.model import Network
 from bevel_tui.records.steps import ClusterFact, HandoffStep, ReleaseStep, Step, find_placeholders
+from bevel_tui.records.text.enumerations import join_names
 
 Crossing = Literal["export", "import"]
 
@@ -190,21 +191,14 @@ def describe_bundles(network: Network, steps: Iterable[Step]) -> tuple[str, ...]
                 owed_content.setdefault(name, {})[f"{step_id} to finish"] = None
     return (
         *(
-            f"This side waits for a bundle from {name} ({join_words(bundle_parts)}): bevel-tui handoff import FILE"
+            f"This side waits for a bundle from {name} ({join_names(bundle_parts, most=4)}): bevel-tui handoff import FILE"
             for name, bundle_parts in expected_content.items()
         ),
         *(
-            f"{name} waits for a bundle from this side ({join_words(bundle_parts)}): bevel-tui handoff export --for {name}"
+            f"{name} waits for a bundle from this side ({join_names(bundle_parts, most=4)}): bevel-tui handoff export --for {name}"
             for name, bundle_parts in owed_content.items()
         ),
     )
-
-
-def join_words(words: Iterable[str], most: int = 4) -> str:
-    """Join words with commas. If there are more than `most`, show the first ones and the number of the others."""
-    words = tuple(words)
-    more = len(words) - most
-    return ", ".join(words) if more <= 0 else f"{', '.join(words[:most])} and {more} more"
 
 
 def _content_of(step: HandoffStep) -> str:

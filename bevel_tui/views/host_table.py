@@ -13,6 +13,7 @@ from typing import NamedTuple
 
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.problem import Problem
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.checks import cells, place
 from bevel_tui.views.host_rows import (
     GATEWAY_ONLY,
@@ -25,7 +26,7 @@ from bevel_tui.views.host_rows import (
     is_bad,
 )
 from bevel_tui.views.problems import draw_problem, from_check
-from bevel_tui.views.state_labels import Line, Span, few, glyph, join_words, plural, style
+from bevel_tui.views.state_labels import Line, Span, few, glyph, plural, style
 from bevel_tui.views.text_width import Canvas, draw_headline, wrap
 
 RowsByOrigin = Mapping[str, Sequence[HostRow]]
@@ -113,7 +114,7 @@ def _describe_failure(rows_by_origin: RowsByOrigin, count: str) -> str:
 def _name_origins(origins: Sequence[str]) -> str:
     clusters = [origin for origin in origins if origin != HERE]
     named = clusters if len(clusters) <= 3 else [f"{len(clusters)} clusters"]
-    return join_words([name_origin(HERE), *named] if HERE in origins else named)
+    return join_names([name_origin(HERE), *named] if HERE in origins else named)
 
 
 def draw_answer(rows_by_origin: RowsByOrigin, canvas: Canvas) -> list[Line]:
@@ -255,7 +256,7 @@ def explain_row(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
     if origin != HERE:
         done = ["resolves this name", "connects to the gateway", "gets the same certificate as this machine"]
         steps = [words for words, state in zip(done, row.stages, strict=False) if state == "ok"]
-        return [*wrap(canvas, sign, (row.host, "bold")), *wrap(canvas, f"  A pod in {origin} {join_words(steps)}.")]
+        return [*wrap(canvas, sign, (row.host, "bold")), *wrap(canvas, f"  A pod in {origin} {join_names(steps)}.")]
     answers = [check for check in row.checks if check.id == "protocol"]
     summaries = [check.summary for check in row.checks if check.id == "tls-handshake" or check.category == "ledger"]
     sentences = [f"The name resolves to {' '.join(row.addresses)}"] if row.addresses else []

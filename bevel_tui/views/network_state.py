@@ -12,10 +12,11 @@ from typing import TYPE_CHECKING, Literal, NamedTuple
 
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
-from bevel_tui.diagnosis.health.model import Health, join_names
+from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.diagnosis.relations.network_presence import at_work, is_installed, is_stopped, may_be_deployed
 from bevel_tui.diagnosis.rules.helm import has_claims, list_refusals
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.checks import ledger
 from bevel_tui.views.finding_subject import is_lost_organization
 from bevel_tui.views.one_network import select_network
@@ -192,7 +193,7 @@ def judge_run(view: RunView, *, purges: bool = False) -> NetworkState | None:
 
 
 def _await_records(domains: Sequence[str]) -> NetworkState:
-    return NetworkState("waiting", f"The deployment needs DNS records for {join_names(sorted(set(domains)))}")
+    return NetworkState("waiting", f"The deployment needs DNS records for {join_names(sorted(set(domains)), most=3)}")
 
 
 def _list_missing_domains(network: NetworkFacts, diagnosis: Diagnosis) -> list[str]:
@@ -259,7 +260,9 @@ def _judge_ledger(line: CheckResult | None, reason: str, *, has_errors: bool) ->
     if line is None or answer != "yes":
         return NetworkState("unknown", "Ledger may not take transactions", reason)
     if blocked := line.facts.get("not-from", "").split():
-        return NetworkState("degraded", f"Ledger takes transactions, but not from {join_names(blocked)}", reason)
+        return NetworkState(
+            "degraded", f"Ledger takes transactions, but not from {join_names(blocked, most=3)}", reason
+        )
     if has_errors or line.status != "ok":
         return NetworkState("degraded", f"Ledger takes transactions, but {reason or 'has a problem'}")
     return NetworkState("running", "Ledger takes transactions")

@@ -13,7 +13,8 @@ from itertools import accumulate
 from typing import TYPE_CHECKING, NamedTuple
 
 from bevel_tui.records.problem import Problem
-from bevel_tui.views.state_labels import Line, Span, few, glyph, join_words, style, word
+from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.views.state_labels import Line, Span, few, glyph, style, word
 from bevel_tui.views.text_width import Canvas, command, draw_frame, wrap
 
 if TYPE_CHECKING:
@@ -152,7 +153,7 @@ def list_paragraphs(
 def _name_affected(problem: Problem) -> str:
     fitting = sum(length <= _PLACES_WIDTH for length in accumulate(map(len, problem.places[:_NAMED_PLACES])))
     places = few(problem.places, max(1, fitting))
-    consequences = join_words(problem.consequences)
+    consequences = join_names(problem.consequences)
     return f"{places}; as a result, {consequences}" if places and consequences else places or consequences
 
 

@@ -79,8 +79,3 @@ def few(items: Sequence[str], most: int = 3) -> str:
 def plural(count: int, one: str, many: str | None = None) -> str:
     """``1 step``, ``2 steps``."""
     return f"{count} {one if count == 1 else many or one + 's'}"
-
-
-def join_words(items: Sequence[str]) -> str:
-    """``a, b and c``."""
-    return f"{', '.join(items[:-1])} and {items[-1]}" if len(items) > 1 else "".join(items)

@@ -15,10 +15,11 @@ from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.causes import describe_cause, group_by_cause, list_consequences, name_places
 from bevel_tui.views.finding_subject import name_cause, name_subject
 from bevel_tui.views.problems import list_paragraphs
-from bevel_tui.views.state_labels import few, glyph, join_words, plural, style
+from bevel_tui.views.state_labels import few, glyph, plural, style
 
 #: without `-o wide`, the most causes with their fix, and the most with one line
 _EXPLAINED, _LISTED = 3, 5
@@ -84,4 +85,4 @@ def _point_to_more(diagnosis: Diagnosis, *, wide: bool, has_others: bool) -> str
         return f"More about a code: bevel-tui help {diagnosis.roots[0].code}"
     count = len(diagnosis.findings) - len(diagnosis.roots)
     parts = ["the evidence", *([plural(count, "consequence")] if count else []), *(["each fix"] if has_others else [])]
-    return f"-o wide shows {join_words(parts)}."
+    return f"-o wide shows {join_names(parts)}."

@@ -8,7 +8,8 @@ from collections.abc import Sequence
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.problem import Problem, Severity
 from bevel_tui.records.survey import Answer
-from bevel_tui.views.state_labels import glyph, join_words, plural, style, word
+from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.views.state_labels import glyph, plural, style, word
 
 
 def text(printer: TextStream, answers: Sequence[Answer], *, wide: bool = False) -> None:
@@ -59,7 +60,7 @@ def _conclusion(answers: Sequence[Answer]) -> str:
         return f"{plural(bad, 'problem')} to fix before you deploy."
     warnings = [answer for answer in answers if answer.status == "warning"]
     if topics := [*dict.fromkeys(answer.topic for answer in warnings if answer.subject != "contexts")]:
-        return f"Before you deploy, read the warnings about {join_words(topics)}."
+        return f"Before you deploy, read the warnings about {join_names(topics)}."
     if warnings:
         return "This machine is ready, but no cluster is configured."
     return "This machine is ready to deploy."

@@ -16,13 +16,14 @@ from bevel_tui.platforms.common.versions.version_facts import describe_advisorie
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.views.causes import describe_harmless_changes, group_by_cause, name_places
 from bevel_tui.views.finding_subject import name_cause
 from bevel_tui.views.network_state import SHOW_CAUSE, NetworkState, NextAction, judge_networks
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
-from bevel_tui.views.state_labels import few, glyph, join_words, plural, style, word
+from bevel_tui.views.state_labels import few, glyph, plural, style, word
 
 JSON_VERSION = 1
 
@@ -159,7 +160,7 @@ def _describe_coverage(snapshot: Snapshot) -> str:
     if snapshot.networks:
         untested = "connections from inside the clusters (to test them, run bevel-tui check)"
     return (
-        f"Read {join_words(names)}. Not examined: {untested}; application settings and cloud accounts; "
+        f"Read {join_names(names)}. Not examined: {untested}; application settings and cloud accounts; "
         "custom resources of other programs."
     )
 

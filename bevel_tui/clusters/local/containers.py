@@ -16,7 +16,6 @@ from contextlib import contextmanager, suppress
 import yaml
 
 from bevel_tui.clusters import local_networks
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.local import configuration
 from bevel_tui.clusters.local.engine import Engine, find_engine
 from bevel_tui.clusters.local.inside import configure_dns, wait_for_pods
@@ -30,6 +29,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.plan.footprint import footprint
 from bevel_tui.plan.graph import Plan
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.tasks import gather_all
 
 REGISTRY_IMAGE = "docker.io/library/registry:3"
 _REGISTRY_PORT = 5000

@@ -7,7 +7,6 @@ from collections.abc import Iterable, Mapping
 from typing import cast
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.nodes.node_answers import ask_program
 from bevel_tui.network.model import Network
@@ -16,6 +15,7 @@ from bevel_tui.platforms.common.node_metrics import Program
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.snapshot import LedgerFigures
 from bevel_tui.records.steps import ReleaseStep, Step
+from bevel_tui.tasks import gather_all
 
 #: seconds by which the clocks of this machine and of a node may differ
 _CLOCK_TOLERANCE = 30

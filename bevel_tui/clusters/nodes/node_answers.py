@@ -16,7 +16,6 @@ from contextlib import AsyncExitStack
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.port_forward import forward_port
 from bevel_tui.diagnosis.health.model import Health
@@ -30,6 +29,7 @@ from bevel_tui.reachability.protocols.streams import ProbeError, Target, connect
 from bevel_tui.records.masking.redaction import mask_text
 from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, ProgramAnswer, ProgramState, RequestCounts, Snapshot
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.tasks import gather_all
 
 _AT_ONCE = 64
 #: the preface of HTTP/2 and an empty SETTINGS frame. A server must reply with its own settings (RFC 9113, 3.4)

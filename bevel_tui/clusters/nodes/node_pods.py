@@ -12,7 +12,6 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.nodes.node_answers import ask_program
 from bevel_tui.clusters.nodes.node_roles import (
@@ -29,6 +28,7 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.kubernetes.readiness import is_being_deleted
 from bevel_tui.records.objects import Object, find_condition, find_owner, get_name, has_ready_condition, parse_time
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.tasks import gather_all
 
 
 @dataclass(frozen=True, slots=True)

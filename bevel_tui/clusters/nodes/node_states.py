@@ -7,7 +7,6 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.nodes.node_answers import ask_program
 from bevel_tui.clusters.nodes.node_control import read_pods
@@ -26,6 +25,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.objects import Object
 from bevel_tui.records.snapshot import LedgerFigures
 from bevel_tui.records.steps import Endpoint, ObjectRef, ReleaseStep
+from bevel_tui.tasks import gather_all
 
 #: the ends of the codes with which a gateway answers for a component that does not run
 _WITHOUT_BACKEND = ("-backend", "-closed")

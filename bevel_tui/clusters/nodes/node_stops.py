@@ -12,7 +12,6 @@ from dataclasses import dataclass
 from typing import Literal
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.nodes.node_roles import find_endorser
 from bevel_tui.clusters.nodes.node_states import NodeReader
 from bevel_tui.network import stop_rule
@@ -24,6 +23,7 @@ from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ReleaseStep, Step
 from bevel_tui.records.text.shell import kubectl
+from bevel_tui.tasks import gather_all
 
 #: seconds for which a stop waits for missing nodes; a drain takes less
 PATIENCE = 300.0

@@ -12,9 +12,9 @@ from collections.abc import Iterable
 from contextlib import suppress
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.state import inventory
+from bevel_tui.tasks import gather_all
 
 #: maximum number of attempts to change an annotation if other clients change the object too
 _TRIES = 3

@@ -17,7 +17,6 @@ from typing import Any
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.state import inventory
@@ -40,6 +39,7 @@ from bevel_tui.records.labels import HOME, MANAGED_BY, PART_OF, RESTORED, US
 from bevel_tui.records.network_record import CREATED
 from bevel_tui.records.objects import get_mutable
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.tasks import gather_all
 
 ref = founding_ref
 __all__ = [

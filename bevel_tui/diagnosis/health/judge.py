@@ -11,7 +11,6 @@ from bevel_tui.diagnosis.health.model import (
     Health,
     Verdict,
     describe_failures,
-    join_names,
     rank_verdict,
 )
 from bevel_tui.diagnosis.health.partitions import (
@@ -29,6 +28,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, l
 from bevel_tui.diagnosis.relations.network_presence import at_work, is_stopped
 from bevel_tui.platforms.common.quorums import NodeQuorum, Service
 from bevel_tui.records.snapshot import NetworkFacts, ProgramAnswer, Snapshot
+from bevel_tui.records.text.enumerations import join_names
 
 #: ids of checks
 WORKS, TRANSACTION = "ledger-works", "ledger-transaction"
@@ -222,7 +222,7 @@ def _list_untested(states: Sequence[NodeState]) -> list[ProgramAnswer]:
 def _describe_restriction(health: Health) -> str:
     """What follows "takes transactions, but". Empty if nothing is wrong."""
     if health.blocked:
-        return f"not from {join_names(health.blocked)}: {health.organizations[health.blocked[0]].reason}"
+        return f"not from {join_names(health.blocked, most=3)}: {health.organizations[health.blocked[0]].reason}"
     if fault := _describe_fault(health):
         return fault
     for name, verdict in health.organizations.items():

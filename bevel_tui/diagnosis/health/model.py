@@ -6,12 +6,13 @@ broken link that is nearest to the ledger counts for a node, because the links b
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Literal
 
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.text.enumerations import join_names
 
 Answer = Literal["yes", "no", "unknown"]
 #: from the client to the ledger. ``requests``: those of clients fail at a node that works otherwise. ``blocks``: the node does not
@@ -27,9 +28,6 @@ Direction = tuple[str, str]
 
 #: connections from the nodes of one organization to those of another
 Partners = tuple[str, str]
-
-#: the most nodes that a sentence names
-_NAMED = 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -123,16 +121,7 @@ def rank_verdict(verdict: Verdict) -> int:
 
 def name_nodes(states: Sequence[NodeState]) -> str:
     """``peer0 of maker and peer1 of maker``. Many nodes are counted."""
-    return join_names([str(state.node) for state in states])
-
-
-def join_names(names: Iterable[str]) -> str:
-    """``a, b and c``. Many names are counted."""
-    listed = list(names)
-    if len(listed) > _NAMED:
-        listed = [*listed[: _NAMED - 1], f"{len(listed) - _NAMED + 1} more"]
-    *first, last = listed
-    return f"{', '.join(first)} and {last}" if first else last
+    return join_names([str(state.node) for state in states], most=3)
 
 
 def describe_unreached_pod(state: NodeState) -> str:
@@ -149,4 +138,4 @@ def describe_failures(states: Sequence[NodeState]) -> str:
         str(state.node) if state.node.role in state.silent_programs else f"{state.silent_programs[0]} of {state.node}"
         for state in hung
     ]
-    return f"{join_names(names)} {'does' if len(hung) == 1 else 'do'} not answer"
+    return f"{join_names(names, most=3)} {'does' if len(hung) == 1 else 'do'} not answer"

@@ -12,11 +12,12 @@ from collections.abc import Container, Iterable, Iterator, Sequence
 from itertools import permutations, product
 from typing import NamedTuple
 
-from bevel_tui.diagnosis.health.model import BrokenLink, Direction, Partners, join_names
+from bevel_tui.diagnosis.health.model import BrokenLink, Direction, Partners
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
 from bevel_tui.platforms.common.block_lag import LATENESS, count_gap
 from bevel_tui.platforms.common.quorums import Service
 from bevel_tui.records.snapshot import LedgerFigures, Snapshot
+from bevel_tui.records.text.enumerations import join_names
 
 
 class NodeReport(NamedTuple):
@@ -130,8 +131,8 @@ def describe_unreached(unreached: Iterable[Partners]) -> str:
     """``the peers of carrier cannot reach those of maker``."""
     sources, targets = (sorted(set(names)) for names in zip(*unreached, strict=True))
     if sources == targets:
-        return f"the peers of {join_names(sources)} cannot reach each other"
-    return f"the peers of {join_names(sources)} cannot reach those of {join_names(targets)}"
+        return f"the peers of {join_names(sources, most=3)} cannot reach each other"
+    return f"the peers of {join_names(sources, most=3)} cannot reach those of {join_names(targets, most=3)}"
 
 
 def describe_cuts(cuts: Iterable[Direction]) -> str:
@@ -140,12 +141,12 @@ def describe_cuts(cuts: Iterable[Direction]) -> str:
     pairs = sorted((source, target) for source, target in cuts if source < target and (target, source) in cuts)
     if not pairs:
         sources, targets = (sorted(set(names)) for names in zip(*cuts, strict=True))
-        return f"cluster{'s' * (len(sources) > 1)} {join_names(sources)} cannot reach {join_names(targets)}"
+        return f"cluster{'s' * (len(sources) > 1)} {join_names(sources, most=3)} cannot reach {join_names(targets, most=3)}"
     clusters = sorted({cluster for pair in pairs for cluster in pair})
     common = [cluster for cluster in clusters if all(cluster in pair for pair in pairs)]
     if len(common) == 1:
         return f"cluster {common[0]} is cut off from {join_names(name for name in clusters if name != common[0])}"
-    return f"clusters {join_names(clusters)} cannot reach each other"
+    return f"clusters {join_names(clusters, most=3)} cannot reach each other"
 
 
 def _find_one_way_cuts(states: Sequence[NodeState], links: Sequence[BrokenLink], channel: str) -> Iterator[Direction]:

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from bevel_tui.diagnosis.health.model import BrokenLink, Link, describe_failures, describe_unreached_pod, join_names
+from bevel_tui.diagnosis.health.model import BrokenLink, Link, describe_failures, describe_unreached_pod
 from bevel_tui.diagnosis.health.requests import find_request_link
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
 from bevel_tui.platforms.common.block_lag import find_lag
 from bevel_tui.platforms.common.node_metrics import NodeMetrics
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.snapshot import NetworkFacts, PlannedEndpoint, Snapshot
+from bevel_tui.records.text.enumerations import join_names
 
 #: the link that each check tests, the nearest to the ledger first. A request can fail anywhere behind the load balancer
 _LINKS: dict[str, Link] = {
@@ -63,7 +64,7 @@ def _find_missing_channels(
     missing = tuple(name for name in metrics.list_channels(state.node) if not state.find_figures(name))
     if not (has_metrics and missing) or _has_open_steps(snapshot, network):
         return None
-    return BrokenLink("channel", state, f"{state.node} is not in channel {join_names(missing)}", missing)
+    return BrokenLink("channel", state, f"{state.node} is not in channel {join_names(missing, most=3)}", missing)
 
 
 def _has_open_steps(snapshot: Snapshot, network: NetworkFacts) -> bool:
@@ -78,7 +79,7 @@ def _find_missing_vote(snapshot: Snapshot, state: NodeState) -> BrokenLink | Non
     followed = tuple(figures.channel for figures in state.figures if figures.has_leader is None)
     if state.node.role != "orderer" or not followed or state.settled > snapshot.taken:
         return None
-    return BrokenLink("vote", state, f"{state.node} does not vote in channel {join_names(followed)}", followed)
+    return BrokenLink("vote", state, f"{state.node} does not vote in channel {join_names(followed, most=3)}", followed)
 
 
 def _find_lag(

@@ -8,9 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from bevel_tui.diagnosis.health.model import BrokenLink, join_names
+from bevel_tui.diagnosis.health.model import BrokenLink
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.records.snapshot import RequestCounts, Snapshot
+from bevel_tui.records.text.enumerations import join_names
 
 CHECK_CHAINCODE = "Check that the chaincode's server has the id of the installed package, and read the logs of both."
 #: the weight of the evidence against a step. A hint raises a doubt, and a change on the link adds one
@@ -52,7 +53,7 @@ def _judge_counts(
     if weight < _HINT:
         return None
     subject = subject.format(contract=f"chaincode {counts.contract}" if counts.contract else "a chaincode")
-    errors = f" ({join_names(counts.errors)})" if counts.errors else ""
+    errors = f" ({join_names(counts.errors, most=3)})" if counts.errors else ""
     return BrokenLink(
         "chaincode" if counts.step == "chaincode" else "requests",
         state,

@@ -15,7 +15,6 @@ from bevel_tui.diagnosis.health.model import (
     Partners,
     Verdict,
     describe_failures,
-    join_names,
     name_nodes,
     rank_verdict,
 )
@@ -34,6 +33,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
 from bevel_tui.platforms.common.block_lag import LATENESS
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.text.enumerations import join_names
 
 YES = Verdict("yes")
 
@@ -193,7 +193,7 @@ class ServiceJudge:
         working = service.quorum.count_met(self._possible)
         if not service.strangers or working >= service.quorum.needed + len(service.strangers):
             return ""
-        return f", and its quorum needs voters that are not in the preset ({join_names(service.strangers)})"
+        return f", and its quorum needs voters that are not in the preset ({join_names(service.strangers, most=3)})"
 
     def _list_sure(
         self, own: Sequence[NodeReport], reports: Sequence[NodeReport], peers: list[LedgerNode]
@@ -222,10 +222,10 @@ class ServiceJudge:
         reached |= {check.cluster for check in paths if check.status == "ok"}
         # gossip also uses connections that the other side has opened, so a pod's own test counts more
         if failed := sorted({check.cluster for check in paths if check.status == "failed"} & (leading - {cluster})):
-            return f"a pod in {cluster} has failed to reach {join_names(failed)}"
+            return f"a pod in {cluster} has failed to reach {join_names(failed, most=3)}"
         if not leading or leading & reached:
             return ""
-        return f"only bevel-tui check can test whether the peers in {cluster} reach the orderers in {join_names(sorted(leading))}"
+        return f"only bevel-tui check can test whether the peers in {cluster} reach the orderers in {join_names(sorted(leading), most=3)}"
 
 
 def describe_unasked(states: Sequence[NodeState]) -> str:

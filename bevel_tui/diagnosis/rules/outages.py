@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from bevel_tui.diagnosis.finding import bevel_tui_command, kubectl, make_finding
 from bevel_tui.diagnosis.health.judge import judge_health
-from bevel_tui.diagnosis.health.model import BrokenLink, Health, describe_unreached_pod, join_names
+from bevel_tui.diagnosis.health.model import BrokenLink, Health, describe_unreached_pod
 from bevel_tui.diagnosis.health.partitions import describe_cuts, describe_unreached
 from bevel_tui.diagnosis.health.requests import CHECK_CHAINCODE
 from bevel_tui.diagnosis.health.services import describe_stuck_pools
@@ -16,6 +16,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.records.checks import split_target
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.snapshot import NetworkFacts, ProgramAnswer, Snapshot
+from bevel_tui.records.text.enumerations import join_names
 
 HUNG, PARTITION, ROUNDS, OUTAGE = "POD-HUNG", "NET-PARTITION", "LEDGER-ROUNDS", "LEDGER-OUTAGE"
 #: the most lines of evidence
@@ -150,7 +151,7 @@ def _report_partition(network: NetworkFacts, health: Health) -> Iterator[Finding
     yield from (_report_stage(stage, *failure) for stage, failure in failures.items() if stage in _STAGES)
     reporting = [state for state in reversed(nodes) if state.figures or state.relayed]
     place = max(reporting, key=lambda state: sum(state.cluster == source for source, _ in directions))
-    effect = f"{join_names(health.blocked or ['some clients'])} cannot send transactions"
+    effect = f"{join_names(health.blocked or ['some clients'], most=3)} cannot send transactions"
     clause = describe_cuts(health.cuts) if health.cuts else describe_unreached(health.unreached)
     clause += f", so {'the ledger takes no transactions' if health.answer == 'no' else effect}"
     endpoints = (e for state in nodes for e in network.list_endpoints(state.node.organization, state.node.release))
@@ -191,7 +192,7 @@ def _report_rounds(network: NetworkFacts, health: Health) -> Finding:
     clause = "The validators see each other, but make no blocks: their round timeouts have grown"
     remedy = "Restart all validators at the same time, which resets their timeouts."
     if foreign := sorted({state.node.organization for state in voters if not state.node.managed}):
-        remedy += f" Ask the operators of {join_names(foreign)} to restart theirs, too."
+        remedy += f" Ask the operators of {join_names(foreign, most=3)} to restart theirs, too."
     remedy += " A deployment does that:"
     return _report_at(
         place, ROUNDS, network.name, clause, remedy, bevel_tui_command(network.name), _quote_figures(voters)

@@ -28,19 +28,19 @@ def _read_texts() -> Mapping[str, Any]:
     return tomllib.loads(Path(__file__).with_suffix(".toml").read_text(encoding="utf-8"))
 
 
-def join_names(path: YamlPath) -> str:
+def name_field(path: YamlPath) -> str:
     """A path without its positions, such as ``clusters.domain``."""
     return ".".join(part for part in path if isinstance(part, str))
 
 
 def find_question(path: YamlPath) -> str:
     """The question that a choice answers. Empty for a choice that only has a label."""
-    return str(_read_texts()["questions"].get(join_names(path), ""))
+    return str(_read_texts()["questions"].get(name_field(path), ""))
 
 
 def find_label(path: YamlPath, value: str) -> Label:
     """The label of a value of the field at `path`."""
-    texts, name = _read_texts(), join_names(path)
+    texts, name = _read_texts(), name_field(path)
     for field_name in (name, texts["inherits"].get(name)):
         if entry := texts["labels"].get(field_name, {}).get(value):
             return Label(**entry)

@@ -14,7 +14,7 @@ from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.wizard import questions, tables
 from bevel_tui.network.wizard.answers import SWITCH, Draft
 from bevel_tui.network.wizard.fields import Field
-from bevel_tui.network.wizard.labels import join_names
+from bevel_tui.network.wizard.labels import name_field
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 
 #: the sections whose settings are edited most often come first
@@ -50,7 +50,7 @@ def list_settings(draft: Draft) -> dict[str, Setting]:
         for group in section.groups(draft):
             owner = group.title or section.title
             for field in group.fields:
-                key = f"{owner} {group.note if group.index is None else ''} {field.label} {join_names(field.path)}"
+                key = f"{owner} {group.note if group.index is None else ''} {field.label} {name_field(field.path)}"
                 settings[key] = Setting(owner, field, _show_value(draft, field))
     return settings
 

@@ -15,7 +15,6 @@ from types import MappingProxyType
 from typing import Any, NamedTuple
 
 from bevel_tui.clusters.connect_clusters import Connect, cluster_error, connect_client
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.interfaces import ClusterClient, Objects
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.operation import evaluate_in_context
@@ -33,6 +32,7 @@ from bevel_tui.records.labels import NETWORK
 from bevel_tui.records.objects import Object, get_labels, get_spec
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.survey import FoundGateway
+from bevel_tui.tasks import gather_all
 
 #: labels of Helm's records, without earlier revisions
 _RECORDS = "owner=helm,status!=superseded,status!=uninstalled,status!=uninstalling"

@@ -11,7 +11,6 @@ from pathlib import Path
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.operation import connect_cluster, evaluate_in
 from bevel_tui.clusters.secret_references import Secrets
@@ -31,6 +30,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import RESTORED, UNFINISHED, network_labels
 from bevel_tui.records.objects import ref_of
 from bevel_tui.records.steps import ObjectRef, SecretStep
+from bevel_tui.tasks import gather_all
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,7 +11,6 @@ from pathlib import Path
 
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_some
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.node_control import (
     StartedByOthers,
@@ -39,6 +38,7 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import network_labels
+from bevel_tui.tasks import gather_all
 
 #: callback for progress messages, a sentence each
 ReportProgress = Callable[[str], None]

@@ -6,7 +6,6 @@ from collections.abc import Mapping
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import observe
 from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
@@ -34,6 +33,7 @@ from bevel_tui.plan.removal_order import (
 )
 from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import DnsStep
+from bevel_tui.tasks import gather_all
 
 
 async def destroy_network(run: Run) -> bool:

@@ -7,7 +7,6 @@ from contextlib import aclosing, suppress
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_service import read_gateway_service
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
@@ -25,6 +24,7 @@ from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import get_annotations
 from bevel_tui.records.steps import DnsStep
+from bevel_tui.tasks import gather_all
 
 
 async def read_domain_states(

@@ -10,7 +10,6 @@ from typing import Any
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.state import interrupted_checks
@@ -42,6 +41,7 @@ from bevel_tui.plan.removal_order import cluster_of
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import CheckStep, HandoffStep
+from bevel_tui.tasks import gather_all
 
 
 async def execute(run: Run, proposal: Proposal) -> None:

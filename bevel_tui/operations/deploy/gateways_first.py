@@ -12,7 +12,6 @@ from functools import partial
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.state import inventory
@@ -28,6 +27,7 @@ from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.missing_addresses import select_gateway_steps
 from bevel_tui.records.steps import Step
+from bevel_tui.tasks import gather_all
 
 
 async def install_gateways(run: Run, proposal: Proposal) -> bool:

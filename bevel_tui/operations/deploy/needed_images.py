@@ -10,7 +10,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.helm.bevel_release import load_release
 from bevel_tui.clusters.helm.download import hide_credentials
 from bevel_tui.clusters.helm.driver import HelmDriver
@@ -23,6 +22,7 @@ from bevel_tui.platforms.common import pod_policy
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.objects import Object, get_pod_spec
 from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.tasks import gather_all
 
 #: Helm processes at the same time
 _PROCESSES = 4

@@ -8,7 +8,6 @@ from dataclasses import replace
 
 from bevel_tui.clusters.connect_clusters import close_connections, connect_all, connect_some
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import observe
 from bevel_tui.clusters.options import RunOptions
@@ -31,6 +30,7 @@ from bevel_tui.records.steps import (
     CheckStep,
     ReleaseStep,
 )
+from bevel_tui.tasks import gather_all
 
 
 def make_command(name: CommandName, options: RunOptions, plan: Plan | None = None, scope: Scope = "plan") -> Command:

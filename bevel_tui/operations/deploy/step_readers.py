@@ -7,7 +7,6 @@ from dataclasses import replace
 from functools import partial
 from typing import cast
 
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.helm import bevel_release
 from bevel_tui.clusters.helm.generated_charts import PLACEHOLDER_ANNOTATION
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
@@ -40,6 +39,7 @@ from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.objects import Object, get_metadata
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.tasks import gather_all
 
 #: the number of log lines that are searched for lost blocks
 _LOG_LINES = 200

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import AsyncGenerator, Sequence
 from contextlib import aclosing
 
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.operation import StopSignal
 from bevel_tui.network.stop_rule import list_stoppable_nodes
@@ -17,6 +16,7 @@ from bevel_tui.reachability.joined_streams import join_streams
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import Step
+from bevel_tui.tasks import gather_all
 
 #: a node with its organization. It has no LedgerNode if no service depends on it
 DueNode = tuple[OrganizationRenewal, EnrolledIdentity, LedgerNode | None]

@@ -13,7 +13,6 @@ from functools import partial
 
 from bevel_tui.clusters.connect_clusters import close_connections, connect_all
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.operation import NetworkOperation, StopSignal
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.model import Network
@@ -38,6 +37,7 @@ from bevel_tui.platforms.common.renewal.renewal_records import CertificateChange
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.renewal import Renewal
+from bevel_tui.tasks import gather_all
 
 
 async def find_due_renewals(

@@ -9,7 +9,6 @@ import re
 from collections.abc import AsyncIterator, Iterable
 from contextlib import asynccontextmanager
 
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.operations.watch.watched_kinds import API_VERSION
 from bevel_tui.records.errors import BevelError, Code
@@ -18,6 +17,7 @@ from bevel_tui.records.masking.object_masking import list_secret_values
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, Object
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.tasks import gather_all
 
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.:@-]{0,252}")
 _API_VERSION = re.compile(r"(?:[a-z0-9][a-z0-9.-]{0,252}/)?v[0-9][a-z0-9]*")

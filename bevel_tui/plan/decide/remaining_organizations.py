@@ -13,7 +13,6 @@ from typing import NamedTuple
 from bevel_tui.network.membership import list_memberships, needs_ledger_lists
 from bevel_tui.network.model import Organization
 from bevel_tui.network.services import list_ledger_nodes, list_services
-from bevel_tui.network.stop_rule import join_names
 from bevel_tui.plan.decide.destructive_changes import is_harmless
 from bevel_tui.plan.decide.lost_keys import has_keys
 from bevel_tui.plan.decide.proposal import Proposal
@@ -28,6 +27,7 @@ from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ReleaseStep, Step
+from bevel_tui.records.text.enumerations import join_names
 
 #: `Effect.code`: a service of the ledger lacks its quorum after the run
 LEDGER_STOPS = "ledger-stops"

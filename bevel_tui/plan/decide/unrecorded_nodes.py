@@ -10,7 +10,6 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bevel_tui.network.membership import list_memberships
-from bevel_tui.network.stop_rule import join_names
 from bevel_tui.plan.decide.destructive_changes import begins_new_ledger
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running import fingerprints
@@ -24,6 +23,7 @@ from bevel_tui.records.effects import Effect
 from bevel_tui.records.kubernetes.readiness import is_being_deleted
 from bevel_tui.records.objects import Object, get_name, get_namespace
 from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.text.enumerations import join_names
 
 
 def list_forgotten_nodes(proposal: Proposal) -> list[Effect]:

@@ -20,6 +20,7 @@ from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.platforms.ethereum.signing import decode
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.network import Network
+from bevel_tui.tasks import run_tasks
 
 #: seconds for the other nodes after one has answered
 _AFTER_FIRST = 1.0
@@ -42,17 +43,12 @@ async def read_members(network: Network, access: ContractAccess) -> dict[str, di
 
 async def _ask_nodes(network: Network, access: ContractAccess, nodes: list[NodeAccess]) -> list[tuple[int, list[str]]]:
     """The answers that arrive soon after the first, so that a node that hangs costs no timeout."""
-    tasks = [asyncio.ensure_future(_ask_node(network, access, node)) for node in nodes]
-    try:
+    async with run_tasks(*(_ask_node(network, access, node) for node in nodes)) as tasks:
         for first in asyncio.as_completed(tasks):
             if (await first)[0]:
                 await asyncio.wait(tasks, timeout=_AFTER_FIRST)
                 break
         return [task.result() for task in tasks if task.done()]
-    finally:
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
 
 
 async def _ask_node(network: Network, access: ContractAccess, node: NodeAccess) -> tuple[int, list[str]]:

@@ -17,6 +17,7 @@ from textual.containers import Container, Vertical
 
 from bevel_tui.api.contracts import has_contracts
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.deployment.run_tree import RunTree
@@ -35,7 +36,7 @@ from bevel_tui.views.deployment.run_topics import name_place
 from bevel_tui.views.endpoint_commands import call
 from bevel_tui.views.problems import format_problem, from_error
 from bevel_tui.views.run_parts import BAD, StepView
-from bevel_tui.views.state_labels import Line, clean, join_words
+from bevel_tui.views.state_labels import Line, clean
 from bevel_tui.views.text_width import Canvas
 
 if TYPE_CHECKING:
@@ -403,7 +404,7 @@ class DeployScreen(BaseScreen):
         steps = self._list_retried_steps()
         for step in steps:
             self.session.control.retry(step.id)
-        self.notify(clean(f"Retrying {join_words([name_place(step) for step in steps])}."))
+        self.notify(clean(f"Retrying {join_names([name_place(step) for step in steps])}."))
 
     def action_extend(self) -> None:
         """Ask how much more time the step or the run gets."""

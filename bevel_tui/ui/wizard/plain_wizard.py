@@ -23,7 +23,7 @@ from bevel_tui.network.wizard import questions
 from bevel_tui.network.wizard.answers import Judgement, place
 from bevel_tui.network.wizard.choices import START_ENTRIES
 from bevel_tui.network.wizard.fields import Field
-from bevel_tui.network.wizard.labels import join_names
+from bevel_tui.network.wizard.labels import name_field
 from bevel_tui.network.wizard.summary import summarize_section
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import format_path
@@ -273,7 +273,7 @@ class PlainWizard:
             self._ask_fields(section, lambda _: True)
 
     def _is_essential(self, field: Field) -> bool:
-        if join_names(field.path) in _ESSENTIAL:
+        if name_field(field.path) in _ESSENTIAL:
             return True
         return any(problem.severity == "error" for problem in self.setup.draft.judge().at(field.path))
 

@@ -10,6 +10,7 @@ from datetime import tzinfo
 
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.deployment.run_problems import (
     draw_records,
@@ -22,7 +23,7 @@ from bevel_tui.views.host_table import state_answer
 from bevel_tui.views.problems import draw_problem, draw_problem_frame, from_finding
 from bevel_tui.views.run_parts import BAD, ClusterProgress, StepView, refused
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Line, glyph, join_words, plural, style, word
+from bevel_tui.views.state_labels import Line, glyph, plural, style, word
 from bevel_tui.views.text_width import Canvas, command, draw_frame, wrap
 from bevel_tui.views.time_formats import clock, duration, time_of_day
 
@@ -103,7 +104,7 @@ def ledger_line(found: CheckResult | None, canvas: Canvas, *, is_explained: bool
     answer = {"yes": "takes transactions", "no": "takes no transactions"}.get(found.facts.get("answer", ""))
     if len(lines) == 1 or answer is None or not (is_explained or state == "ok"):
         return lines
-    blocked = join_words(found.facts.get("not-from", "").split())
+    blocked = join_names(found.facts.get("not-from", "").split())
     return wrap(canvas, sign, f"Ledger {answer}", f", but not from {blocked}" if blocked else "")
 
 

@@ -8,6 +8,7 @@ from rich.cells import cell_len
 
 from bevel_tui.records.effects import OTHERS_STAY
 from bevel_tui.records.events import RunFinished
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.deployment.run_topics import (
     CHECKS,
     CLUSTER,
@@ -20,7 +21,7 @@ from bevel_tui.views.deployment.run_topics import (
 )
 from bevel_tui.views.run_parts import BAD, DONE, StepView, refused
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Line, Span, glyph, join_words, plural, style, word
+from bevel_tui.views.state_labels import Line, Span, glyph, plural, style, word
 from bevel_tui.views.text_width import Canvas, draw_headline, measure, wrap
 from bevel_tui.views.time_formats import clock, duration
 
@@ -69,7 +70,7 @@ def _describe_work(view: RunView) -> str:
     if running == {CHECKS} or view.command == "check":
         return "Checking whether the network can be reached"
     titles = [title for title in order_titles(view, topics) if title in running and title != CHECKS]
-    subjects = join_words([_IN_A_SENTENCE.get(title, title.lower()) for title in titles[:3]]) or "the network"
+    subjects = join_names([_IN_A_SENTENCE.get(title, title.lower()) for title in titles[:3]]) or "the network"
     return f"{'Removing' if view.command == 'destroy' else 'Deploying'} {subjects}"
 
 

@@ -11,7 +11,6 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.survey.providers import detect_provider
 from bevel_tui.network.model import Cluster, Network
@@ -30,6 +29,7 @@ from bevel_tui.platforms.common.step_ids import gateway_ready_id
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.survey import Provider
 from bevel_tui.records.text import address_names
+from bevel_tui.tasks import gather_all
 
 #: names that public DNS cannot have, or that belong to nobody (RFC 2606)
 _RESERVED_DOMAIN = re.compile(r"(^|\.)(test|example|invalid|localhost|example\.(com|net|org))$")

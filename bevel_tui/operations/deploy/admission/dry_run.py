@@ -13,7 +13,6 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.diagnosis.messages.admission_refusals import (
     AdmissionRefusal,
@@ -34,6 +33,7 @@ from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
 from bevel_tui.plan.running.running import Question
 from bevel_tui.records.objects import MutableObject, Object, get_name, get_spec
 from bevel_tui.records.text.shell import kubectl
+from bevel_tui.tasks import gather_all
 
 TRIAL_NAMESPACE = "default"
 #: maximum number of parallel requests for a namespace

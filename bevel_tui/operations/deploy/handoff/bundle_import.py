@@ -10,7 +10,6 @@ import ipaddress
 from dataclasses import dataclass
 
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state import received_bundles
@@ -24,6 +23,7 @@ from bevel_tui.plan.ownership import acting_in, awaited_steps, facts_of, owners_
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import GENESIS, Effect, Fact
 from bevel_tui.records.steps import HandoffStep, Step
+from bevel_tui.tasks import gather_all
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,7 +6,6 @@ import re
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from typing import NamedTuple
 
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.kube.transport import FIELD_MANAGER
@@ -24,6 +23,7 @@ from bevel_tui.records.kubernetes.comparison import (
 from bevel_tui.records.objects import MutableObject, Object, get_labels, get_match_labels, get_pod_spec
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.text.shell import kubectl
+from bevel_tui.tasks import gather_all
 
 #: attempts to replace an object that others change at the same time
 _ATTEMPTS = 10

@@ -13,7 +13,7 @@ from itertools import pairwise
 
 from bevel_tui.clusters.nodes.node_stops import NodeStops, StopReport
 from bevel_tui.network.services import list_ledger_nodes, list_services
-from bevel_tui.network.stop_rule import is_stoppable, join_names
+from bevel_tui.network.stop_rule import is_stoppable
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.decision import may_change
@@ -23,6 +23,7 @@ from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.text.enumerations import join_names
 
 #: by the id of a step, the steps that it waits for; these precede it
 Needs = Mapping[str, tuple[str, ...]]

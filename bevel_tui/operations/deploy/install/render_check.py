@@ -13,13 +13,13 @@ from typing import NoReturn
 
 from bevel_tui.clusters import cluster_values
 from bevel_tui.clusters.cluster_values import fill_object_values
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ClusterFact, ReleaseStep
+from bevel_tui.tasks import gather_all
 
 
 async def render_each_chart(proposal: Proposal, tools: StepTools) -> dict[str, str | None]:

@@ -6,7 +6,6 @@ The Job that admits validators needs blocks, so it cannot wait for the checks, w
 
 from __future__ import annotations
 
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.nodes.node_control import read_pods
 from bevel_tui.clusters.nodes.node_pods import judge_pod
 from bevel_tui.operations.deploy.probe.grown_rounds import (
@@ -19,6 +18,7 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.tasks import gather_all
 
 
 async def resume_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:

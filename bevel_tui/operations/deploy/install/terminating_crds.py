@@ -16,7 +16,6 @@ from collections.abc import Iterable
 from datetime import UTC, datetime
 from typing import Literal
 
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.wait_until_gone import until_gone
@@ -24,6 +23,7 @@ from bevel_tui.records.kubernetes.readiness import is_being_deleted
 from bevel_tui.records.labels import REMINDED
 from bevel_tui.records.objects import get_annotations
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.tasks import gather_all
 
 #: seconds until the first change that triggers an attempt, and between two such changes
 PATIENCE = 5.0

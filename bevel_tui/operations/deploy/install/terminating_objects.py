@@ -10,7 +10,6 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Iterable
 
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.operations.deploy.install import terminating_crds
@@ -21,6 +20,7 @@ from bevel_tui.plan.decide.steps.terminating_namespaces import is_deletion_block
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.kubernetes.readiness import has_readiness_rule, is_being_deleted
 from bevel_tui.records.steps import NamespaceStep, ObjectRef, ReleaseStep
+from bevel_tui.tasks import gather_all
 
 #: seconds that a run waits for the deletion of a namespace; its pods may take 30 s to end
 PATIENCE = 60.0

@@ -7,7 +7,6 @@ from collections.abc import AsyncIterator
 
 from bevel_tui.clusters.connect_clusters import close_connections, connect_client, connect_each
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.exposure import NamespaceObjects
@@ -17,6 +16,7 @@ from bevel_tui.reachability.check_kind import EXPOSURE_OBJECTS
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, MutableObject
+from bevel_tui.tasks import gather_all
 
 #: kind -> API version
 _KINDS = {

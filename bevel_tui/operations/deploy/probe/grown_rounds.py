@@ -11,7 +11,6 @@ import asyncio
 import time
 from collections.abc import Awaitable, Callable, Sequence
 
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.nodes.node_control import delete_pods, read_pods
 from bevel_tui.clusters.nodes.node_pods import NodePods
 from bevel_tui.diagnosis.health.model import Health
@@ -22,6 +21,7 @@ from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.steps import ReleaseStep, Step
+from bevel_tui.tasks import gather_all
 
 #: seconds between two readings
 _AGAIN = 2.0

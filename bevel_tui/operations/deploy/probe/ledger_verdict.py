@@ -8,7 +8,6 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.nodes.node_answers import ask_contracts, ask_nodes, recount_requests
 from bevel_tui.diagnosis.health.judge import judge_health
@@ -22,6 +21,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network_record import HOME
 from bevel_tui.records.objects import Object
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
+from bevel_tui.tasks import gather_all
 
 _API_VERSIONS = {"Pod": "v1", "StatefulSet": "apps/v1", "Deployment": "apps/v1", "Job": "batch/v1"}
 #: seconds between two attempts

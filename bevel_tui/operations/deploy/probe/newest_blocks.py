@@ -6,7 +6,6 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.plan.decide.lost_volumes import list_transaction_endpoints
 from bevel_tui.plan.running.questions import NewestBlocks
@@ -14,6 +13,7 @@ from bevel_tui.records.steps import (
     CheckStep,
     ReleaseStep,
 )
+from bevel_tui.tasks import gather_all
 
 
 async def read_newest_blocks(

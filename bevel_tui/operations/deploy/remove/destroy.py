@@ -20,7 +20,6 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Literal
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.helm.driver import HelmDriver, HelmOperation, HelmOutcome
 from bevel_tui.clusters.kube.client import ApiError, ref_of
 from bevel_tui.clusters.kube.guarded_client import may_identify_ledger
@@ -61,6 +60,7 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
 from bevel_tui.records.text.shell import kubectl
+from bevel_tui.tasks import gather_all
 
 _HOOK_TIMEOUT = 120
 #: timeout in seconds for the API server to delete the objects of a kind

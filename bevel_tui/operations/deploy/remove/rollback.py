@@ -12,7 +12,6 @@ import contextlib
 from collections.abc import Mapping
 from dataclasses import replace
 
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.read_answers import begin_observation
@@ -28,6 +27,7 @@ from bevel_tui.plan.removal_order import removal_needs, removal_order
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice, RollbackStarted
 from bevel_tui.records.kubernetes.permit import Permit
+from bevel_tui.tasks import gather_all
 
 
 async def roll_back(run: Run, ctx: RunContext, before: Mapping[str, Mapping[str, str] | None]) -> None:

@@ -8,13 +8,13 @@ from collections.abc import AsyncIterator, Iterable
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.state.lease import RELEASE, Lease
 from bevel_tui.clusters.stop_pause_retry import GRACE
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice
+from bevel_tui.tasks import gather_all
 
 
 @contextlib.asynccontextmanager

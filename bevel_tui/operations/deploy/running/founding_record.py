@@ -11,7 +11,6 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.read_answers import begin_observation
@@ -39,6 +38,7 @@ from bevel_tui.records.steps import (
     ObjectRef,
     ReleaseStep,
 )
+from bevel_tui.tasks import gather_all
 
 
 def begin_record(proposal: Proposal, running: Running, *, is_changing: bool) -> FoundingRecord:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Iterable
 
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError, ref_of
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.read_answers import begin_observation
@@ -16,6 +15,7 @@ from bevel_tui.plan.running.volume_marks import VolumeMark
 from bevel_tui.records.labels import RESTORED
 from bevel_tui.records.objects import get_annotations, has_ready_condition
 from bevel_tui.records.steps import Step
+from bevel_tui.tasks import gather_all
 
 
 async def mark_before_changes(run: Run, steps: Iterable[Step]) -> None:
