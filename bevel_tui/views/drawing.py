@@ -24,8 +24,11 @@ _NODE_SIGNS = {
 }  # fmt: skip
 #: states by urgency
 _WORST_FIRST = ("failed", "timed-out", "unknown", "warning", "running", "waiting", "cancelled", PLANNED, "absent", "skipped", "ok", "stopped")  # fmt: skip
-#: cells: the narrowest and the widest box, and the arrows between two boxes
-_NARROWEST, _WIDEST, _ARROWS = 18, 48, 9
+#: cells of the narrowest and the widest box
+_NARROWEST, _WIDEST = 18, 48
+#: cells between two boxes, and the forms of the two arrows that fit there
+_LONG_ARROWS, _SHORT_ARROWS = 9, 4
+_ARROW_FORMS = {_LONG_ARROWS: (" ──{}───▶ ", " ◀───{}── "), _SHORT_ARROWS: ("─{}─▶", "◀─{}─")}
 #: cells inside a box from which organizations have their notes
 _NOTES_FROM = 24
 #: cells that a box needs for a topic and its note, such as a domain
@@ -92,9 +95,14 @@ class Drawing:
 
     clusters: tuple[ClusterBox, ...] = ()
     links: Mapping[tuple[str, str], str] = field(default_factory=dict)
-    caption: str = ""
+    facts: tuple[str, ...] = ()
     topics: tuple[str, ...] = ()
     fills_width: bool = False
+
+    @property
+    def broken_links(self) -> list[str]:
+        """Such as ``east → west``."""
+        return [f"{start} → {end}" for (start, end), state in self.links.items() if state == "failed"]
 
 
 class RenderedDrawing(NamedTuple):
@@ -155,12 +163,28 @@ def draw(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None = None) 
 
 
 def _draw_topics(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> RenderedDrawing:
-    """Boxes if they fit side by side, else a table."""
+    """Boxes if they fit side by side, else a table. Where no arrow marks a broken link, a line names it."""
     if canvas.unicode and len(drawing.clusters) * (_TOPIC_BOX + 1) <= canvas.width:
         picture = _draw_boxes(drawing, canvas.width, _Detail.TOTALS, selected)
+        picture.lines.extend(_name_broken_links(drawing, canvas) if len(drawing.clusters) > 2 else ())
         if len(picture.lines) <= canvas.height:
             return picture
     return _draw_table(drawing, canvas, selected)
+
+
+def _name_broken_links(drawing: Drawing, canvas: Canvas) -> list[Line]:
+    names = ", ".join(drawing.broken_links).replace(" → ", canvas.arrow)
+    sign = glyph("failed", unicode=canvas.unicode)
+    return [canvas.fit((f"{sign} no connection: {names}", "bold red"))] if names else []
+
+
+def _measure_arrows(drawing: Drawing, width: int) -> int:
+    """The cells of the arrows between two boxes; 0 without arrows. Boxes with topics yield room only to a broken link."""
+    if len(drawing.clusters) != 2 or width < 2 * _NARROWEST + _LONG_ARROWS:
+        return 0
+    if drawing.topics and not drawing.broken_links:
+        return 0
+    return _SHORT_ARROWS if drawing.topics and width < 3 * _TOPIC_BOX else _LONG_ARROWS
 
 
 def _draw_table(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> RenderedDrawing:
@@ -199,15 +223,15 @@ def _draw_table(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) 
         picture.lines.append(canvas.fit(*spans))
     if hidden := len(drawing.clusters) - len(clusters):
         picture.lines.append(canvas.fit((f"  and {plural(hidden, 'more cluster')}", "dim")))
-    picture.lines.append(())
+    picture.lines.extend(_name_broken_links(drawing, canvas) or [()])
     del picture.lines[canvas.height :]
     return picture
 
 
 def _draw_boxes(drawing: Drawing, width: int, detail: _Detail, selected: DrawingPart | None) -> RenderedDrawing:
     clusters = drawing.clusters
-    is_pair = len(clusters) == 2 and width >= 2 * _NARROWEST + _ARROWS and not drawing.topics
-    gap = _ARROWS if is_pair else 1
+    arrows = _measure_arrows(drawing, width)
+    gap = arrows or 1
     row_count = -(-len(clusters) // max(1, (width + gap) // (_NARROWEST + gap)))
     per_row = -(-len(clusters) // row_count)
     box_width = min(width if drawing.fills_width else _WIDEST, (width - gap * (per_row - 1)) // per_row)
@@ -238,7 +262,11 @@ def _draw_boxes(drawing: Drawing, width: int, detail: _Detail, selected: Drawing
             is_selected = selected is not None and selected.cluster == cluster.name and selected not in picture.places
             is_marked = is_selected or selected == DrawingPart(cluster.name)
             boxes.append(_frame_box(cluster, content, Canvas(box_width, height), is_marked))
-        between = _draw_arrows(drawing, height) if is_pair else [((" " * gap, ""),)] * height
+        between = (
+            _draw_arrows(drawing, Canvas(gap, height), *_ARROW_FORMS[arrows])
+            if arrows
+            else [((" " * gap, ""),)] * height
+        )
         for line in range(height):
             spans: list[Span] = [(" " * left, "")]
             for index, box in enumerate(boxes):
@@ -336,31 +364,30 @@ def _draw_nodes(nodes: Sequence[DrawnNode], width: int) -> Line:
     return ((f"{_sign_node(state)} {f'{ready}/' if ready else ''}{len(nodes)}", style(state)),)
 
 
-def _draw_arrows(drawing: Drawing, height: int) -> list[Line]:
+def _draw_arrows(drawing: Drawing, canvas: Canvas, there_form: str, back_form: str) -> list[Line]:
     """The gap between two boxes: an arrow for each direction, with the result of its check."""
     first, second = (cluster.name for cluster in drawing.clusters)
-    lines: list[Line] = [((" " * _ARROWS, ""),)] * height
+    lines: list[Line] = [((" " * canvas.width, ""),)] * canvas.height
     there, back = drawing.links.get((first, second)), drawing.links.get((second, first))
-    top = (height - 1) // 2
+    top = (canvas.height - 1) // 2
     if there is None and back is None:
         lines[top] = ((" ◀┄┄┄┄┄▶ ", "dim"),)
         return lines
-    for line, state, form in ((top, there, " ──{}───▶ "), (top + 1, back, " ◀───{}── ")):
+    for line, state, form in ((top, there, there_form), (top + 1, back, back_form)):
         arrow = form.format(glyph(state)) if state else form.format("─").replace("─", "┄")
-        lines[line] = ((arrow, style(state) if state else "dim"),)
+        lines[line] = ((arrow.ljust(canvas.width), style(state) if state else "dim"),)
     return lines
 
 
 def _list_captions(drawing: Drawing, canvas: Canvas) -> list[Line]:
     """Two clusters have arrows. Lines between more of them would be a tangle, so a caption tells their links."""
-    links = drawing.links if len(drawing.clusters) > 2 else {}
-    captions = []
-    if broken := [f"{start} → {end}" for (start, end), state in links.items() if state == "failed"]:
-        captions.append(canvas.fit((f"✗ no connection: {', '.join(broken)}", "bold red")))
-    elif working := sum(state == "ok" for state in links.values()):
+    has_many = len(drawing.clusters) > 2
+    captions = _name_broken_links(drawing, canvas) if has_many else []
+    if has_many and not captions and (working := list(drawing.links.values()).count("ok")):
         count = len(drawing.clusters) * (len(drawing.clusters) - 1)
         captions.append(canvas.fit(("✓ ", "green"), (f"{working} of {count} links between the clusters work", "dim")))
-    captions += [canvas.fit((drawing.caption, "dim"))] if drawing.caption else []
+    if drawing.facts:
+        captions.append(canvas.fit((" · ".join(drawing.facts), "dim")))
     return [((" " * ((canvas.width - measure(line)) // 2), ""), *line) for line in captions]
 
 

@@ -68,7 +68,7 @@ def describe_draft(draft: Draft) -> Drawing:
     for table in tables.list_tables(draft)[1:]:
         if names := [tables.name_entry(draft, root) for root in tables.list_entries(draft, table)]:
             facts.append(f"{table.title.lower()}: {few(names)}")
-    return Drawing(tuple(clusters), caption=" · ".join(facts))
+    return Drawing(tuple(clusters), facts=tuple(facts))
 
 
 def _list_planned_nodes(draft: Draft, index: int) -> tuple[DrawnNode, ...]:

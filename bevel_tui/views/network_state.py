@@ -16,6 +16,8 @@ from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.diagnosis.relations.network_presence import at_work, is_installed, is_stopped, may_be_deployed
 from bevel_tui.diagnosis.rules.helm import has_claims, list_refusals
+from bevel_tui.plan.running.stored_records import OWED
+from bevel_tui.records.network_record import HOME, inventory_name
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.checks import ledger
 from bevel_tui.views.finding_subject import is_lost_organization
@@ -154,10 +156,23 @@ def _judge_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bool,
     if not may_be_deployed(snapshot, network):
         return _REMOVED if was_seen else NetworkState("absent", f"No part of network {network.name} is installed")
     health = judge_health(snapshot, network)
-    if _is_unfinished(snapshot, diagnosis, health):
-        if domains := _list_missing_domains(network, diagnosis):
-            return _await_records(domains)
+    lacks_releases, was_cut_short = _lacks_releases(snapshot, diagnosis, health), _was_cut_short(snapshot, network)
+    if (lacks_releases or was_cut_short) and (domains := _list_missing_domains(network, diagnosis)):
+        return _await_records(domains)
+    if lacks_releases:
         return _UNFINISHED_CHANGE if health.answer == "yes" else _UNFINISHED
+    state = _judge_deployed(snapshot, diagnosis, health, is_asking=is_asking)
+    # a fault comes first, because its cause would stop the next run, too
+    return _UNFINISHED_CHANGE if was_cut_short and state.name == "running" else state
+
+
+def _was_cut_short(snapshot: Snapshot, network: NetworkFacts) -> bool:
+    """Whether the last run has begun to change the network, and has ended before its final checks."""
+    inventories = (cluster.find("ConfigMap", HOME, inventory_name(network.name)) for cluster in snapshot.clusters)
+    return any(inventory is not None and OWED in inventory.annotations for inventory in inventories)
+
+
+def _judge_deployed(snapshot: Snapshot, diagnosis: Diagnosis, health: Health, *, is_asking: bool) -> NetworkState:
     has_errors = any(finding.severity == "error" for finding in diagnosis.roots)
     if is_asking and not has_errors and _is_unasked(snapshot, health):
         return _ASKING
@@ -206,7 +221,7 @@ def _list_missing_domains(network: NetworkFacts, diagnosis: Diagnosis) -> list[s
     return [cluster.domain for cluster in manual if cluster.domain and cluster.domain in missing]
 
 
-def _is_unfinished(snapshot: Snapshot, diagnosis: Diagnosis, health: Health) -> bool:
+def _lacks_releases(snapshot: Snapshot, diagnosis: Diagnosis, health: Health) -> bool:
     """Whether releases are missing because no run has got so far. Those that somebody has removed are a fault."""
     reports = [finding for finding in diagnosis.findings if finding.code == "HELM-MISSING"]
     if not reports or any(map(is_lost_organization, reports)) or list_refusals(snapshot, snapshot.networks[0]):

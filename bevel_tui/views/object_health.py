@@ -1,116 +1,92 @@
-"""The state of a Kubernetes object, with a short note. It uses only the object itself; causes are found by the
-diagnosis.
-"""
+"""The state of a Kubernetes object, with a short note. It uses only the object itself; the diagnosis finds causes."""
 
 from __future__ import annotations
 
-from typing import Any, Literal, NamedTuple
+from collections.abc import Callable
+from typing import NamedTuple
 
-from bevel_tui.records.objects import Object, get_metadata, get_spec, get_status
+from bevel_tui.records.objects import KubeObject, KubeService, Object, Pod
 
-#: states of `views.state_labels`
-State = Literal["ok", "waiting", "warning", "failed", "skipped"]
+#: the reasons of a container that is not ready yet, but has no fault
+STARTING = ("", "ContainerCreating", "PodInitializing")
 
 
 class ObjectHealth(NamedTuple):
     """`state` is a state of `views.state_labels`, `note` a text from the object."""
 
-    state: State
+    state: str
     note: str = ""
 
 
-def health(obj: Object) -> ObjectHealth:
-    """The state of an object, by its kind. Kinds without a state are ``ok`` if they exist."""
-    kind = str(obj.get("kind") or "")
-    if get_metadata(obj).get("deletionTimestamp"):
+def health(obj: Object, kind: str = "") -> ObjectHealth:
+    """The state of an object. Kinds without a state are ``ok`` if they exist. `kind` is for objects that lack theirs."""
+    view = KubeObject(obj)
+    if view.is_being_deleted:
         return ObjectHealth("waiting", "being deleted")
-    judge = _BY_KIND.get(kind)
-    return judge(get_spec(obj), get_status(obj)) if judge is not None else ObjectHealth("ok")
+    judge = _JUDGES.get(kind or view.kind)
+    return judge(view) if judge is not None else ObjectHealth("ok")
 
 
-def _pod_health(spec: Any, status: Any) -> ObjectHealth:
-    phase = str(status.get("phase") or "Pending")
-    entries = [*(status.get("initContainerStatuses") or ()), *(status.get("containerStatuses") or ())]
-    restarts = sum(int(entry.get("restartCount") or 0) for entry in entries)
-    restarts_text = f", restarted {restarts} x" if restarts else ""
-    if phase == "Succeeded":
+def _judge_pod(obj: KubeObject) -> ObjectHealth:
+    pod = Pod(obj)
+    if pod.phase == "Succeeded":
         return ObjectHealth("ok", "completed")
-    if phase == "Failed":
-        return ObjectHealth("failed", str(status.get("reason") or "failed") + restarts_text)
-    for entry in entries:
-        waiting = (entry.get("state") or {}).get("waiting") or {}
-        reason = str(waiting.get("reason") or "")
-        if reason and reason not in ("ContainerCreating", "PodInitializing"):
-            return ObjectHealth(
-                "failed" if restarts or "Err" in reason or "BackOff" in reason else "waiting",
-                f"{reason}{restarts_text}",
-            )
-    if _condition_status(status, "Ready") == "True":
-        return ObjectHealth("ok", f"ready{restarts_text}")
-    started = [e for e in status.get("initContainerStatuses") or () if "running" in (e.get("state") or {})]
-    if started:
-        return ObjectHealth("waiting", f"init container {started[0].get('name')}{restarts_text}")
-    return ObjectHealth("waiting", ("not ready" if phase == "Running" else phase.lower()) + restarts_text)
+    restarts = sum(status.restarts for status in pod.all_statuses)
+    state, note = _judge_containers(pod, has_restarted=restarts > 0)
+    return ObjectHealth(state, f"{note}, restarted {restarts} x" if restarts else note)
 
 
-def _job_health(spec: Any, status: Any) -> ObjectHealth:
-    if _condition_status(status, "Complete") == "True":
+def _judge_containers(pod: Pod, *, has_restarted: bool) -> tuple[str, str]:
+    if pod.phase == "Failed":
+        return "failed", pod.status.text("reason") or "failed"
+    for status in pod.all_statuses:
+        if (reason := status.waiting.reason) not in STARTING:
+            return "failed" if has_restarted or "Err" in reason or "BackOff" in reason else "waiting", reason
+    if pod.is_ready:
+        return "ok", "ready"
+    for status in pod.init_statuses:
+        if "running" in status.part("state"):
+            return "waiting", f"init container {status.name}"
+    return "waiting", {"Running": "not ready", "": "pending"}.get(pod.phase, pod.phase.lower())
+
+
+def _judge_job(job: KubeObject) -> ObjectHealth:
+    if job.condition("Complete").is_true:
         return ObjectHealth("ok", "complete")
-    if _condition_status(status, "Failed") == "True":
+    if job.condition("Failed").is_true:
         return ObjectHealth("failed", "failed")
-    tries = int(status.get("failed") or 0)
-    return ObjectHealth(
-        "waiting",
-        f"running, {tries} attempts failed" if tries else "running" if status.get("active") else "not started",
-    )
+    if failures := job.status.number("failed"):
+        return ObjectHealth("waiting", f"running, {failures} attempts failed")
+    return ObjectHealth("waiting", "running" if job.status.flag("active") else "not started")
 
 
-def _replicas_health(spec: Any, status: Any) -> ObjectHealth:
-    stated_replicas = (spec.get("replicas"), status.get("desiredNumberScheduled"), 1)
-    wanted_replicas = int(next(number for number in stated_replicas if number is not None))
-    ready = int(status.get("readyReplicas") or status.get("numberReady") or 0)
-    return ObjectHealth("ok" if ready >= wanted_replicas else "waiting", f"{ready}/{wanted_replicas} ready")
+def _judge_replicas(workload: KubeObject) -> ObjectHealth:
+    wanted = workload.spec.number("replicas", default=workload.status.number("desiredNumberScheduled", default=1))
+    ready = workload.status.number("readyReplicas") or workload.status.number("numberReady")
+    return ObjectHealth("ok" if ready >= wanted else "waiting", f"{ready}/{wanted} ready")
 
 
-def _claim_health(spec: Any, status: Any) -> ObjectHealth:
-    phase = str(status.get("phase") or "Pending")
-    return ObjectHealth("ok" if phase == "Bound" else "failed" if phase == "Lost" else "waiting", phase.lower())
+def _judge_claim(claim: KubeObject) -> ObjectHealth:
+    return ObjectHealth({"Bound": "ok", "Lost": "failed"}.get(claim.phase, "waiting"), claim.phase.lower() or "pending")
 
 
-def _service_health(spec: Any, status: Any) -> ObjectHealth:
-    if spec.get("type") != "LoadBalancer":
-        return ObjectHealth("ok", str(spec.get("type") or "ClusterIP"))
-    service_addresses = addresses(status)
-    return (
-        ObjectHealth("ok", ", ".join(service_addresses))
-        if service_addresses
-        else ObjectHealth("waiting", "no address yet")
-    )
+def _judge_service(obj: KubeObject) -> ObjectHealth:
+    service = KubeService(obj)
+    if service.type != "LoadBalancer":
+        return ObjectHealth("ok", service.type or "ClusterIP")
+    addresses = list_addresses(service)
+    return ObjectHealth("ok", ", ".join(addresses)) if addresses else ObjectHealth("waiting", "no address yet")
 
 
-def addresses(status: Any) -> tuple[str, ...]:
-    """The addresses or host names of a load balancer, from a Service's status."""
-    entries = ((status.get("loadBalancer") or {}).get("ingress")) or ()
-    return tuple(
-        str(entry.get("ip") or entry.get("hostname")) for entry in entries if entry.get("ip") or entry.get("hostname")
-    )
+def list_addresses(service: KubeService) -> list[str]:
+    """The addresses or host names of a load balancer."""
+    return [address for entry in service.balancer_entries if (address := entry.text("ip") or entry.text("hostname"))]
 
 
-def _condition_status(status: Any, kind: str) -> str:
-    return next((str(c.get("status")) for c in status.get("conditions") or () if c.get("type") == kind), "")
-
-
-def ready(obj: Object) -> bool:
-    """Whether a pod or node has the condition Ready."""
-    return _condition_status(get_status(obj), "Ready") == "True"
-
-
-_BY_KIND: dict[str, Any] = {
-    "Pod": _pod_health,
-    "Job": _job_health,
-    "StatefulSet": _replicas_health,
-    "Deployment": _replicas_health,
-    "DaemonSet": _replicas_health,
-    "PersistentVolumeClaim": _claim_health,
-    "Service": _service_health,
+_JUDGES: dict[str, Callable[[KubeObject], ObjectHealth]] = {
+    "Pod": _judge_pod,
+    "Job": _judge_job,
+    **dict.fromkeys(("StatefulSet", "Deployment", "DaemonSet"), _judge_replicas),
+    "PersistentVolumeClaim": _judge_claim,
+    "Service": _judge_service,
 }

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from datetime import datetime
+from collections.abc import Container, Iterator
 from typing import NamedTuple
 
-from bevel_tui.records.objects import Object, get_metadata, get_spec, get_status
+from bevel_tui.records.objects import ContainerStatus, KubeEvent, KubeObject, ObjectCondition, Pod
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.views.object_health import STARTING
 from bevel_tui.views.state_labels import Line, glyph, style
+from bevel_tui.views.time_formats import format_age
 
 
 class ScreenSubject(NamedTuple):
@@ -20,39 +21,29 @@ class ScreenSubject(NamedTuple):
     name: str
 
 
-def _namespace_and_name(obj: Object) -> tuple[str, str]:
-    meta = get_metadata(obj)
-    return str(meta.get("namespace") or ""), str(meta.get("name"))
-
-
-def find_pods(snapshot: Snapshot, subject: ScreenSubject) -> list[Object]:
+def find_pods(snapshot: Snapshot, subject: ScreenSubject) -> list[Pod]:
     """The pod itself, or the pods that a workload owns, directly or through a ReplicaSet."""
-    cluster = snapshot.cluster(subject.cluster)
+    cluster, namespace = snapshot.cluster(subject.cluster), subject.namespace or None
     if cluster is None:
         return []
-    here = [pod for pod in cluster.of("Pod") if _namespace_and_name(pod)[0] == (subject.namespace or "")]
+    pods = [pod for pod in cluster.of("Pod") if pod.namespace == namespace]
     if subject.kind == "Pod":
-        return [pod for pod in here if _namespace_and_name(pod)[1] == subject.name]
+        return [pod for pod in pods if pod.name == subject.name]
     owners = {(subject.kind, subject.name)}
-    for middle in cluster.of("ReplicaSet"):
-        if _namespace_and_name(middle)[0] == (subject.namespace or "") and _owner_keys(middle) & owners:
-            owners.add(("ReplicaSet", _namespace_and_name(middle)[1]))
-    return [pod for pod in here if _owner_keys(pod) & owners]
+    for replica_set in cluster.of("ReplicaSet"):
+        if replica_set.namespace == namespace and _is_owned(replica_set, owners):
+            owners.add(("ReplicaSet", replica_set.name))
+    return [pod for pod in pods if _is_owned(pod, owners)]
 
 
-def _owner_keys(obj: Object) -> set[tuple[str, str]]:
-    references = get_metadata(obj).get("ownerReferences") or ()
-    return {(str(owner.get("kind")), str(owner.get("name"))) for owner in references}
+def _is_owned(obj: KubeObject, owners: Container[tuple[str, str]]) -> bool:
+    return any((owner.kind, owner.name) in owners for owner in obj.owners)
 
 
 def find_containers(snapshot: Snapshot, subject: ScreenSubject) -> tuple[tuple[str, str], ...]:
     """(pod, container) of all logs that belong to the subject; init containers come first."""
-    pod_containers = []
-    for pod in find_pods(snapshot, subject):
-        spec = get_spec(pod)
-        for container in (*(spec.get("initContainers") or ()), *(spec.get("containers") or ())):
-            pod_containers.append((_namespace_and_name(pod)[1], str(container.get("name"))))
-    return tuple(pod_containers)
+    pods = find_pods(snapshot, subject)
+    return tuple((pod.name, container.name) for pod in pods for container in pod.pod_spec.all_containers)
 
 
 def describe_object(snapshot: Snapshot, subject: ScreenSubject) -> list[Line]:
@@ -60,15 +51,20 @@ def describe_object(snapshot: Snapshot, subject: ScreenSubject) -> list[Line]:
 
     What is wrong has a sign. The lines are neither wrapped nor cleaned.
     """
-    cluster = snapshot.cluster(subject.cluster)
+    cluster, pods = snapshot.cluster(subject.cluster), find_pods(snapshot, subject)
     if cluster is None:
         return []
-    observed_object = cluster.find(subject.kind, subject.namespace, subject.name)
-    objects = [] if observed_object is None or subject.kind == "Pod" else [(subject.kind, observed_object)]
-    objects += [("Pod", pod) for pod in find_pods(snapshot, subject)]
-    lines = [line for kind, obj in objects for line in _state_lines(kind, obj)]
-    events = _list_events(snapshot, subject)
-    return [*lines, (("Events", "bold"),), *events] if events else [*lines, (("No events.", "dim"),)]
+    lines: list[Line] = []
+    obj = cluster.find(subject.kind, subject.namespace, subject.name)
+    if obj is not None and subject.kind != "Pod":
+        lines += _describe_state(subject.kind, obj)
+    for pod in pods:
+        lines += _describe_state("Pod", pod)
+    names = {(subject.kind, subject.name), *(("Pod", pod.name) for pod in pods)}
+    events = [event for event in cluster.of("Event") if _is_about(event, names, subject.namespace)]
+    events.sort(key=lambda event: event.last_seen_at or 0.0, reverse=True)
+    lines.append((("Events", "bold"),) if events else (("No events.", "dim"),))
+    return lines + [_describe_event(event, cluster.now) for event in events]
 
 
 def _mark(state: str, text: str) -> Line:
@@ -76,74 +72,45 @@ def _mark(state: str, text: str) -> Line:
     return ((f"  {sign} ", style(state)), (text, style(state) if state in ("failed", "warning") else ""))
 
 
-def _judge_condition(condition: Object) -> str:
-    kind, is_true = str(condition.get("type")), condition.get("status") == "True"
-    is_bad_if_true = kind.endswith(("Pressure", "Unavailable", "Failed", "Failure", "Target"))
-    return "warning" if is_true == is_bad_if_true and condition.get("reason") != "PodCompleted" else "ok"
+def _describe_state(kind: str, obj: KubeObject) -> Iterator[Line]:
+    containers = obj.all_statuses if isinstance(obj, Pod) else ()
+    if obj.phase or obj.conditions or containers:
+        yield ((f"{kind} {obj.name}", "bold"), (f": {obj.phase}" if obj.phase else "", ""))
+        yield from map(_describe_condition, obj.conditions)
+        yield from map(_describe_container, containers)
+        yield ()
 
 
-def _state_lines(kind: str, obj: Object) -> Iterator[Line]:
-    status = get_status(obj)
-    phase = f": {status['phase']}" if isinstance(status.get("phase"), str) else ""
-    conditions = status.get("conditions") or ()
-    containers = [*(status.get("initContainerStatuses") or ()), *(status.get("containerStatuses") or ())]
-    if not (phase or conditions or containers):
-        return
-    yield ((f"{kind} {_namespace_and_name(obj)[1]}", "bold"), (phase, ""))
-    yield from map(_describe_condition, conditions)
-    yield from map(_describe_container, containers)
-    yield ()
+def _describe_condition(condition: ObjectCondition) -> Line:
+    is_bad_if_true = condition.type.endswith(("Pressure", "Unavailable", "Failed", "Failure", "Target"))
+    is_bad = condition.is_true == is_bad_if_true and condition.reason != "PodCompleted"
+    why = ": ".join(text for text in (condition.reason, condition.message) if text)
+    return _mark("warning" if is_bad else "ok", f"{condition.type}={condition.status}  {why}".rstrip())
 
 
-def _describe_condition(condition: Object) -> Line:
-    why = ": ".join(str(condition[field]) for field in ("reason", "message") if condition.get(field))
-    text = f"{condition.get('type')}={condition.get('status')}"
-    return _mark(_judge_condition(condition), f"{text}  {why}" if why else text)
-
-
-def _describe_container(container: Object) -> Line:
-    state, details = next(iter((container.get("state") or {"waiting": None}).items()))
-    details = details or {}
-    facts = [state, *(str(details[field]) for field in ("reason", "message") if details.get(field))]
-    if details.get("exitCode"):
-        facts.append(f"exit code {details['exitCode']}")
-    if container.get("restartCount"):
-        facts.append(f"{container['restartCount']} restarts")
-    reason = details.get("reason")
-    if container.get("ready") or reason == "Completed":
+def _describe_container(container: ContainerStatus) -> Line:
+    details = container.waiting or container.running or container.terminated
+    facts = [next(iter(container.part("state")), "waiting")]
+    facts += [text for text in (details.reason, details.message) if text]
+    if details.exit_code:
+        facts.append(f"exit code {details.exit_code}")
+    if container.restarts:
+        facts.append(f"{container.restarts} restarts")
+    if container.is_ready or details.reason == "Completed":
         verdict = "ok"
     else:
-        verdict = "waiting" if reason in (None, "ContainerCreating", "PodInitializing") else "failed"
-    return _mark(verdict, f"container {container.get('name')}: {', '.join(facts)} ({container.get('image')})")
+        verdict = "waiting" if details.reason in STARTING else "failed"
+    return _mark(verdict, f"container {container.name}: {', '.join(facts)} ({container.image})")
 
 
-def _list_events(snapshot: Snapshot, subject: ScreenSubject) -> list[Line]:
-    """The events of an object and its pods, newest first. The lines are neither wrapped nor cleaned."""
-    cluster, pods = snapshot.cluster(subject.cluster), find_pods(snapshot, subject)
-    if cluster is None:
-        return []
-    names = {(subject.kind, subject.name), *(("Pod", _namespace_and_name(pod)[1]) for pod in pods)}
-    dated_lines = []
-    for event in cluster.of("Event"):
-        involved_object = event.get("involvedObject") or {}
-        if (str(involved_object.get("kind")), str(involved_object.get("name"))) not in names:
-            continue
-        if subject.namespace and involved_object.get("namespace") not in (subject.namespace, None):
-            continue
-        when = str(event.get("lastTimestamp") or event.get("eventTime") or "")
-        times = f" ({event.get('count')} x)" if int(event.get("count") or 1) > 1 else ""
-        reason, message = str(event.get("reason")), str(event.get("message"))
-        text = f"{message}{times}" if message.startswith(reason) else f"{reason}{times}: {message}"
-        sign, words = _mark("warning" if event.get("type") == "Warning" else "info", text)
-        dated_lines.append((when, (sign, (f"{format_age(cluster.now, when):>4}  ", "dim"), words)))
-    return [line for _, line in sorted(dated_lines, reverse=True)]
+def _is_about(event: KubeEvent, names: Container[tuple[str, str]], namespace: str | None) -> bool:
+    is_elsewhere = namespace and event.subject.namespace not in (namespace, "")
+    return (event.subject.kind, event.subject.name) in names and not is_elsewhere
 
 
-def format_age(now: float, when: str) -> str:
-    """The age of an RFC 3339 time as kubectl shows it, such as ``5m``. Empty if it is no time."""
-    try:
-        seconds = max(0.0, now - datetime.fromisoformat(when).timestamp())
-    except ValueError:
-        return ""
-    unit, length = next((pair for pair in (("d", 86400), ("h", 3600), ("m", 60)) if seconds >= 2 * pair[1]), ("s", 1))
-    return f"{seconds // length:.0f}{unit}"
+def _describe_event(event: KubeEvent, now: float) -> Line:
+    times = f" ({event.count} x)" if event.count > 1 else ""
+    has_reason = event.message.startswith(event.reason)
+    text = f"{event.message}{times}" if has_reason else f"{event.reason}{times}: {event.message}"
+    sign, words = _mark("warning" if event.type == "Warning" else "info", text)
+    return sign, (f"{format_age(now, event.last_seen_at):>4}  ", "dim"), words

@@ -15,7 +15,7 @@ from bevel_tui.diagnosis.relations.argocd_releases import argocd_releases
 from bevel_tui.diagnosis.relations.network_presence import is_stopped
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.records.objects import Object, get_metadata, get_spec, get_status
+from bevel_tui.records.objects import Object, get_metadata, get_spec
 from bevel_tui.records.snapshot import ClusterSnapshot, LedgerFigures, Snapshot
 from bevel_tui.views import object_health
 from bevel_tui.views.state_labels import plural
@@ -175,7 +175,7 @@ def _cluster_row(
         "" if reachable else cluster.access.message or cluster.access.state,
         cluster.access.version,
         cluster.simulated,
-        (sum(map(object_health.ready, nodes)), len(nodes)),
+        (sum(node.is_ready for node in nodes), len(nodes)),
         _gateway_addresses(snapshot, cluster),
         _count_passed(checks, {"dns"}),
         _count_passed(checks, {"gateway", "connection", "tls", "ledger", "objects"}),
@@ -189,7 +189,7 @@ def _organization_row(
 ) -> OrganizationRow:
     organization_findings = [finding for finding in findings if belongs(finding, place)]
     pods = [pod for pod in cluster.of("Pod") if _is_in_place(pod, place) and _should_run(pod)]
-    well = sum(map(object_health.ready, pods))
+    well = sum(pod.is_ready for pod in pods)
     releases, has_begun = _count_releases(snapshot, cluster, place)
     network = next(network for network in snapshot.networks if network.name == place.network)
     is_readable = has_begun or cluster.knows("Secret")  # Helm keeps its releases in Secrets
@@ -295,7 +295,7 @@ def _gateway_addresses(snapshot: Snapshot, cluster: ClusterSnapshot) -> tuple[st
         namespace, _, service = name.partition("/")
         obj = cluster.find("Service", namespace, service)
         if obj is not None:
-            gateway_addresses += object_health.addresses(get_status(obj))
+            gateway_addresses += object_health.list_addresses(obj)
     return tuple(gateway_addresses)
 
 

@@ -42,6 +42,7 @@ class DifferenceRow(NamedTuple):
     sign: str
     subject: str
     text: str = ""
+    remedy: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,6 +91,7 @@ def draw_comparison(comparison: PresetComparison, canvas: Canvas, *, brief: bool
             lines += wrap(
                 canvas, (f"{row.sign} {row.subject:<{width}}", _STYLES[row.sign]), f"  {row.text}", hang=width + 4
             )
+            lines += wrap(canvas, " " * (width + 4), ("Fix: ", "dim"), row.remedy, hang=width + 4) if row.remedy else []
     return [*lines, *([] if brief else [()]), (("Everything else stays as it is.", "dim"),)]
 
 
@@ -176,13 +178,8 @@ def list_cluster_changes(comparison: PresetComparison) -> list[DifferenceRow]:
     for change in changes:
         step = steps.get(change.step)
         if change.group == "refuse":
-            rows.append(
-                DifferenceRow(
-                    "-" if change.needs else "✗",
-                    change.needs or change.step,
-                    f"{change.cause}. {change.remedy}".strip(),
-                )
-            )
+            sign = "-" if change.needs else "✗"
+            rows.append(DifferenceRow(sign, change.needs or change.step, change.cause, change.remedy))
         elif not change.step.startswith("handoff/") and (
             step is None or step.kind == "release" or step.kind in _OTHER_STEPS
         ):

@@ -33,3 +33,12 @@ def time_of_day(seconds: float, zone: tzinfo | None) -> str:
         return f"{datetime.fromtimestamp(seconds, zone):%H:%M:%S}"
     except (ValueError, OverflowError, OSError):
         return "--:--:--"
+
+
+def format_age(now: float, when: float | None) -> str:
+    """The age as kubectl shows it, such as ``5m``. Empty without a time."""
+    if when is None:
+        return ""
+    seconds = max(0.0, now - when)
+    unit, length = next((pair for pair in (("d", 86400), ("h", 3600), ("m", 60)) if seconds >= 2 * pair[1]), ("s", 1))
+    return f"{seconds // length:.0f}{unit}"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from datetime import UTC
 from typing import Any
@@ -354,6 +355,20 @@ async def test_a_retried_link_shows_until_it_passes():
         assert final.summary in shown.text and BLOCKED.summary in shown.text
         await shown.tell(ev.CheckRetried(result=BLOCKED.model_copy(update={"status": "ok"}), seconds_left=30))
         assert BLOCKED.summary not in shown.text
+
+
+@pytest.mark.parametrize(("events", "size"), [(retrying, (80, 24)), (blocked, (140, 40)), (blocked, (70, 24))])
+async def test_the_drawing_marks_a_broken_link(events, size):
+    async with Shown(events(), size) as shown:
+        assert re.search("◀─+✗|✗ no connection: west → east", shown.text)
+
+
+async def test_with_tokens_the_last_screen_offers_connect():
+    *events, end = recording("besu-haproxy")
+    endpoints = tuple(endpoint.model_copy(update={"needs_token": True}) for endpoint in end.endpoints)
+    events[0] = events[0].model_copy(update={"simulated": ()})
+    async with Shown([*events, end.model_copy(update={"endpoints": endpoints})], (120, 40)) as shown:
+        assert "bevel-tui connect besu-haproxy" in shown.text and ".token" not in shown.text
 
 
 async def test_a_failed_ledger_alone_is_shown_as_the_cause():

@@ -8,7 +8,10 @@ from pathlib import Path
 import pytest
 
 from bevel_tui import api
+from bevel_tui.cli.demo import PRESET
 from bevel_tui.network import shipped
+from bevel_tui.network.load import parse
+from bevel_tui.network.wizard import tables
 from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.network.wizard.settings import find_lock, list_settings
 from bevel_tui.operations.deploy.plan_diff import Change, Preview
@@ -138,6 +141,34 @@ async def test_advanced_settings_come_into_view(monkeypatch, tmp_path):
         await press(pilot, "ctrl+e")
         await settle(pilot)
         shows(pilot, "Chain ID")
+
+
+async def test_a_message_does_not_cover_the_next_step(monkeypatch, tmp_path):
+    app, _ = wizard(monkeypatch, tmp_path, [ready("lab"), ready("other")])
+    async with running(app, (80, 24)) as pilot:
+        await press(pilot, "enter", "ctrl+n")
+        assert app._notifications
+        await press(pilot, "space", "ctrl+n")
+        assert app.screen.section_id == "platform" and not app._notifications
+
+
+async def test_the_demo_has_a_size_and_no_warning(monkeypatch, tmp_path):
+    app, setup = wizard(monkeypatch, tmp_path, [ready("bevel-east"), ready("bevel-west")])
+    setup.begin(parse(PRESET))
+    async with running(app, (120, 40)) as pilot:
+        app.push_screen(screen_of("services", setup))
+        await settle(pilot)
+        assert app.screen.query_one("#field-pods-size").value == "small"
+        assert not setup.draft.judge().problems
+
+
+def test_a_new_organization_leaves_the_others_their_validators():
+    draft = Draft()
+    draft.pick(["a", "b"])
+    paths = [("organizations", index, "besu", "validators") for index in range(len(draft.organizations))]
+    before = [draft.get(path) for path in paths]
+    tables.add_entry(draft, tables.ORGANIZATIONS)
+    assert [draft.get(path) for path in paths] == before == [2, 2]
 
 
 async def test_quitting_offers_to_save_the_answers(monkeypatch, tmp_path):

@@ -93,6 +93,12 @@ def at_dashboard(snapshot, _monkeypatch, _folder):
     return BevelApp(make_dashboard(snapshot, Setup(hooks=make_hooks(snapshot))), clock=lambda: T0), lambda: None
 
 
+def at_changes(_monkeypatch, _folder):
+    watch = recorded.Played(recorded.healthy(), recorded.checked(recorded.image_gone()), recorded.cluster_dead())
+    screen = build_screen(watch, probe=None, setup=Setup(hooks=make_hooks()))
+    return BevelApp(screen, clock=lambda: T0), lambda: screen.action_tab("timeline")
+
+
 def at_failed_task(_monkeypatch, _folder):
     async def work(task):
         task.tell("carrier: 12 keys")
@@ -115,6 +121,7 @@ SCENES = {
     **{f"run-{name}": partial(at_run, DeployScreen, events) for name, events in STATES.items()},
     **{f"reach-{name}": partial(at_run, ReachScreen, events) for name, events in REACHED.items()},
     **{f"dashboard-{snapshot.__name__}": partial(at_dashboard, snapshot) for snapshot in SNAPSHOTS},
+    "dashboard-changes": at_changes,
     "task": at_failed_task,
 }
 

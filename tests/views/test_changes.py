@@ -10,14 +10,14 @@ from bevel_tui import api
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Access, ClusterSnapshot, Snapshot
-from bevel_tui.views.dashboard_changes import changes
+from bevel_tui.views.dashboard.changes import list_changes
 from tests.ui.dashboard.recorded import checked, cluster_dead, healthy, image_gone
 
 
 def told(before: Snapshot, after: Snapshot) -> list[tuple[str, str, str]]:
-    found = changes(before, after, api.diagnose(before), api.diagnose(after))
+    found = list_changes(before, after, api.diagnose(before), api.diagnose(after))
     assert all(entry.time == after.taken for entry in found)
-    return [(entry.cluster, entry.state, entry.text) for entry in found]
+    return [(entry.about.cluster, entry.state, entry.text) for entry in found]
 
 
 def east(snapshot: Snapshot) -> ClusterSnapshot:
@@ -60,8 +60,8 @@ def test_releases() -> None:
 
     def to(*releases: Any) -> list[tuple[str, str, str]]:
         after = with_east(snapshot, releases=releases)
-        found = changes(snapshot, after, Diagnosis(), Diagnosis())
-        return [(entry.cluster, entry.state, entry.text) for entry in found]
+        found = list_changes(snapshot, after, Diagnosis(), Diagnosis())
+        return [(entry.about.cluster, entry.state, entry.text) for entry in found]
 
     name = f"release {first.namespace}/{first.name}"
     assert to(*rest) == [("east", "skipped", f"{name} was removed")]
@@ -77,7 +77,7 @@ def test_timeline_counts_restarts_but_not_new_pods() -> None:
     fresh = copy.deepcopy(target)
     fresh["metadata"]["name"] = "fresh"
     after = with_east(snapshot, objects={**east(snapshot).objects, "Pod": (*pods, fresh)})
-    found = [entry.text for entry in changes(snapshot, after, Diagnosis(), Diagnosis())]
+    found = [entry.text for entry in list_changes(snapshot, after, Diagnosis(), Diagnosis())]
     meta = target["metadata"]
     assert found == [f"Pod {meta['namespace']}/{meta['name']} restarted (4 times)"]
 
@@ -86,11 +86,11 @@ def test_checks_that_change_their_answer() -> None:
     bad = checked()
     good = replace(bad, checks=tuple(c.model_copy(update={"status": "ok", "summary": "well"}) for c in bad.checks))
     failed = {c.target for c in bad.checks if c.status == "failed"}
-    found = [e for e in changes(good, bad, Diagnosis(), Diagnosis()) if e.text.startswith("check ")]
+    found = [e for e in list_changes(good, bad, Diagnosis(), Diagnosis()) if e.text.startswith("check ")]
     assert {e.state for e in found} == {"failed"} and len(found) == sum(c.status == "failed" for c in bad.checks)
     assert all(any(target in e.text for target in failed) for e in found)
     skipped = replace(bad, checks=tuple(_skip(c) for c in bad.checks))
-    assert not [e for e in changes(skipped, bad, Diagnosis(), Diagnosis()) if e.text.startswith("check ")]
+    assert not [e for e in list_changes(skipped, bad, Diagnosis(), Diagnosis()) if e.text.startswith("check ")]
 
 
 def _skip(check: CheckResult) -> CheckResult:
@@ -100,5 +100,5 @@ def _skip(check: CheckResult) -> CheckResult:
 def test_access_alone_is_told_once() -> None:
     snapshot = healthy()
     after = with_east(snapshot, access=Access("unreachable", "no route to host", ""))
-    found = changes(snapshot, after, Diagnosis(), Diagnosis())
+    found = list_changes(snapshot, after, Diagnosis(), Diagnosis())
     assert [(e.state, e.text) for e in found] == [("failed", "no route to host")]

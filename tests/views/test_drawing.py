@@ -157,7 +157,7 @@ def test_changes_are_named_as_the_user_made_them() -> None:
     assert rows["~", "dns.mode"] == "manual → external-dns"
     changes = [Change("west/carrier-net/peer0", "upgrade", ""), Change("west/carrier-net/peer6", "install", "", "add")]
     assert [
-        tuple(row) for row in list_cluster_changes(PresetComparison(after_change, before, Preview(changes=changes)))
+        row[:3] for row in list_cluster_changes(PresetComparison(after_change, before, Preview(changes=changes)))
     ] == [
         ("+", "carrier", "installs peer6"),
         ("~", "carrier", "updates peer0"),

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.views.object_health import health, ready
+from bevel_tui.views.object_health import health
 from bevel_tui.views.state_labels import glyph
 
 READY = [{"type": "Ready", "status": "True"}]
@@ -76,9 +76,3 @@ TABLE: list[tuple[str, dict[str, Any], str, str]] = [
 def test_health(obj: dict[str, Any], state: str, note: str) -> None:
     assert health(obj) == (state, note)
     assert glyph(state)
-
-
-def test_ready_is_the_condition_and_nothing_else() -> None:
-    assert ready(pod("Running", conditions=READY))
-    assert not ready(pod("Running", conditions=[{"type": "Ready", "status": "Unknown"}]))
-    assert not ready({})

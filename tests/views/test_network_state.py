@@ -3,6 +3,7 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui import api
+from bevel_tui.plan.running.stored_records import OWED
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.views.dashboard.network_list import summarize_networks
@@ -51,6 +52,22 @@ def test_an_interrupted_change_leaves_a_serving_network_deployed():
     state = judge(recorded.emptied("west", records=(f"bevel-tui-{NAME}",)))
     assert (state.name, state.action) == ("unfinished", RESUME)
     assert state != judge(recorded.unfinished())
+
+
+def cut_short(snapshot):
+    """The snapshot after a run that has changed something, and has not reached its final checks."""
+    east, *others = snapshot.clusters
+    inventory = {"metadata": {"name": f"bevel-tui-{NAME}", "namespace": "bevel-tui", "annotations": {OWED: "matrix"}}}
+    objects = {**east.objects, "ConfigMap": (*east.objects["ConfigMap"], inventory)}
+    return replace(snapshot, clusters=(replace(east, objects=objects), *others))
+
+
+def test_a_half_rolled_upgrade_is_deployed_but_unfinished():
+    assert judge(cut_short(recorded.healthy())) == judge(recorded.emptied("west", records=(f"bevel-tui-{NAME}",)))
+
+
+def test_a_fault_outweighs_a_half_rolled_upgrade():
+    assert judge(cut_short(recorded.image_gone())).name == "degraded"
 
 
 def test_missing_records_of_a_manual_domain_wait_for_the_user():

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from bevel_tui.records.actions import Action, Subject
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Finding
+from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource
 from bevel_tui.ui.widgets import dialog
 from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
 from bevel_tui.views.dashboard.network_list import RENEWABLE
@@ -17,7 +18,6 @@ from bevel_tui.views.state_labels import clean
 if TYPE_CHECKING:
     from textual.screen import Screen
 
-    from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
     from bevel_tui.ui.deployment.session import Session
 
 #: deploys the network of this name again, on a screen of its own. None if the caller cannot deploy
@@ -25,14 +25,6 @@ Retry = Callable[[str], None]
 
 #: commands in remedies that `NetworkActions` has under the same name
 _MANAGED = frozenset({"renew", "restore", "close"})
-_NAMES = {
-    "restart-pod": "Restart the pod",
-    "rerun-job": "Run the Job again",
-    "retry-release": "Reinstall the release",
-    "rollback": "Roll back",
-    "put-back": "Undo manual changes",
-    "rerun-checks": "Run the checks again",
-}
 
 _ANOTHER = """\
 No run is active in this terminal.
@@ -42,9 +34,10 @@ A headless run stops at its time limit. To resume the run with a longer time lim
   bevel-tui deploy --preset FILE --timeout 2h"""
 
 
-def _name_action(action: Action) -> str:
+def name_action(action: Action) -> str:
+    """Such as ``Restart the pod: peer0-0``."""
     is_whole_network = action.kind == "retry-release" and action.namespace is None
-    return f"{'Deploy the network again' if is_whole_network else _NAMES[action.kind]}: {action.name}"
+    return f"{'Deploy the network again' if is_whole_network else ACTION_KINDS[action.kind][1]}: {action.name}"
 
 
 def find_managed_verb(finding: Finding) -> str:
@@ -72,7 +65,7 @@ def offer_actions(screen: Screen[None], source: SnapshotSource, about: Subject, 
         return
     letters = iter("123456789")
     answers = tuple(
-        DialogButton(str(number), clean(_name_action(action)), next(letters)) for number, action in enumerate(actions)
+        DialogButton(str(number), clean(name_action(action)), next(letters)) for number, action in enumerate(actions)
     )
 
     def chosen(answer: str | None) -> None:

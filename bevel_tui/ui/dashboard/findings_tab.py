@@ -11,7 +11,7 @@ from textual.content import Content
 from textual.widgets import Static
 
 from bevel_tui.records.findings import Finding
-from bevel_tui.ui.dashboard.action_dialog import find_managed_verb
+from bevel_tui.ui.dashboard.action_dialog import find_managed_verb, name_action
 from bevel_tui.ui.dashboard.finding_tree import Findings
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource, is_fix
 from bevel_tui.ui.help import with_help
@@ -88,7 +88,7 @@ def _find_offer(source: SnapshotSource, finding: Finding) -> tuple[str, str]:
     if source.manage is not None and (verb := find_managed_verb(finding)):
         return "a", verb.capitalize()
     first = next(iter(source.actions(finding)), None)
-    return ("a", first.title.removesuffix("?")) if first is not None and is_fix(first, finding) else ("", "")
+    return ("a", name_action(first)) if first is not None and is_fix(first, finding) else ("", "")
 
 
 def _explain_no_findings(source: SnapshotSource) -> str:

@@ -8,7 +8,6 @@ from textual.app import ComposeResult
 from textual.binding import BindingType
 from textual.widgets import DataTable
 
-from bevel_tui.records.objects import get_metadata, get_status
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard.action_dialog import Retry
 from bevel_tui.ui.dashboard.base_screen import INSPECT, RowTable, SourceScreen
@@ -30,9 +29,7 @@ class KindScreen(SourceScreen):
         self._subjects: dict[str, ScreenSubject] = {}
 
     def body(self) -> ComposeResult:
-        table = RowTable(id="kind", panel=True, sortable=True)
-        table.add_columns("State", "Cluster", "Namespace", "Name", "Details")
-        yield table
+        yield RowTable(id="kind", panel=True, sortable=True)
 
     def on_mount(self) -> None:
         super().on_mount()
@@ -42,17 +39,19 @@ class KindScreen(SourceScreen):
     def draw(self, snapshot: Snapshot) -> None:
         rows: list[Row] = []
         self._subjects = {}
+        columns = ("State", "Cluster", "Namespace", "Name", "Details")[: 4 if self.has_class("-narrow") else None]
         for cluster in snapshot.clusters:
             for observed in cluster.of(self._kind):
-                meta = get_metadata(observed)
-                subject = ScreenSubject(cluster.cluster, self._kind, meta.get("namespace"), str(meta.get("name")))
-                state, details = object_health.health({**observed, "kind": self._kind})
-                is_over = self._kind == "Pod" and get_status(observed).get("phase") == "Succeeded"
+                subject = ScreenSubject(cluster.cluster, self._kind, observed.namespace, observed.name)
+                state, details = object_health.health(observed, self._kind)
+                is_over = self._kind == "Pod" and observed.phase == "Succeeded"
                 state_text = plain_cell("- completed", "dim") if is_over else state_cell(state)
                 place = (subject.cluster, subject.namespace or "", subject.name)
                 self._subjects[" ".join(place)] = subject
-                rows.append((" ".join(place), (state_text, *map(plain_cell, place), plain_cell(details, "dim"))))
+                cells = (state_text, *map(plain_cell, place), plain_cell(details, "dim"))
+                rows.append((" ".join(place), cells[: len(columns)]))
         table = self.query_one(Table)
+        table.set_columns(columns)
         table.border_title = f"{self._kind} ({len(rows)})"
         table.fill(sorted(rows, key=lambda row: (row[1][0].style == "dim", row[0])))
 

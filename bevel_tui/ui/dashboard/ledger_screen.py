@@ -354,4 +354,4 @@ def _list_copies(entry: LedgerBlock | LedgerTransaction) -> list[tuple[str, str,
 
 def _shorten(name: str) -> str:
     """The ends of a long hash, by which users recognize it."""
-    return name if len(name) <= 24 else f"{name[:10]}…{name[-6:]}"
+    return name if len(name) <= 24 else f"{name[:8]}…{name[-4:]}"

@@ -8,19 +8,21 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 from functools import partial
-from typing import ClassVar
+from typing import ClassVar, NamedTuple
 
 from textual import events, on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.widgets import DataTable, Input
+from textual.widgets import Input
 
 from bevel_tui.key_bindings import NO_KEY
+from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard import jump_targets
 from bevel_tui.ui.dashboard.action_dialog import Retry, offer_actions
 from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, subject_of
+from bevel_tui.ui.dashboard.changes_tab import ChangesTab
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.clusters_tab import ClustersTab, describe_place, find_row
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
@@ -32,6 +34,7 @@ from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS
 from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
 from bevel_tui.ui.dashboard.overview_tabs import TABS, OverviewTabs
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
+from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
 from bevel_tui.ui.help import Hint
 from bevel_tui.ui.network_keys import MANAGE, VERBS
@@ -39,12 +42,38 @@ from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.network_map import NetworkMap
+from bevel_tui.views.dashboard.changes import ChangeEntry
 from bevel_tui.views.dashboard.node_rows import NodeRow
 from bevel_tui.views.dashboard.state_lines import draw_notes, draw_states
+from bevel_tui.views.host_rows import HostRow
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
 from bevel_tui.views.text_width import Canvas
+
+
+class _Selection(NamedTuple):
+    """What the keys of a row work on: `target` for actions, `subject` for logs and YAML, and `texts` for copying."""
+
+    target: Finding | ScreenSubject | None = None
+    subject: ScreenSubject | None = None
+    texts: tuple[str, ...] = ()
+
+
+def _select_node(node: NodeRow) -> _Selection:
+    if node.cause is not None and node.condition.state != "ok":
+        return _Selection(node.cause, node.workload)
+    pod = node.workload._replace(kind="Pod", name=node.pod) if node.workload and node.pod else None
+    return _Selection(pod or node.workload, node.workload, (*node.addresses, node.pod or node.name))
+
+
+def _select_change(change: ChangeEntry) -> _Selection:
+    about = change.about
+    if isinstance(about, Finding):
+        return _Selection(about, subject_of(about))
+    if isinstance(about, CheckResult):
+        return _Selection(ScreenSubject(about.cluster, "Host", None, about.target), None, (change.text,))
+    return _Selection(about, about, (about.name, change.text))
 
 
 class DashboardScreen(NetworkScreen):
@@ -175,16 +204,32 @@ class DashboardScreen(NetworkScreen):
         key = f"{part.cluster}/{part.network}/{part.organization}" if part.organization else part.cluster
         return find_row(self.source.overview, key)
 
-    @property
-    def _selected_node(self) -> NodeRow | None:
-        return self.query_one(NodesTab).selected if self._tabs.current == "nodes" else None
+    def _read_selection(self) -> _Selection:
+        tab = self._tabs.current
+        if tab == "nodes" and (node := self.query_one(NodesTab).selected) is not None:
+            return _select_node(node)
+        if tab == "checks" and (row := self.query_one(ReachabilityPanel).selected) is not None:
+            return self._select_host(row)
+        if tab == "timeline" and (change := self.query_one(ChangesTab).selected) is not None:
+            return _select_change(change)
+        finding = self.query_one(Findings).selected if self.source.diagnosis.findings else None
+        if tab == "findings" and finding is not None:
+            return _Selection(finding, subject_of(finding))
+        return _Selection()
+
+    def _select_host(self, row: HostRow) -> _Selection:
+        """The logs of a host name are those of its node. Its action is that of its cause, or else a new check."""
+        diagnosis, nodes = self.source.diagnosis, self.query_one(NodesTab).rows.values()
+        workloads = (node.workload for node in nodes if row.host in node.hosts)
+        causes = (diagnosis.chain(finding)[-1] for finding in diagnosis.findings if finding.name == row.host)
+        texts = (row.host, row.problem.command if row.problem is not None else None)
+        target = next(causes, ScreenSubject(row.cluster, "Host", None, row.host))
+        return _Selection(target, next(workloads, None), tuple(text for text in texts if text) or (row.answer,))
 
     def selected_finding(self) -> Finding | None:
-        """The selected finding, or the cause of the selected node's problem."""
-        if (node := self._selected_node) is not None:
-            return node.cause if node.condition.state != "ok" else None
-        has_findings = self._tabs.current == "findings" and self.source.diagnosis.findings
-        return self.query_one(Findings).selected if has_findings else None
+        """The selected finding, or the cause of the selected row's problem."""
+        target = self._read_selection().target
+        return target if isinstance(target, Finding) else None
 
     def name_selected_network(self) -> str:
         """The network of the selected row, else the first one."""
@@ -196,11 +241,7 @@ class DashboardScreen(NetworkScreen):
         return next(iter(overview.networks), "") if overview is not None else ""
 
     def selected_subject(self) -> ScreenSubject | None:
-        """The workload of the selected node, or the object of the selected finding."""
-        if (node := self._selected_node) is not None:
-            return node.workload
-        finding = self.selected_finding()
-        return subject_of(finding) if finding is not None else None
+        return self._read_selection().subject
 
     def where(self) -> tuple[str, str | None] | None:
         row = self._find_selected_row()
@@ -217,19 +258,27 @@ class DashboardScreen(NetworkScreen):
 
     def on_network_map_opened(self) -> None:
         """Open the selected organization, or the gateway of the selected cluster."""
-        row = self._find_selected_row()
+        self._open_place(self._find_selected_row())
+
+    def _open_place(self, row: ClusterRow | OrganizationRow | None, namespace: str | None = None) -> None:
         if isinstance(row, ClusterRow) and row.organizations:
-            row = row.organizations[-1]
+            row = next((own for own in row.organizations if namespace in own.place.namespaces), row.organizations[-1])
         if isinstance(row, OrganizationRow):
             self.app.push_screen(PlaceScreen(self.source, row.place, retry=self.retry))
 
-    def on_data_table_row_selected(self, event: DataTable.RowSelected) -> None:
-        """Open the selected cluster, organization or node. For a broken node, open its cause."""
-        if event.data_table.id == "place-table":
+    def on_data_table_row_selected(self) -> None:
+        """Open what the selected row is about. For a broken node, that is its cause."""
+        target, subject, _ = self._read_selection()
+        change = self.query_one(ChangesTab).selected if self._tabs.current == "timeline" else None
+        if self._tabs.current == "places":
             self.on_network_map_opened()
-        elif (finding := self.selected_finding()) is not None:
-            self.app.push_screen(FindingScreen(self.source, finding, retry=self.retry))
-        elif event.data_table.id == "node-table":
+        elif isinstance(target, Finding):
+            self.app.push_screen(FindingScreen(self.source, target, retry=self.retry))
+        elif change is not None and isinstance(change.about, CheckResult):
+            self.app.push_screen(CheckScreen(change.about))
+        elif subject is not None and subject.kind not in OBJECTS:
+            self._open_place(find_row(self.source.overview, subject.cluster), subject.namespace)
+        else:
             self.action_inspect("events")
 
     def on_tree_node_selected(self, event: Findings.NodeSelected) -> None:  # type: ignore[type-arg]
@@ -245,33 +294,31 @@ class DashboardScreen(NetworkScreen):
             return False
         if self._tabs.current == "places":
             return action == "act" and self.check_action("menu", ())
-        subject = self.selected_subject()
-        if subject is None or (action == "inspect" and subject.kind not in OBJECTS):
-            return False
-        return super().check_action(action, parameters)
+        target, subject, _ = self._read_selection()
+        if action == "inspect":
+            return subject is not None and subject.kind in OBJECTS
+        return target is not None and super().check_action(action, parameters)
 
     def on_tree_node_highlighted(self) -> None:
         """The keys depend on the object of the finding."""
         self.refresh_bindings()
 
     def action_act(self) -> None:
-        """Choose an action for the selected finding, for the pod of a node, or for the network of a place."""
-        node = self._selected_node
-        if self._tabs.current == "places":
+        """Choose an action for the selected row. Those of a cluster or an organization are about the network."""
+        target = self._read_selection().target
+        if target is not None and (isinstance(target, Finding) or self.source.actions(target)):
+            offer_actions(self, self.source, target, self.retry)
+        elif self.check_action("menu", ()):
             self.action_menu()
-        elif node is not None and node.workload is not None and node.pod and self.selected_finding() is None:
-            offer_actions(self, self.source, node.workload._replace(kind="Pod", name=node.pod), self.retry)
         else:
-            super().action_act()
+            self.notify("This row has no actions.")
 
     def action_copy(self) -> None:
-        """Copy the command of the selected finding, or the addresses of a node that works."""
-        node = self._selected_node
-        if node is None or self.selected_finding() is not None:
-            super().action_copy()
+        """Copy the names and addresses of the selected row, or the command of its finding."""
+        if texts := self._read_selection().texts:
+            self.app.push_screen(CopyDialog([(text, "", text) for text in texts]))
         else:
-            names = [*node.addresses, node.pod or node.name]
-            self.app.push_screen(CopyDialog([(name, "", name) for name in names]))
+            super().action_copy()
 
     def places(self) -> Iterable[PaletteCommand]:
         """The tabs and pages of the dashboard, then its clusters, organizations, findings and objects."""

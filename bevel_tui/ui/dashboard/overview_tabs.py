@@ -10,17 +10,16 @@ from textual.widget import Widget
 from textual.widgets import ContentSwitcher
 
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.ui.dashboard.changes_tab import ChangesTab
 from bevel_tui.ui.dashboard.clusters_tab import ClustersTab
 from bevel_tui.ui.dashboard.findings_tab import FindingsTab
 from bevel_tui.ui.dashboard.nodes_tab import NodesTab
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
-from bevel_tui.ui.help import with_help
-from bevel_tui.ui.widgets.table import Table, plain_cell, state_cell
 from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
 from bevel_tui.views.causes import group_by_cause
 from bevel_tui.views.state_labels import glyph
-from bevel_tui.views.time_formats import duration, time_of_day
+from bevel_tui.views.time_formats import duration
 
 #: the id of each tab's widget, and its title
 TABS = {
@@ -48,14 +47,11 @@ class OverviewTabs(TabbedBox):
         with ContentSwitcher(id="tabs", initial=self.current):
             yield FindingsTab(self._source)
             yield ReachabilityPanel(id="checks")
-            yield with_help(
-                Table(id="timeline", sortable=True), "Changes since you opened the dashboard, latest first."
-            )
+            yield ChangesTab(self._source)
             yield ClustersTab(self._source)
             yield NodesTab(self._source)
 
     def on_mount(self) -> None:
-        self.query_one("#timeline", Table).set_columns(("Time", "Cluster", "State", "Change"))
         self._draw_titles()
 
     def draw(self, snapshot: Snapshot) -> None:
@@ -64,22 +60,13 @@ class OverviewTabs(TabbedBox):
         self.query_one(ClustersTab).draw()
         self.query_one(NodesTab).draw()
         self.query_one(ReachabilityPanel).show_checks(snapshot.checks)
-        self._draw_timeline()
+        self.query_one(ChangesTab).draw()
         causes = len(group_by_cause(self._source.diagnosis.roots))
         has_failed = any(check.status == "failed" and check.id != "ledger-works" for check in snapshot.checks)
         titles = self._titles_by_tab = dict(TABS)
         titles["findings"] += f" ({causes})" if causes else ""
         titles["checks"] += f" {glyph('failed')}" if has_failed else ""
         self._draw_titles()
-
-    def _draw_timeline(self) -> None:
-        rows = []
-        for number, entry in enumerate(self._source.timeline):
-            time = plain_cell(time_of_day(entry.time, None), "dim")
-            rows.append(
-                (str(number), (time, plain_cell(entry.cluster), state_cell(entry.state), plain_cell(entry.text)))
-            )
-        self.query_one("#timeline", Table).fill(reversed(rows))
 
     def _draw_titles(self) -> None:
         self.show_tabs(list(self._titles_by_tab.values()), list(TABS).index(self.current))

@@ -28,8 +28,8 @@ from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.views import objects
+from bevel_tui.views.dashboard.changes import ChangeEntry, list_changes
 from bevel_tui.views.dashboard.pod_usage import UsageHistory
-from bevel_tui.views.dashboard_changes import ChangeEntry, changes
 from bevel_tui.views.local_findings import adapt_findings
 from bevel_tui.views.network_state import NetworkState, judge_networks
 from bevel_tui.views.one_network import select_network
@@ -42,6 +42,15 @@ KEPT = 500
 REDRAW_PERIOD = 0.25
 #: seconds between two readings of CPU and memory; metrics-server has new ones no more often
 _USAGE_PERIOD = 15.0
+#: for each kind of action: the kind of its object, and its name in a list
+ACTION_KINDS = {
+    "restart-pod": ("Pod", "Restart the pod"),
+    "rerun-job": ("Job", "Run the Job again"),
+    "retry-release": ("Release", "Reinstall the release"),
+    "rollback": ("Release", "Roll back"),
+    "put-back": ("Release", "Undo manual changes"),
+    "rerun-checks": ("Ledger", "Run the checks again"),
+}
 
 
 @lru_cache(maxsize=1)
@@ -197,7 +206,7 @@ class SnapshotSource:
 
     def _store_snapshot(self, snapshot: Snapshot, diagnosis: Diagnosis) -> None:
         if self.snapshot is not None:
-            self.timeline.extend(changes(self.snapshot, snapshot, self.diagnosis, diagnosis))
+            self.timeline.extend(list_changes(self.snapshot, snapshot, self.diagnosis, diagnosis))
         if snapshot.checks and (self.snapshot is None or snapshot.checks != self.snapshot.checks):
             self._checked_at = self._clock()
         self.snapshot, self.diagnosis = snapshot, diagnosis
@@ -254,10 +263,9 @@ class SnapshotSource:
                 result = await api.act(action, kubeconfig=self.kubeconfig, readonly=self.readonly)
         except BevelError as error:
             result = ActionDone(ok=False, message=error.message)
-        self.timeline.append(
-            ChangeEntry(
-                self._clock(), action.cluster, "ok" if result.ok else "failed", f"you: {action.title} {result.message}"
-            )
-        )
+        kind, name = ACTION_KINDS[action.kind]
+        subject = objects.ScreenSubject(action.cluster, kind, action.namespace, action.name)
+        text = f"{name} ({action.name}): {result.message}"
+        self.timeline.append(ChangeEntry(subject, "ok" if result.ok else "failed", text, self._clock()))
         self.revision += 1
         return result

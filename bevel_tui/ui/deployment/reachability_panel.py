@@ -70,7 +70,7 @@ class ReachabilityPanel(Lines):
         #: the first visible line of the table
         self._top = 0
         self._table_width = 0
-        self._usable_keys: tuple[bool | None, ...] = ()
+        self._usable_keys: tuple[object, ...] = ()
         self._shown_key: tuple[str, ...] | None = None
         #: the lines right of the table; they begin at the line of its titles
         self._beside: list[Line] = []
@@ -153,7 +153,8 @@ class ReachabilityPanel(Lines):
     def _draw(self) -> None:
         canvas, selected = Canvas(self.room, self.content_region.height), self.selected
         self._row_at, self._beside, self._shown_key = {}, [], selected.key if selected else None
-        if (usable_keys := (self.check_action("open", ()), self.check_action("switch", ()))) != self._usable_keys:
+        usable_keys = (self.check_action("open", ()), self.check_action("switch", ()), self._shown_key)
+        if usable_keys != self._usable_keys:
             self._usable_keys = usable_keys
             self.refresh_bindings()
         if not canvas.height:

@@ -42,6 +42,7 @@ class Table(DataTable[Text]):
     `refill` is for screens that set rows without `fill`: it is called after a change of `pattern`.
     """
 
+    DEFAULT_CSS = "Table { overflow-x: hidden; scrollbar-size-vertical: 1; }"
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("home", "scroll_top", "First row", show=False, id="table.first"),
         Binding("end", "scroll_bottom", "Last row", show=False, id="table.last"),
@@ -49,13 +50,14 @@ class Table(DataTable[Text]):
         Binding("I", "invert", "Invert", show=False, id="table.invert", tooltip="Reverse the sort order"),
     ]
 
-    def __init__(self, *, id: str, cursor: str = "row", panel: bool = False, sortable: bool = False) -> None:
-        super().__init__(id=id, cursor_type="cell" if cursor == "cell" else "row", classes="panel" if panel else None)
+    def __init__(self, *, id: str, panel: bool = False, sortable: bool = False) -> None:
+        super().__init__(id=id, cursor_type="row", classes="panel" if panel else None)
         self.pattern = ""
         self.refill: Callable[[], None] | None = None
         self._sortable = sortable
         self._sorted_column: int | None = None
         self._inverted = False
+        self._room = 0
         self._all_rows: tuple[Row, ...] | None = None
         #: the number and the key of the selected row before `set_columns` has emptied the table
         self._former_cursor: tuple[int, str | None] | None = None
@@ -101,37 +103,48 @@ class Table(DataTable[Text]):
 
     def _mark_failure(self) -> None:
         """The cursor's colours replace those of its row, so a failure gets a cursor in its colour."""
-        is_on_row = self.cursor_type == "row" and 0 <= self.cursor_row < self.row_count
+        is_on_row = 0 <= self.cursor_row < self.row_count
         cells = self.get_row_at(self.cursor_row) if is_on_row else ()
         self.set_class(any(str(cell).startswith(glyph("failed")) for cell in cells), "-on-failure")
 
+    def on_resize(self) -> None:
+        """Fit the columns to the new width."""
+        if self._all_rows is not None and self._measure_room() != self._room:
+            self.fill(self._all_rows)
+
+    def _measure_room(self) -> int:
+        """The cells for the texts of all columns, without their margins and the scrollbar. Negative before the first layout."""
+        return self.content_region.width - 1 - 2 * len(self.columns)
+
     def _show_rows(self, rows: Sequence[Row]) -> None:
-        for number, column in enumerate(self.ordered_columns):
-            column.auto_width = False
-            column.width = max(column.label.cell_len, *(cells[number].cell_len for _, cells in rows), 0)
-        keys = [row.key.value for row in self.ordered_rows]
-        if keys == [key for key, _ in rows]:
-            for number, (key, cells) in enumerate(rows):
-                for column, cell, old in zip(self.ordered_columns, cells, self.get_row_at(number), strict=True):
-                    if cell != old:
-                        self.update_cell(key, column.key, cell)
+        columns, self._room = self.ordered_columns, self._measure_room()
+        table = [[column.label for column in columns], *(cells for _, cells in rows)]
+        widths = _fit_columns(table, self._room)
+        rows = [(key, tuple(map(_cut_cell, cells, widths))) for key, cells in rows]
+        has_same_keys = [row.key.value for row in self.ordered_rows] == [key for key, _ in rows]
+        if has_same_keys and widths == [column.width for column in columns]:
+            self._update_cells(rows)
             return
+        for column, width in zip(columns, widths, strict=True):
+            column.auto_width, column.width = False, width
+        self._replace_rows(rows)
+
+    def _update_cells(self, rows: Sequence[Row]) -> None:
+        for number, (key, cells) in enumerate(rows):
+            for column, cell, old in zip(self.ordered_columns, cells, self.get_row_at(number), strict=True):
+                if cell != old:
+                    self.update_cell(key, column.key, cell)
+
+    def _replace_rows(self, rows: Sequence[Row]) -> None:
         cursor_row, current = self._former_cursor or (self.cursor_row, self.selected_key)
-        self._former_cursor = None
-        place = self.scroll_offset
+        self._former_cursor, top = None, self.scroll_offset.y
         self.clear()
         for key, cells in rows:
             self.add_row(*cells, key=key)
-        names = [key for key, _ in rows]
-        if cursor_row <= 0 and names:
-            self.move_cursor(row=0, scroll=False)
-            self.scroll_to(place.x, 0, animate=False)
-            return
-        if current in names:
-            self.move_cursor(row=names.index(current), scroll=False)
-        elif names:
-            self.move_cursor(row=min(cursor_row, len(names) - 1), scroll=False)
-        self.scroll_to(place.x, place.y, animate=False)
+        keys = [key for key, _ in rows]
+        if cursor_row > 0 and keys:
+            self.move_cursor(row=keys.index(current) if current in keys else cursor_row, scroll=False)
+            self.scroll_to(y=top, animate=False)
 
     def filter_by(self, pattern: str) -> str:
         """Show only rows that match, and the rows above them."""
@@ -191,6 +204,21 @@ class Table(DataTable[Text]):
         if column is not None:
             rows = tuple(sorted(rows, key=lambda row: _natural_key(row[1][column].plain)))
         return rows[::-1] if self._inverted else rows
+
+
+def _fit_columns(table: Sequence[Sequence[Text]], room: int) -> list[int]:
+    """The width of each column. If they need more than `room` cells, the widest ones give way."""
+    widths = [max(cell.cell_len for cell in column) for column in zip(*table, strict=True)]
+    while 0 < room < sum(widths):
+        widths[widths.index(max(widths))] -= 1
+    return widths
+
+
+def _cut_cell(cell: Text, width: int) -> Text:
+    if cell.cell_len > width:
+        cell = cell.copy()
+        cell.truncate(width, overflow="ellipsis")
+    return cell
 
 
 def _keep_matching(rows: tuple[Row, ...], pattern: str) -> tuple[Row, ...]:

@@ -137,6 +137,7 @@ class ClustersScreen(StepScreen):
             for context in order:
                 table.add_row(*self._cells_of(context), key=context)
             table.move_cursor(row=order.index(str(current)) if is_followed else 0)
+        table.styles.max_height = max(5, len(self.setup.rows) + 3)  # the titles and the frame
 
     def _find_dead_contexts(self) -> set[str]:
         return {name for name, row in self.setup.rows.items() if row.state == "dead"} - set(self.draft.contexts)
@@ -306,10 +307,7 @@ class ClustersScreen(StepScreen):
                 self.notify(f"{current} and {twin} are the same cluster.", severity="warning")
                 return
             if row.state == "dead":
-                self.notify(
-                    f"{row.cause}. The cluster is selected anyway. It must be reachable when you deploy.",
-                    severity="warning",
-                )
+                self.notify(f"{current} is selected, but it must be reachable when you deploy.", severity="warning")
             picked.append(current)
         self.draft.pick(picked)
         await self.answered(())

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import re
-
 from textual.app import ComposeResult
 from textual.content import Content
 from textual.widgets import Static
@@ -21,6 +19,16 @@ from bevel_tui.ui.widgets.form import CHOICE_HELP, Form
 from bevel_tui.ui.wizard.step import StepScreen
 
 _TYPE: YamlPath = ("platform", "type")
+#: what fits beside a name in the list. A ledger without an entry has its sentence there
+_PURPOSES = {
+    "besu": "Ethereum for organizations that know each other",
+    "corda": "Contracts between known parties",
+    "corda-enterprise": "Corda with R3's network manager (CENM)",
+    "fabric": "Several ledgers (channels) in one network",
+    "indy": "A ledger for digital identities",
+    "quorum": "Ethereum with private transactions",
+    "substrate": "The Inteli project's ledger for supply chains",
+}
 
 
 class PlatformScreen(StepScreen):
@@ -34,7 +42,7 @@ class PlatformScreen(StepScreen):
         ledgers = ListedChoice(
             [name for names in groups.values() for name in names],
             self.draft.platform,
-            describe=lambda name: Label(PLATFORMS[name].title, _name_purpose(PLATFORMS[name].sentence)),
+            describe=lambda name: Label(PLATFORMS[name].title, _PURPOSES.get(name, PLATFORMS[name].sentence)),
             headings={names[0]: heading for heading, names in groups.items() if names},
             id="platforms",
         )
@@ -73,7 +81,3 @@ class PlatformScreen(StepScreen):
         about.update(facts)
         about.display = bool(facts.text)
         with_help(self.query_one("#platforms"), f"{CHOICE_HELP}\n\n{record.title} needs {record.needs}.")
-
-
-def _name_purpose(sentence: str) -> str:
-    return re.split("[.,] ", sentence.removesuffix("."))[0]

@@ -37,7 +37,7 @@ class NetworkPreview(NetworkMap):
 
     def _lay_out(self, canvas: Canvas, marked: DrawingPart | None) -> RenderedDrawing:
         clusters = self._drawing.clusters
-        facts = [*self._drawing.caption.split(" · "), *dict.fromkeys(cluster.gateway for cluster in clusters)]
+        facts = [*self._drawing.facts, *dict.fromkeys(cluster.gateway for cluster in clusters)]
         caption = [
             line for fact in facts if fact for line in wrap(canvas, (fact, "title" if fact == facts[0] else "dim"))
         ]
@@ -52,7 +52,7 @@ class NetworkPreview(NetworkMap):
             # the edge of a narrow box has room for the domain only, so the caption names the gateway
             named = replace(cluster, gateway=cluster.domain, domain="")
             box = draw(
-                replace(self._drawing, clusters=(named,), caption=""), Canvas(canvas.width, share - has_links), marked
+                replace(self._drawing, clusters=(named,), facts=()), Canvas(canvas.width, share - has_links), marked
             )
             top = len(picture.lines)
             for part, (lines, columns) in box.places.items():

@@ -13,11 +13,12 @@ from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.records.objects import Object, get_metadata, get_name, get_spec, get_status
+from bevel_tui.records.objects import ContainerSpec, Pod
 from bevel_tui.records.snapshot import NetworkFacts, PlannedEndpoint, Snapshot, SnapshotStep
 from bevel_tui.views.network_drawings import judge_link, list_running_nodes
-from bevel_tui.views.objects import ScreenSubject, find_pods, format_age
+from bevel_tui.views.objects import ScreenSubject, find_pods
 from bevel_tui.views.overview import OrganizationRow, Overview, list_figures, sum_up_figures
+from bevel_tui.views.time_formats import format_age
 
 #: the words for a broken link. The other links lie before the node
 _LINK_WORDS = {
@@ -52,10 +53,11 @@ class NodeRow:
     version: str
     height: int | None
     peers: int | None
-    restarts: int | None
+    restarts: int
     workload: ScreenSubject | None
     pod: str
     addresses: tuple[str, ...]
+    hosts: frozenset[str]
     cause: Finding | None
     container: str
     machine: str
@@ -102,7 +104,8 @@ def _list_rows(
         condition = _judge_condition(node.state, pods, state, health)
         if condition.state == "ok" and any(each.is_leader for each in figures):
             condition = condition._replace(words="leader")
-        pod, cluster = pods[0] if pods else {}, snapshot.cluster(place.cluster)
+        pod, cluster = next(iter(pods), Pod()), snapshot.cluster(place.cluster)
+        endpoints = network.list_endpoints(str(place.organization), release)
         container = _find_program(pod, network.platform, node.role)
         height, peers = sum_up_figures(figures)
         yield NodeRow(
@@ -114,12 +117,13 @@ def _list_rows(
             peers=peers,
             restarts=_count_restarts(pods),
             workload=next(iter(workloads), None),
-            pod=get_name(pod) if pods else "",
-            addresses=_list_addresses(network.list_endpoints(str(place.organization), release)),
+            pod=pod.name,
+            addresses=_list_addresses(endpoints),
+            hosts=frozenset(endpoint.host for endpoint in endpoints if endpoint.host),
             cause=_find_cause(diagnosis, workloads, pods),
-            container=container.get("name", ""),
-            machine=get_spec(pod).get("nodeName", ""),
-            age=format_age(cluster.now, get_metadata(pod).get("creationTimestamp", "")) if cluster else "",
+            container=container.name,
+            machine=pod.pod_spec.node_name,
+            age=format_age(cluster.now, pod.created_at) if cluster else "",
         )
 
 
@@ -132,12 +136,11 @@ def _list_addresses(endpoints: Sequence[PlannedEndpoint]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(f"{endpoint.host}:{endpoint.port}" for endpoint in endpoints if endpoint.host))
 
 
-def _count_restarts(pods: Sequence[Object]) -> int | None:
-    statuses = [status for pod in pods for status in get_status(pod).get("containerStatuses") or ()]
-    return sum(int(status.get("restartCount") or 0) for status in statuses) if pods else None
+def _count_restarts(pods: Sequence[Pod]) -> int:
+    return sum(status.restarts for pod in pods for status in pod.statuses)
 
 
-def _judge_condition(drawn_state: str, pods: Sequence[Object], state: NodeState | None, health: Health) -> Condition:
+def _judge_condition(drawn_state: str, pods: Sequence[Pod], state: NodeState | None, health: Health) -> Condition:
     if drawn_state == "stopped":
         return Condition("stopped", "stopped", "its data is kept")
     if drawn_state == "planned":
@@ -162,36 +165,35 @@ def _judge_ready_node(state: NodeState, health: Health) -> Condition:
     return Condition("ok", "healthy") if state.is_working else Condition("ok", "running", "its program was not asked")
 
 
-def _describe_pods(pods: Sequence[Object]) -> str:
+def _describe_pods(pods: Sequence[Pod]) -> str:
     """The word that `kubectl get pods` shows for a pod that is not ready."""
-    for status in map(get_status, pods):
-        for container in (*(status.get("initContainerStatuses") or ()), *(status.get("containerStatuses") or ())):
-            for details in (container.get("state") or {}).values():
-                if (reason := (details or {}).get("reason")) not in (None, "Completed"):
-                    return str(reason)
-        return "not ready" if status.get("phase") in (None, "Running") else str(status["phase"])
-    return "no pod"
+    if not pods:
+        return "no pod"
+    for status in pods[0].all_statuses:
+        if (reason := (status.waiting or status.terminated).reason) not in ("", "Completed"):
+            return reason
+    return "not ready" if pods[0].phase in ("", "Running") else pods[0].phase
 
 
-def _find_cause(diagnosis: Diagnosis, workloads: Sequence[ScreenSubject], pods: Sequence[Object]) -> Finding | None:
+def _find_cause(diagnosis: Diagnosis, workloads: Sequence[ScreenSubject], pods: Sequence[Pod]) -> Finding | None:
     places = {(workload.cluster, workload.namespace) for workload in workloads}
-    names = {*(workload.name for workload in workloads), *map(get_name, pods)}
+    names = {*(workload.name for workload in workloads), *(pod.name for pod in pods)}
     for finding in diagnosis.findings:
         if finding.name in names and (finding.cluster, finding.namespace) in places:
             return diagnosis.chain(finding)[-1]
     return None
 
 
-def _find_program(pod: Object, platform: str, role: str) -> Object:
+def _find_program(pod: Pod, platform: str, role: str) -> ContainerSpec:
     """The container with the node's program. The images of its helpers are not named after the ledger and the role."""
     ledger = platform.partition("-")[0]
 
-    def rank(container: Object) -> tuple[bool, bool]:
+    def rank(container: ContainerSpec) -> tuple[bool, bool]:
         return ledger in _name_image(container), f"-{role.lower()}" in _name_image(container)
 
-    return max(get_spec(pod).get("containers", ()), key=rank, default={})
+    return max(pod.pod_spec.containers, key=rank, default=ContainerSpec())
 
 
-def _name_image(container: Object) -> str:
+def _name_image(container: ContainerSpec) -> str:
     """The name and the tag, without registry and digest."""
-    return str(container.get("image", "")).partition("@")[0].rpartition("/")[2]
+    return container.image.partition("@")[0].rpartition("/")[2]

@@ -115,7 +115,7 @@ def _worst_health(objects: Iterable[ObjectRow]) -> ObjectHealth:
     order = ("failed", "warning", "waiting")
     object_states = {row.health.state for row in objects}
     state = next((state for state in order if state in object_states), "ok")
-    return ObjectHealth(state)  # type: ignore[arg-type]
+    return ObjectHealth(state)
 
 
 def _health_with_finding(observed_health: ObjectHealth, finding: Finding | None) -> ObjectHealth:

@@ -32,7 +32,8 @@ def describe_run(view: RunView, *, with_topics: bool = True, failed_steps: Colle
         for cluster in view.clusters.values()
         if cluster.name
     ]
-    return Drawing(tuple(clusters), find_links(view.checks), topics=titles, fills_width=with_topics)
+    links = find_links([*view.checks, *(attempt.result for attempt in view.list_failing_links())])
+    return Drawing(tuple(clusters), links, topics=titles, fills_width=with_topics)
 
 
 def describe_reachability(view: RunView, checks: Sequence[CheckResult]) -> Drawing:

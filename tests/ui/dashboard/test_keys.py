@@ -19,8 +19,9 @@ from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
 from bevel_tui.ui.filter_line import FilterLine
 from bevel_tui.ui.help_screen import HelpScreen
+from bevel_tui.ui.widgets.dialog import Dialog
 from tests.ui.dashboard.recorded import JOB, POD, Played, checked, healthy, image_gone, job_failed
-from tests.ui.dashboard.test_dashboard import dashboard, text
+from tests.ui.dashboard.test_dashboard import dashboard, drawn, text
 from tests.ui.snapshot import picture, settle
 
 
@@ -136,6 +137,32 @@ async def test_row_keys_show_yaml_state_and_logs(key, tab):
         await press(pilot, "5", "home", "down", "enter", key)  # the first row is a release: its workload is shown
         assert isinstance(pilot.app.screen, ObjectScreen)
         assert pilot.app.screen.subject.kind == "Job"
+
+
+async def test_a_host_name_has_logs_a_copy_and_an_action():
+    played = Played(healthy())
+    async with dashboard(played, (80, 24)) as (pilot, _):
+        await press(pilot, "2")
+        host = pilot.app.focused.selected.host
+        await press(pilot, "y", "enter", "l")
+        assert pilot.app.clipboard == host and pilot.app.screen.subject.name.endswith(host.partition(".")[0])
+        await press(pilot, "escape", "a", "d")
+        assert played.probed == ["besu-two-clusters"]
+
+
+async def test_each_change_opens_its_subject_and_has_actions(snapshot):
+    played = Played(healthy())
+    async with dashboard(played, (80, 24)) as (pilot, source):
+        played.queue.put_nowait(image_gone())
+        await drawn(pilot, source, 2)
+        await press(pilot, "4")
+        snapshot(pilot, "dashboard-changes")
+        for screen in (FindingScreen, ObjectScreen):
+            await press(pilot, "enter")
+            assert isinstance(pilot.app.screen, screen)
+            await press(pilot, "escape", "a")
+            assert isinstance(pilot.app.screen, Dialog)
+            await press(pilot, "escape", "end")
 
 
 async def test_logs_are_filtered_and_show_times_on_demand():
