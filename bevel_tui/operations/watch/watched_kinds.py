@@ -8,15 +8,23 @@ read again when the user wants to see it.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from sys import intern
 from typing import NamedTuple
 
 from bevel_tui.plan.running.running_values import FLUX_NAME
+from bevel_tui.plan.running.stored_records import OWED
 from bevel_tui.records.argocd import TRACKING
 from bevel_tui.records.gateways.facts import AMBASSADOR_API, GATEWAY_API, GATEWAY_API_ROUTES
 from bevel_tui.records.labels import HOME
-from bevel_tui.records.objects import MutableObject, get_annotations, get_labels, get_mutable
+from bevel_tui.records.objects import (
+    JsonView,
+    KubeObject,
+    MutableObject,
+    Pod,
+    PodSpec,
+    get_mutable,
+)
 
 
 class WatchedKind(NamedTuple):
@@ -103,6 +111,21 @@ _EVENT = (
     "source",
     "reportingComponent",
 )
+_ANNOTATIONS = frozenset({TRACKING, OWED, "storageclass.kubernetes.io/is-default-class"})
+_POD = (
+    "schedulerName",
+    "schedulingGates",
+    "imagePullSecrets",
+    "nodeName",
+    "serviceAccountName",
+    "volumes",
+    "containers",
+    "initContainers",
+    "restartPolicy",
+    "nodeSelector",
+)
+_POD_STATUS = ("phase", "conditions", "containerStatuses", "initContainerStatuses", "reason", "message", "startTime")
+_VOLUME_SOURCES = frozenset({"persistentVolumeClaim", "secret", "configMap", "hostPath"})
 _ABOUT = ("kind", "name", "namespace", "uid", "fieldPath")
 #: environment variables without secrets that show which service a pod connects to
 _ENV = frozenset({"VAULT_ADDR", "vault_address"})
@@ -117,19 +140,29 @@ _FILTER_ARGUMENT = re.compile(
 
 def reduce_object(obj: MutableObject) -> MutableObject:
     """Remove the fields of an object that no rule reads, in place. Values of Secrets and ConfigMaps are always removed."""
-    kind = str(obj.get("kind") or "")
-    annotations = get_annotations(obj)
-    _keep_fields(get_mutable(obj, "metadata"), _META, owners=True)
-    shrink = _SHRINK.get(kind)
-    if shrink is not None:
-        shrink(obj, annotations)
-    if HELM_RELEASE in annotations and FLUX_NAME in get_labels(obj):
-        kept_annotations = get_annotations(obj)
-        obj["metadata"]["annotations"] = {**kept_annotations, HELM_RELEASE: intern(annotations[HELM_RELEASE])}
-    if TRACKING in annotations:
-        meta = obj["metadata"]
-        meta["annotations"] = {**meta.get("annotations", {}), TRACKING: annotations[TRACKING]}
+    view = KubeObject(obj)
+    annotations = {intern(key): value for key, value in view.annotations.items() if _is_kept_annotation(view, key)}
+    _reduce_metadata(obj)
+    if annotations:
+        obj["metadata"]["annotations"] = annotations
+    if view.kind in _REDUCERS:
+        _REDUCERS[view.kind](obj)
     return obj
+
+
+def _is_kept_annotation(obj: KubeObject, key: str) -> bool:
+    """Services and routes keep those that define their DNS names, their IngressClass and their health probes."""
+    if key == HELM_RELEASE:
+        return FLUX_NAME in obj.labels
+    is_routing = key.startswith(("external-dns.", "kubernetes.io/ingress.class")) or "health-probe" in key
+    return key in _ANNOTATIONS or (is_routing and obj.kind in {"Service", "Ingress", "Host", "Mapping"})
+
+
+def _reduce_metadata(obj: MutableObject) -> None:
+    meta, owners = get_mutable(obj, "metadata"), KubeObject(obj).owners
+    _keep_fields(meta, _META)
+    if owners:
+        meta["ownerReferences"] = [{key: owner.get(key) for key in ("kind", "name", "controller")} for owner in owners]
 
 
 #: fields of other kinds that link their objects to those of a network. None of them contains a secret
@@ -141,7 +174,7 @@ _REFERENCE = ("kind", "name", "namespace")
 
 def reduce_related(obj: MutableObject) -> MutableObject:
     """Remove everything except the metadata, the status and the links of an object of any kind, in place."""
-    _keep_fields(get_mutable(obj, "metadata"), _META, owners=True)
+    _reduce_metadata(obj)
     _keep_fields(obj, ("apiVersion", "kind", "metadata", "spec", "status"))
     _keep_links(get_mutable(obj, "spec"))
     for field in ("certificate", "inventory"):
@@ -163,105 +196,81 @@ def reduce_to_identity(obj: MutableObject) -> MutableObject:
     return obj
 
 
-def _keep_fields(tree: MutableObject, fields: tuple[str, ...], *, owners: bool = False) -> None:
-    """Keep only these fields, in place.
-
-    The new dictionary shares its keys with other objects and has no spare capacity.
-    """
-    if owners and tree.get("ownerReferences"):
-        tree["ownerReferences"] = [
-            {field: owner.get(field) for field in ("kind", "name", "controller")} for owner in tree["ownerReferences"]
-        ]
-        fields = (*fields, "ownerReferences")
+def _keep_fields(tree: MutableObject, fields: tuple[str, ...]) -> None:
+    """Keep only these fields, in place. The new dictionary shares its keys with other objects and has no spare capacity."""
     kept_fields = {field: tree[field] for field in fields if field in tree}
     tree.clear()
     tree.update(kept_fields)
 
 
-def _reduce_pod(obj: MutableObject, _: Mapping[str, str]) -> None:
-    spec = get_mutable(obj, "spec")
+def _list_mutable(tree: MutableObject, *fields: str) -> list[MutableObject]:
+    """The items of some lists, to change them in place."""
+    return [item for field in fields for item in tree.get(field) or ()]
+
+
+def _reduce_pod(obj: MutableObject) -> None:
+    spec, status = get_mutable(obj, "spec"), get_mutable(obj, "status")
     if spec.get("schedulerName") == "default-scheduler":
         del spec["schedulerName"]
     # on the node's network, ClusterFirst means the same as Default
     dns_policy = spec.get("dnsPolicy", "ClusterFirst")
     uses_node_resolver = dns_policy == "Default" or (dns_policy == "ClusterFirst" and spec.get("hostNetwork"))
-    _keep_fields(
-        spec,
-        (
-            "schedulerName",
-            "schedulingGates",
-            "imagePullSecrets",
-            "nodeName",
-            "serviceAccountName",
-            "volumes",
-            "containers",
-            "initContainers",
-            "restartPolicy",
-            "nodeSelector",
-        ),
-    )
+    _keep_fields(spec, _POD)
     if uses_node_resolver:
         spec["dnsPolicy"] = "Default"
-    status = get_mutable(obj, "status")
-    unready_containers = {entry.get("name") for entry in _list_container_statuses(status) if not entry.get("ready")}
-    for field in ("containers", "initContainers"):
-        for container in spec.get(field) or ():
-            environment = [e for e in container.get("env") or () if e.get("name") in _ENV and "value" in e]
-            if "/external-dns" in str(
-                container.get("image")
-            ):  # the remedy for its missing Secret needs the name of the key
-                environment += [e for e in container.get("env") or () if "secretKeyRef" in (e.get("valueFrom") or {})]
-            # only a container with a problem needs its mounts, which tell who provides a missing file
-            mounts = container.get("volumeMounts") if container.get("name") in unready_containers else None
-            _keep_fields(container, ("name", "image", "resources", "ports", "envFrom"))
-            if environment:
-                container["env"] = environment
-            if mounts:
-                container["volumeMounts"] = [_reduce_mount(mount) for mount in mounts]
-    spec["volumes"] = [
-        volume
-        for volume in spec.get("volumes") or ()
-        if {"persistentVolumeClaim", "secret", "configMap", "hostPath"} & volume.keys()
-    ]
-    _keep_fields(
-        status, ("phase", "conditions", "containerStatuses", "initContainerStatuses", "reason", "message", "startTime")
-    )
-    for field in ("containerStatuses", "initContainerStatuses"):
-        for entry in status.get(field) or ():
-            _keep_fields(entry, ("name", "image", "state", "lastState", "ready", "started", "restartCount"))
-    for condition in status.get("conditions") or ():
+    spec["volumes"] = [volume for volume in _list_mutable(spec, "volumes") if _VOLUME_SOURCES & volume.keys()]
+    unready_containers = {entry.name for entry in Pod(obj).all_statuses if not entry.is_ready}
+    for container in _list_mutable(spec, "containers", "initContainers"):
+        _reduce_container(container, is_unready=container.get("name") in unready_containers)
+    _reduce_pod_status(status)
+
+
+def _reduce_container(container: MutableObject, *, is_unready: bool) -> None:
+    variables, mounts = _list_mutable(container, "env"), _list_mutable(container, "volumeMounts")
+    environment = [variable for variable in variables if variable.get("name") in _ENV and "value" in variable]
+    if "/external-dns" in str(container.get("image")):  # the remedy for its missing Secret needs the name of the key
+        environment += [variable for variable in variables if "secretKeyRef" in get_mutable(variable, "valueFrom")]
+    _keep_fields(container, ("name", "image", "resources", "ports", "envFrom"))
+    if environment:
+        container["env"] = environment
+    if mounts and is_unready:  # they tell who provides a missing file
+        container["volumeMounts"] = list(map(_reduce_mount, mounts))
+
+
+def _reduce_pod_status(status: MutableObject) -> None:
+    _keep_fields(status, _POD_STATUS)
+    for entry in _list_mutable(status, "containerStatuses", "initContainerStatuses"):
+        _keep_fields(entry, ("name", "image", "state", "lastState", "ready", "started", "restartCount"))
+    for condition in _list_mutable(status, "conditions"):
         _keep_fields(condition, ("type", "status", "reason", "message", "lastTransitionTime"))
         condition["type"] = intern(str(condition.get("type")))
-
-
-def _list_container_statuses(status: MutableObject) -> tuple[MutableObject, ...]:
-    return (*(status.get("initContainerStatuses") or ()), *(status.get("containerStatuses") or ()))
 
 
 def _reduce_mount(mount: MutableObject) -> MutableObject:
     return {field: intern(str(mount[field])) for field in ("name", "mountPath", "subPath") if mount.get(field)}
 
 
-def _reduce_event(obj: MutableObject, _: Mapping[str, str]) -> None:
+def _reduce_event(obj: MutableObject) -> None:
     _keep_fields(obj, ("apiVersion", "kind", "metadata", *_EVENT))
     _keep_fields(obj["metadata"], ("name", "namespace", "resourceVersion"))
-    _keep_fields(obj.get("involvedObject") or {}, _ABOUT)
+    subject = get_mutable(obj, "involvedObject")
+    _keep_fields(subject, _ABOUT)
     for field in ("kind", "namespace"):
-        if field in (subject := obj.get("involvedObject") or {}):
+        if field in subject:
             subject[field] = intern(str(subject[field]))
     for field in ("reason", "type", "reportingComponent"):
         if obj.get(field):
             obj[field] = intern(str(obj[field]))
         else:
             obj.pop(field, None)
-    if component := (obj.pop("source", None) or {}).get("component"):
-        obj["source"] = {"component": intern(str(component))}
+    if component := JsonView(obj.pop("source", None)).text("component"):
+        obj["source"] = {"component": intern(component)}
 
 
-def _reduce_workload(obj: MutableObject, _: Mapping[str, str]) -> None:
+def _reduce_workload(obj: MutableObject) -> None:
     """Keep the counts, the selector, the claim templates and the ServiceAccount of a workload."""
     spec = get_mutable(obj, "spec")
-    pod = get_mutable(spec, "template", "spec")
+    pod = PodSpec(get_mutable(spec, "template", "spec"))
     _keep_fields(
         spec,
         (
@@ -280,38 +289,33 @@ def _reduce_workload(obj: MutableObject, _: Mapping[str, str]) -> None:
         ),
     )
     spec["serviceAccountName"] = pod.get("serviceAccountName")
-    scope = _scope_settings(pod)
-    if scope:
+    if scope := _read_scope_settings(pod):
         spec["told"] = scope
     if filters := [argument for argument in _list_arguments(pod) if _FILTER_ARGUMENT.match(argument)]:
         spec["filters"] = filters
 
 
-def _scope_settings(pod: MutableObject) -> dict[str, str]:
+def _read_scope_settings(pod: PodSpec) -> dict[str, str]:
     """Return the settings of a gateway or external-dns that define which routes or DNS records belong to it."""
-    settings: dict[str, str] = {}
-    for container in pod.get("containers") or ():
-        for entry in container.get("env") or ():
-            if entry.get("name") == "AMBASSADOR_ID" and entry.get("value"):
-                settings["AMBASSADOR_ID"] = str(entry["value"])
+    variables = {one.text("name"): one.text("value") for container in pod.containers for one in container.env}
+    settings = {"AMBASSADOR_ID": variables["AMBASSADOR_ID"]} if variables.get("AMBASSADOR_ID") else {}
     for argument in _list_arguments(pod):
         name, equals, value = argument.partition("=")
         if equals and name in _SCOPE_ARGUMENTS:
-            settings[name] = ",".join(part for part in (settings.get(name), value) if part)
+            settings[name] = f"{settings.get(name, '')},{value}".strip(",")
     return settings
 
 
-def _list_arguments(pod: MutableObject) -> list[str]:
-    containers = pod.get("containers") or ()
-    return [str(word) for each in containers for word in (*(each.get("command") or ()), *(each.get("args") or ()))]
+def _list_arguments(pod: PodSpec) -> list[str]:
+    return [word for container in pod.containers for word in (*container.texts("command"), *container.texts("args"))]
 
 
-def _reduce_helm_release(obj: MutableObject, _: Mapping[str, str]) -> None:
+def _reduce_helm_release(obj: MutableObject) -> None:
     """Keep the name and the chart of a HelmRelease. Its values and patches may contain passwords."""
     _keep_links(get_mutable(obj, "spec"), "chart", "releaseName", "suspend")
 
 
-def _reduce_monitoring(obj: MutableObject, _: Mapping[str, str]) -> None:
+def _reduce_monitoring(obj: MutableObject) -> None:
     """Keep the selectors of a Prometheus. Its targets and those of a ServiceMonitor may contain tokens."""
     _keep_fields(
         get_mutable(obj, "spec"),
@@ -319,68 +323,49 @@ def _reduce_monitoring(obj: MutableObject, _: Mapping[str, str]) -> None:
     )
 
 
-def _reduce_mapping(obj: MutableObject, annotations: Mapping[str, str]) -> None:
+def _reduce_mapping(obj: MutableObject) -> None:
     """Remove the headers of a Mapping, which may contain tokens."""
-    _keep_routing_annotations(obj, annotations)
     for field in ("add_request_headers", "add_response_headers", "headers", "regex_headers"):
         get_mutable(obj, "spec").pop(field, None)
 
 
-def _reduce_volume(obj: MutableObject, _: Mapping[str, str]) -> None:
+def _reduce_volume(obj: MutableObject) -> None:
     """Keep the claim of a volume and the nodes that can use it."""
     _keep_fields(get_mutable(obj, "spec"), ("claimRef", "nodeAffinity", "storageClassName"))
     _keep_fields(get_mutable(obj, "spec", "claimRef"), ("namespace", "name"))
 
 
-def _reduce_storage_class(obj: MutableObject, annotations: Mapping[str, str]) -> None:
+def _reduce_storage_class(obj: MutableObject) -> None:
     obj.pop("parameters", None)  # some drivers take their passwords from them
-    key = "storageclass.kubernetes.io/is-default-class"
-    if key in annotations:
-        obj["metadata"]["annotations"] = {key: annotations[key]}
 
 
-def _keep_routing_annotations(obj: MutableObject, annotations: Mapping[str, str]) -> None:
-    """Keep the annotations of Services and routes that define their DNS names, their IngressClass and their health probes."""
-    routing_annotations = {
-        key: value
-        for key, value in annotations.items()
-        if key.startswith(("external-dns.", "kubernetes.io/ingress.class")) or "health-probe" in key
-    }
-    if routing_annotations:
-        obj["metadata"]["annotations"] = routing_annotations
-
-
-def _reduce_definition(obj: MutableObject, _: Mapping[str, str]) -> None:
-    spec = get_mutable(obj, "spec")
-    conversion = (spec.get("conversion") or {}).get("strategy")
-    versions = [{"name": v.get("name"), "served": v.get("served")} for v in spec.get("versions") or ()]
-    webhook = ((spec.get("conversion") or {}).get("webhook") or {}).get("clientConfig", {}).get("service")
+def _reduce_definition(obj: MutableObject) -> None:
+    spec = KubeObject(obj).spec
+    versions = [{"name": version.get("name"), "served": version.get("served")} for version in spec.parts("versions")]
     obj["spec"] = {"group": spec.get("group"), "names": spec.get("names"), "versions": versions}
-    if conversion:
-        obj["spec"]["conversion"] = {"strategy": conversion, "service": webhook}
+    if strategy := spec.text("conversion", "strategy"):
+        service = spec.value("conversion", "webhook", "clientConfig", "service")
+        obj["spec"]["conversion"] = {"strategy": strategy, "service": service}
 
 
-def _reduce_webhooks(obj: MutableObject, _: Mapping[str, str]) -> None:
-    for hook in obj.get("webhooks") or ():
-        service = (hook.get("clientConfig") or {}).get("service")
+def _reduce_webhooks(obj: MutableObject) -> None:
+    for hook in _list_mutable(obj, "webhooks"):
+        service = get_mutable(hook, "clientConfig").get("service")
         _keep_fields(hook, ("name", "failurePolicy", "rules", "namespaceSelector", "objectSelector"))
         hook["service"] = service
 
 
-def _remove_values(obj: MutableObject, _: Mapping[str, str]) -> None:
+def _remove_values(obj: MutableObject) -> None:
     for field in ("data", "binaryData", "stringData"):
         obj.pop(field, None)
 
 
-_SHRINK: dict[str, Callable[[MutableObject, Mapping[str, str]], None]] = {
+_REDUCERS: dict[str, Callable[[MutableObject], None]] = {
     "Pod": _reduce_pod,
     "Event": _reduce_event,
     **dict.fromkeys(("Deployment", "StatefulSet", "DaemonSet", "Job", "ReplicaSet"), _reduce_workload),
     "StorageClass": _reduce_storage_class,
     "PersistentVolume": _reduce_volume,
-    "Service": _keep_routing_annotations,
-    "Ingress": _keep_routing_annotations,
-    "Host": _keep_routing_annotations,
     "Mapping": _reduce_mapping,
     "Prometheus": _reduce_monitoring,
     "ServiceMonitor": _reduce_monitoring,
