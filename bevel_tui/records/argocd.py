@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from bevel_tui.records.objects import Object, get_annotations
+from bevel_tui.records.objects import KubeObject, Object
 
 MANAGER = "Argo CD"
 #: annotation with ``<application>:<group>/<kind>:<namespace>/<name>``
@@ -15,7 +15,6 @@ TRACKING = "argocd.argoproj.io/tracking-id"
 def application_of(obj: Object | None) -> str:
     """The Application that an object belongs to, as the program argocd names it. Empty if Argo CD does not track it by
     annotation."""
-    notes = get_annotations(obj or {})
-    name = str(notes.get(TRACKING) or "").partition(":")[0]
+    name = KubeObject(obj).annotations.get(TRACKING, "").partition(":")[0]
     # an Application outside of Argo CD's own namespace has that namespace before its name
     return name.replace("_", "/", 1)

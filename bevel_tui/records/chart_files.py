@@ -116,7 +116,7 @@ def read_metadata(tree: Mapping[str, bytes]) -> dict[str, Any]:
     return chart_metadata
 
 
-def dump_yaml(document: Any) -> bytes:
+def dump_yaml(document: object) -> bytes:
     """YAML in block style, keys in the order given."""
     return yaml.safe_dump(document, sort_keys=False, allow_unicode=True, width=1000).encode()
 

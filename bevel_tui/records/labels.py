@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
 
 from bevel_tui.records import network_record
-from bevel_tui.records.objects import get_labels
+from bevel_tui.records.objects import KubeObject, Object
 
 MANAGED_BY = "app.kubernetes.io/managed-by"
 PART_OF = "app.kubernetes.io/part-of"
@@ -53,9 +52,9 @@ def read_stored_revisions(labels: Mapping[str, str]) -> dict[str, int]:
     }
 
 
-def is_ours(obj: Mapping[str, Any], network: str | None = None) -> bool:
+def is_ours(obj: Object, network: str | None = None) -> bool:
     """Whether bevel-tui created an object (for that network, if one is given)."""
-    labels = get_labels(obj)
+    labels = KubeObject(obj).labels
     return labels.get(MANAGED_BY) == US and (network is None or labels.get(NETWORK) == network)
 
 

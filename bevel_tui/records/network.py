@@ -483,7 +483,7 @@ class Network(Model):
 
     @model_validator(mode="before")
     @classmethod
-    def _replace_auto(cls, data: Any) -> Any:
+    def _replace_auto(cls, data: object) -> object:
         """Replace domain ``auto`` by a placeholder, so that all code finds a domain of the right length."""
         if not isinstance(data, Mapping) or not isinstance(data.get("clusters"), list | tuple):
             return data

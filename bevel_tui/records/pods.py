@@ -255,7 +255,7 @@ def merge_resources(weaker: Resources, stronger: Resources) -> Resources:
 
 def combine_settings(*places: PodSettings | None) -> RoleSettings:
     """Return the settings that result from several places, the weakest first."""
-    tree: dict[str, Any] = {}
+    tree: dict[str, object] = {}
     resources = dict.fromkeys(RESOURCE_FIELDS.values(), Resources())
     for place in places:
         if place is None or not place.model_fields_set:

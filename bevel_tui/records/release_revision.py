@@ -16,7 +16,7 @@ from bevel_tui.records.labels import (
     TAKEN_OVER,
     read_stored_revisions,
 )
-from bevel_tui.records.objects import Object
+from bevel_tui.records.objects import KubeObject, Object
 
 #: selects the Secrets in which Helm stores its releases
 HELM_RECORDS = "owner=helm"
@@ -53,33 +53,33 @@ class Record:
 def group_revisions(secrets: Iterable[Object]) -> dict[str, tuple[Record, ...]]:
     """Return the revisions of each release, the oldest first. Only the labels of Helm's Secrets are read."""
     records_by_release: dict[str, list[Record]] = {}
-    for secret in secrets:
-        meta = secret["metadata"]
-        labels = meta.get("labels") or {}
-        if not meta["name"].startswith(_RELEASE_PREFIX) or "name" not in labels:
-            continue
-        stamp = labels.get("modifiedAt") or labels.get("createdAt")
-        records_by_release.setdefault(labels["name"], []).append(
-            Record(
-                revision=int(labels.get("version") or 0),
-                status=str(labels.get("status") or "unknown"),
-                secret=meta["name"],
-                digest=labels.get(DIGEST),
-                network=labels.get(NETWORK),
-                modified=float(stamp) if stamp and stamp.isdigit() else None,
-                taken_over=TAKEN_OVER in labels,
-                is_closed=CLOSED in labels,
-                has_current_defaults=DEFAULTS in labels,
-                has_chart_label=CHART in labels,
-                patched_digest=labels.get(PATCHED),
-                env_stamp=labels.get(ENV_STAMP),
-                revisions=read_stored_revisions(labels),
-                release=labels["name"],
-                stored=secret,
-            )
-        )
+    for secret in map(KubeObject, secrets):
+        if secret.name.startswith(_RELEASE_PREFIX) and "name" in secret.labels:
+            records_by_release.setdefault(secret.labels["name"], []).append(_read_record(secret))
     revisions = {}
     for name, records in records_by_release.items():
         *earlier, newest = sorted(records, key=lambda record: record.revision)
         revisions[name] = (*(replace(record, stored=None) for record in earlier), newest)
     return revisions
+
+
+def _read_record(secret: KubeObject) -> Record:
+    labels = secret.labels
+    stamp = labels.get("modifiedAt") or labels.get("createdAt")
+    return Record(
+        revision=int(labels.get("version") or 0),
+        status=labels.get("status") or "unknown",
+        secret=secret.name,
+        digest=labels.get(DIGEST),
+        network=labels.get(NETWORK),
+        modified=float(stamp) if stamp and stamp.isdigit() else None,
+        taken_over=TAKEN_OVER in labels,
+        is_closed=CLOSED in labels,
+        has_current_defaults=DEFAULTS in labels,
+        has_chart_label=CHART in labels,
+        patched_digest=labels.get(PATCHED),
+        env_stamp=labels.get(ENV_STAMP),
+        revisions=read_stored_revisions(labels),
+        release=labels["name"],
+        stored=secret.json,
+    )

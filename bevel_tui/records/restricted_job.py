@@ -9,7 +9,9 @@ ResourceQuota can require them.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Any, NamedTuple
+from typing import NamedTuple
+
+from bevel_tui.records.objects import MutableObject
 
 #: seconds after which the cluster deletes a finished Job
 KEPT = 60
@@ -24,7 +26,7 @@ class JobVolume(NamedTuple):
 
     name: str
     path: str
-    source: Mapping[str, Any]
+    source: Mapping[str, object]
 
 
 #: a /tmp of the pod's own, in memory
@@ -33,7 +35,7 @@ SCRATCH = JobVolume("tmp", "/tmp", {"emptyDir": {"medium": "Memory"}})  # noqa: 
 MARK = "bevel-tui:"
 
 
-def project_secret(name: str, paths: Mapping[str, str]) -> dict[str, Any]:
+def project_secret(name: str, paths: Mapping[str, str]) -> MutableObject:
     """The source of a projected volume with some values of a Secret, if they exist. `paths` are the files by key."""
     items = [{"key": key, "path": path} for key, path in paths.items()]
     return {"secret": {"name": name, "items": items, "optional": True}}
@@ -61,14 +63,14 @@ def restricted_job(
     memory: str,
     deadline: int,
     volumes: Sequence[JobVolume] = (),
-    pod: Mapping[str, Any] | None = None,
-) -> dict[str, Any]:
+    pod: Mapping[str, object] | None = None,
+) -> MutableObject:
     """The Job as JSON.
 
     `image` needs /bin/sh. `memory` is the container's limit. `deadline` is the pod's timeout in seconds. `pod` is added to
     the pod's spec.
     """
-    spec: dict[str, Any] = {
+    spec: MutableObject = {
         "restartPolicy": "Never",
         "automountServiceAccountToken": False,
         "enableServiceLinks": False,

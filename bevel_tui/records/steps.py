@@ -91,10 +91,9 @@ class ClusterFact:
         if self.what == "server":
             return "{cluster: server}"
         if self.what in ("gateway-address", "node-address"):
+            holder = "the gateway" if self.what == "gateway-address" else "a node"
             cluster_note = f" of {self.cluster}" if self.cluster else ""
-            return (
-                f"{{cluster: address of {'the gateway' if self.what == 'gateway-address' else 'a node'}{cluster_note}}}"
-            )
+            return f"{{cluster: address of {holder}{cluster_note}}}"
         return f"{{cluster: {self.what} of StorageClass {self.storage_class or '(default)'}}}"
 
 
@@ -519,7 +518,7 @@ KIND_OF: dict[type, StepKind] = {
 Placeholder = TypeVar("Placeholder", SecretValue, ObjectValue, ClusterFact)
 
 
-def find_placeholders(tree: Any, kind: type[Placeholder]) -> Iterator[Placeholder]:
+def find_placeholders(tree: object, kind: type[Placeholder]) -> Iterator[Placeholder]:
     """Yield the placeholders of one kind in a release's values, in their order."""
     if isinstance(tree, kind):
         yield tree

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from bevel_tui.records.objects import Object, get_annotations
+from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.text.shell import kubectl, quoted
 
 #: The prefixes before and since version 0.22. A version reads only its own prefix (kubernetes-sigs/external-dns, PR
@@ -45,8 +45,8 @@ def advise_credentials(context: str, namespace: str, secret: str, key: str, *, e
 
 def announced(service: Object | None, *annotations: str) -> tuple[str, ...]:
     """The names in these annotations of a Service, unchanged. Default: `ANNOTATIONS`."""
-    service_annotations = get_annotations(service or {})
-    texts = (str(service_annotations.get(annotation) or "") for annotation in annotations or ANNOTATIONS)
+    stated = KubeObject(service).annotations
+    texts = (stated.get(annotation) or "" for annotation in annotations or ANNOTATIONS)
     return tuple(dict.fromkeys(name.strip() for text in texts for name in text.split(",") if name.strip()))
 
 

@@ -12,11 +12,11 @@ from bevel_tui.records.gateways.route_needs import RouteNeed, choose_kind
 from bevel_tui.records.gateways.routes import Route, covers_host
 from bevel_tui.records.objects import (
     NAMESPACE_LABEL,
+    JsonView,
+    KubeObject,
     MutableObject,
     Object,
-    get_namespace,
-    get_spec,
-    get_status,
+    ObjectCondition,
     matches_selector,
 )
 
@@ -29,16 +29,23 @@ _COMPATIBLE = {"HTTP": {"HTTP"}, "HTTPS": {"HTTPS", "TLS"}, "TLS": {"HTTPS", "TL
 NamespaceLabels = Mapping[str, Mapping[str, str]]
 
 
+def _read_listeners(gateway: Object) -> list[Object]:
+    return [listener.json for listener in KubeObject(gateway).spec.parts("listeners")]
+
+
+def _get_hostname(listener: Object) -> str:
+    return listener.get("hostname") or "*"
+
+
 def list_listeners(gateway: Object, port: int | None) -> list[Object]:
     """The listeners on a TCP port."""
-    listeners = get_spec(gateway).get("listeners") or ()
-    return [listener for listener in listeners if listener["port"] == port and listener["protocol"] != "UDP"]
+    return [entry for entry in _read_listeners(gateway) if entry["port"] == port and entry["protocol"] != "UDP"]
 
 
 def find_listener(gateway: Object, port: int | None, host: str) -> Object | None:
     """The listener that gets the connections for a host and port: the one with the most specific name."""
-    matching = (each for each in list_listeners(gateway, port) if covers_host(each.get("hostname") or "*", host))
-    return max(matching, key=lambda listener: _rank(listener.get("hostname") or "*"), default=None)
+    matching = (listener for listener in list_listeners(gateway, port) if covers_host(_get_hostname(listener), host))
+    return max(matching, key=lambda listener: _rank(_get_hostname(listener)), default=None)
 
 
 def _rank(pattern: str) -> tuple[bool, int]:
@@ -49,7 +56,7 @@ def list_parents(gateway: Object, route: Route) -> list[Object]:
     """The listeners that a route asks for, by their name, by their port, or all that carry its kind."""
     return [
         listener
-        for listener in get_spec(gateway).get("listeners") or ()
+        for listener in _read_listeners(gateway)
         if route.listener in (None, listener["name"]) and route.port in (None, listener["port"])
         if _KINDS.get(listener["protocol"]) == route.kind
     ]
@@ -57,21 +64,23 @@ def list_parents(gateway: Object, route: Route) -> list[Object]:
 
 def is_admitted(gateway: Object, listener: Object, kind: str, namespace: str, labels: NamespaceLabels) -> bool:
     """Whether a listener takes routes of a kind from a namespace."""
-    allowed = listener.get("allowedRoutes") or {}
-    if allowed.get("kinds") and all(entry["kind"] != kind for entry in allowed["kinds"]):
+    allowed = JsonView(listener).part("allowedRoutes")
+    if allowed.flag("kinds") and all(entry["kind"] != kind for entry in allowed.parts("kinds")):
         return False
-    namespaces = allowed.get("namespaces") or {}
-    if namespaces.get("from") == "Selector":
-        return matches_selector(
-            namespaces.get("selector") or {}, {**labels.get(namespace, {}), NAMESPACE_LABEL: namespace}
-        )
-    return namespaces.get("from") == "All" or namespace == get_namespace(gateway)
+    scope = allowed.text("namespaces", "from")
+    if scope == "Selector":
+        return matches_selector(allowed.part("namespaces", "selector"), _list_labels(namespace, labels))
+    return scope == "All" or namespace == KubeObject(gateway).namespace
+
+
+def _list_labels(namespace: str, labels: NamespaceLabels) -> dict[str, str]:
+    return {**labels.get(namespace, {}), NAMESPACE_LABEL: namespace}
 
 
 def list_certificates(gateway: Object, listener: Object) -> list[tuple[str, str]]:
     """The (namespace, name) of the Secrets with which a listener ends TLS."""
-    refs = (listener.get("tls") or {}).get("certificateRefs") or ()
-    return [(str(ref.get("namespace") or get_namespace(gateway)), str(ref["name"])) for ref in refs]
+    refs, own_namespace = JsonView(listener).parts("tls", "certificateRefs"), str(KubeObject(gateway).namespace)
+    return [(ref.text("namespace") or own_namespace, ref.text("name")) for ref in refs]
 
 
 def find_carrier(gateway: Object, need: RouteNeed) -> Object | None:
@@ -79,7 +88,7 @@ def find_carrier(gateway: Object, need: RouteNeed) -> Object | None:
     listener = find_listener(gateway, need.port, need.host)
     if listener is None or listener["protocol"] != _PROTOCOLS[need.protocol]:
         return None
-    if need.protocol == "tls" and (listener.get("tls") or {}).get("mode") != "Passthrough":
+    if need.protocol == "tls" and JsonView(listener).text("tls", "mode") != "Passthrough":
         return None
     if need.certificate and (need.namespace, need.certificate) not in list_certificates(gateway, listener):
         return None
@@ -94,13 +103,12 @@ def is_served(gateway: Object, need: RouteNeed, labels: NamespaceLabels) -> bool
 
 def find_admitting_labels(gateway: Object, need: RouteNeed, labels: NamespaceLabels) -> dict[str, str]:
     """The further labels with which the need's namespace would be admitted. Empty if no addition helps."""
-    listener = find_carrier(gateway, need) or {}
-    selector = ((listener.get("allowedRoutes") or {}).get("namespaces") or {}).get("selector") or {}
-    wanted = dict(selector.get("matchLabels") or {})
-    for rule in selector.get("matchExpressions") or ():
-        if rule.get("operator") in ("In", "Exists"):
-            wanted.setdefault(rule["key"], (rule.get("values") or ["true"])[0])
-    present = {**labels.get(need.namespace, {}), NAMESPACE_LABEL: need.namespace}
+    selector = JsonView(find_carrier(gateway, need)).part("allowedRoutes", "namespaces", "selector")
+    wanted = dict(selector.mapping("matchLabels"))
+    for rule in selector.parts("matchExpressions"):
+        if rule.text("operator") in ("In", "Exists"):
+            wanted.setdefault(rule["key"], (rule.texts("values") or ["true"])[0])
+    present = _list_labels(need.namespace, labels)
     added = {key: value for key, value in wanted.items() if key not in present}
     return added if is_served(gateway, need, {need.namespace: {**present, **added}}) else {}
 
@@ -117,22 +125,27 @@ def list_missing_listeners(
     A need gets none if existing listeners leave no room for it.
     """
     others = tuple(others)
-    places: dict[tuple[int, str], list[RouteNeed]] = {}
+    places: dict[tuple[int, str], None] = {}
     for need in sorted(needs, key=lambda need: need.port):
         if not is_served(gateway, need, labels) and (hostname := _choose_hostname(gateway, need, domain, others)):
-            places.setdefault((need.port, hostname), [])
-    for need in needs:  # also those that are served, because a more specific listener takes them over
-        for (port, hostname), own_needs in places.items():
-            if need.port == port and covers_host(hostname, need.host):
-                own_needs.append(need)
-    names = {listener["name"] for listener in get_spec(gateway).get("listeners") or ()}
+            places[need.port, hostname] = None
+    names = {listener["name"] for listener in _read_listeners(gateway)}
     missing: list[Object] = []
-    for (port, hostname), own_needs in places.items():
-        base = f"{own_needs[0].namespace}-{port}"
-        name = next(each for each in (base, *(f"{base}-{n}" for n in range(2, len(names) + 3))) if each not in names)
+    for port, hostname in places:
+        # also those that are served, because a more specific listener takes them over
+        own_needs = [need for need in needs if need.port == port and covers_host(hostname, need.host)]
+        name = _choose_name(f"{own_needs[0].namespace}-{port}", names)
         names.add(name)
         missing.append(_build_listener(name, hostname, own_needs))
     return missing
+
+
+def _choose_name(base: str, taken_names: set[str]) -> str:
+    name, number = base, 1
+    while name in taken_names:
+        number += 1
+        name = f"{base}-{number}"
+    return name
 
 
 def _choose_hostname(gateway: Object, need: RouteNeed, domain: str | None, others: Sequence[Route]) -> str | None:
@@ -143,14 +156,17 @@ def _choose_hostname(gateway: Object, need: RouteNeed, domain: str | None, other
     if need.protocol == "tcp" or (domain is None and not neighbours):
         return "*"
     current = find_listener(gateway, need.port, need.host)
-    taken_hosts = [
-        route.host for route in others if any(each["port"] == need.port for each in list_parents(gateway, route))
-    ]
     for hostname in (f"*.{domain}", f"*.{need.host.partition('.')[2]}", need.host):
-        wins = current is None or _rank(hostname) > _rank(current.get("hostname") or "*")
-        if wins and covers_host(hostname, need.host) and not any(covers_host(hostname, host) for host in taken_hosts):
+        wins = current is None or _rank(hostname) > _rank(_get_hostname(current))
+        if wins and covers_host(hostname, need.host) and not _takes_routes(gateway, need.port, hostname, others):
             return hostname
     return None
+
+
+def _takes_routes(gateway: Object, port: int, hostname: str, routes: Sequence[Route]) -> bool:
+    """Whether a new listener would get the connections of one of these routes."""
+    covered = [route for route in routes if covers_host(hostname, route.host)]
+    return any(parent["port"] == port for route in covered for parent in list_parents(gateway, route))
 
 
 def _build_listener(name: str, hostname: str, needs: Sequence[RouteNeed]) -> MutableObject:
@@ -169,7 +185,8 @@ def _build_listener(name: str, hostname: str, needs: Sequence[RouteNeed]) -> Mut
 
 def find_listener_status(gateway: Object, name: str) -> Object:
     """What the controller reports about a listener. Empty if it has not."""
-    return next((status for status in get_status(gateway).get("listeners") or () if status["name"] == name), {})
+    statuses = KubeObject(gateway).status.parts("listeners")
+    return next((status.json for status in statuses if status["name"] == name), {})
 
 
 def list_refused_listeners(gateway: Object, needs: Sequence[RouteNeed]) -> list[str]:
@@ -179,14 +196,19 @@ def list_refused_listeners(gateway: Object, needs: Sequence[RouteNeed]) -> list[
     """
     lines = {}
     for need in needs:
-        name = (find_carrier(gateway, need) or {}).get("name", "")
-        status = find_listener_status(gateway, name)
-        kinds = [entry["kind"] for entry in status.get("supportedKinds") or ()]
-        if kinds and choose_kind(need) not in kinds:
-            lines[name] = f"{name} (it serves only {', '.join(kinds)})"
-        refusals = {("Conflicted", "True")} if need.certificate else {("Conflicted", "True"), ("Accepted", "False")}
-        for condition in status.get("conditions") or ():
-            is_unsupported = condition.get("reason") == "InvalidRouteKinds" and not kinds
-            if is_unsupported or (condition["type"], condition["status"]) in refusals:
-                lines[name] = f"{name} ({condition.get('reason')}: {condition.get('message')})"
+        name = JsonView(find_carrier(gateway, need)).text("name")
+        if reason := _describe_refusal(JsonView(find_listener_status(gateway, name)), need):
+            lines[name] = f"{name} ({reason})"
     return list(lines.values())
+
+
+def _describe_refusal(status: JsonView, need: RouteNeed) -> str:
+    kinds = [entry["kind"] for entry in status.parts("supportedKinds")]
+    refusals = {("Conflicted", "True")} if need.certificate else {("Conflicted", "True"), ("Accepted", "False")}
+    for condition in reversed(status.parts_as(ObjectCondition, "conditions")):
+        is_unsupported = condition.reason == "InvalidRouteKinds" and not kinds
+        if is_unsupported or (condition.type, condition.status) in refusals:
+            return f"{condition.reason}: {condition.message}"
+    if kinds and choose_kind(need) not in kinds:
+        return f"it serves only {', '.join(kinds)}"
+    return ""

@@ -10,15 +10,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 
 from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES
-from bevel_tui.records.objects import (
-    Object,
-    get_annotations,
-    get_metadata,
-    get_name,
-    get_namespace,
-    get_spec,
-    get_status,
-)
+from bevel_tui.records.objects import JsonView, KubeObject, Object, ObjectCondition
 
 HAPROXY_PREFIX = "haproxy-ingress.github.io/"
 _HAPROXY_PREFIXES = (HAPROXY_PREFIX, "ingress.kubernetes.io/")
@@ -71,7 +63,8 @@ class Route:
     @property
     def words(self) -> str:
         """``Ingress namespace/name``."""
-        return f"{self.kind} {get_namespace(self.object)}/{get_name(self.object)}"
+        obj = KubeObject(self.object)
+        return f"{self.kind} {obj.namespace}/{obj.name}"
 
     def serves(self, host: str) -> bool:
         """Whether requests for a host match. An asterisk in an Ingress stands for one label."""
@@ -83,12 +76,14 @@ class Route:
 def read_routes(kind: str, objects: Iterable[Object]) -> Iterator[Route]:
     """Yield the routes in objects of one of `ROUTE_KINDS`."""
     for obj in objects:
+        # a route keeps the object as the caller gave it
+        common, view = Route(kind, obj), KubeObject(obj)
         if kind == "Ingress":
-            yield from _read_ingress(obj)
+            yield from _read_ingress(common, view)
         elif kind in GATEWAY_API_ROUTES:
-            yield from _read_attached_route(kind, obj)
+            yield from _read_attached_route(common, view)
         else:
-            yield _read_mapping(kind, obj)
+            yield _read_mapping(common, view)
 
 
 def covers_host(pattern: str, host: str) -> bool:
@@ -106,18 +101,19 @@ def describe_refusal(obj: Object) -> str | None:
 
     A missing backend is no refusal, because routes are created before their Services.
     """
-    generation = get_metadata(obj).get("generation") or 0
+    route = KubeObject(obj)
+    generation = route.meta.number("generation")
     conditions = [
         condition
-        for parent in get_status(obj).get("parents") or ()
-        for condition in parent.get("conditions") or ()
-        if condition.get("type") == "Accepted" and condition.get("observedGeneration", generation) >= generation
+        for parent in route.status.parts("parents")
+        for condition in parent.parts_as(ObjectCondition, "conditions")
+        if condition.type == "Accepted" and condition.number("observedGeneration", default=generation) >= generation
     ]
     if not conditions:
         return "no controller has reported on it"
-    if any(each.get("status") == "True" or each.get("reason") == "BackendNotFound" for each in conditions):
+    if any(condition.is_true or condition.reason == "BackendNotFound" for condition in conditions):
         return None
-    return ": ".join(filter(None, (conditions[0].get("reason"), conditions[0].get("message"))))
+    return ": ".join(text for text in (conditions[0].reason, conditions[0].message) if text)
 
 
 def advise_listener(route: Route) -> str:
@@ -125,69 +121,69 @@ def advise_listener(route: Route) -> str:
     place = f" on port {route.port}" if route.port else ""
     return (
         f"Ask the owner of Gateway {route.gateway} for a listener{place} that admits a {route.kind} from namespace "
-        f"{get_namespace(route.object)}, and check that its controller serves this kind."
+        f"{KubeObject(route.object).namespace}, and check that its controller serves this kind."
     )
 
 
-def _read_haproxy_key(ingress: Object, key: str) -> str:
-    annotations = get_annotations(ingress)
+def _read_haproxy_key(ingress: KubeObject, key: str) -> str:
+    annotations = ingress.annotations
     return next((str(annotations[prefix + key]) for prefix in _HAPROXY_PREFIXES if prefix + key in annotations), "")
 
 
-def _read_ingress(ingress: Object) -> Iterator[Route]:
-    spec, namespace = get_spec(ingress), get_namespace(ingress) or "default"
+def _read_ingress(common: Route, ingress: KubeObject) -> Iterator[Route]:
+    spec, namespace = ingress.spec, ingress.namespace or "default"
     tcp_port = _read_haproxy_key(ingress, "tcp-service-port")
-    common = Route(
-        "Ingress",
-        ingress,
+    common = replace(
+        common,
         port=int(tcp_port) if tcp_port.isdecimal() else None,
         is_tcp=tcp_port.isdecimal(),
         passthrough=_read_haproxy_key(ingress, "ssl-passthrough") == "true",
-        gateway=spec.get("ingressClassName") or get_annotations(ingress).get("kubernetes.io/ingress.class"),
+        gateway=spec.text("ingressClassName") or ingress.annotations.get("kubernetes.io/ingress.class"),
     )
-
-    def read_backend(entry: Object | None) -> Backend | None:
-        service = (entry or {}).get("service")
-        if not service:
-            return None
-        port = service.get("port") or {}
-        return Backend(namespace, str(service.get("name")), port.get("number") or port.get("name") or 0)
-
-    if spec.get("defaultBackend"):
-        yield replace(common, backend=read_backend(spec["defaultBackend"]))
-    for rule in spec.get("rules") or ():
-        host, certificate = str(rule.get("host") or "*"), None
-        for entry in spec.get("tls") or ():
-            if entry.get("secretName") and any(covers_host(name, host) for name in entry.get("hosts") or ()):
-                certificate = (namespace, str(entry["secretName"]))
-        for path in (rule.get("http") or {}).get("paths") or [{}]:
+    if spec.flag("defaultBackend"):
+        yield replace(common, backend=_read_backend(spec.part("defaultBackend", "service"), namespace))
+    for rule in spec.parts("rules"):
+        host = rule.text("host") or "*"
+        certificate = _find_certificate(spec, host, namespace)
+        for path in rule.parts("http", "paths") or [JsonView()]:
             yield replace(
                 common,
-                backend=read_backend(path.get("backend")),
+                backend=_read_backend(path.part("backend", "service"), namespace),
                 host=host,
-                path=path.get("path") or "/",
-                is_exact_path=path.get("pathType") == "Exact",
+                path=path.text("path") or "/",
+                is_exact_path=path.text("pathType") == "Exact",
                 certificate=certificate,
             )
 
 
-def _read_mapping(kind: str, mapping: Object) -> Route:
-    spec = get_spec(mapping)
-    return Route(
-        kind,
-        mapping,
-        _parse_service(spec, get_namespace(mapping) or "default"),
-        host=str(spec.get("hostname") or spec.get("host") or ""),
-        port=spec.get("port"),
-        is_tcp=kind == "TCPMapping",
-        path=spec.get("prefix") or "/",
-        allows_websocket="websocket" in (spec.get("allow_upgrade") or ()),
+def _read_backend(service: JsonView, namespace: str) -> Backend | None:
+    port = service.value("port", "number") or service.value("port", "name") or 0
+    return Backend(namespace, service.text("name"), port) if service else None
+
+
+def _find_certificate(ingress_spec: JsonView, host: str, namespace: str) -> tuple[str, str] | None:
+    for entry in reversed(ingress_spec.parts("tls")):
+        if entry.flag("secretName") and any(covers_host(name, host) for name in entry.texts("hosts")):
+            return namespace, entry.text("secretName")
+    return None
+
+
+def _read_mapping(common: Route, mapping: KubeObject) -> Route:
+    spec = mapping.spec
+    return replace(
+        common,
+        backend=_parse_service(spec, mapping.namespace or "default"),
+        host=spec.text("hostname") or spec.text("host"),
+        port=spec.value("port"),
+        is_tcp=common.kind == "TCPMapping",
+        path=spec.text("prefix") or "/",
+        allows_websocket="websocket" in spec.texts("allow_upgrade"),
     )
 
 
-def _parse_service(spec: Object, namespace: str) -> Backend | None:
+def _parse_service(spec: JsonView, namespace: str) -> Backend | None:
     """Parse ``[http[s]://]service[.namespace[.svc...]][:port]`` like Ambassador."""
-    text = str(spec.get("service") or "")
+    text = spec.text("service")
     scheme, _, address = text.rpartition("://")
     host, _, port = address.partition(":")
     labels = host.split(".")
@@ -198,25 +194,24 @@ def _parse_service(spec: Object, namespace: str) -> Backend | None:
     return Backend(labels[1] if has_namespace else namespace, labels[0], int(port) if port.isdigit() else default_port)
 
 
-def _read_attached_route(kind: str, obj: Object) -> Iterator[Route]:
-    spec, namespace = get_spec(obj), get_namespace(obj) or "default"
-    common = Route(kind, obj, is_tcp=kind == "TCPRoute", passthrough=kind == "TLSRoute")
-    by_rule = []
-    for rule in spec.get("rules") or ():
-        paths = [match.get("path") or {} for match in rule.get("matches") or [{}]]
-        for ref in rule.get("backendRefs") or ():
-            backend = Backend(ref.get("namespace") or namespace, str(ref.get("name")), ref.get("port") or 0)
-            route = replace(common, backend=backend if ref.get("kind", "Service") == "Service" else None)
-            by_rule += [
-                replace(route, path=path.get("value", "/"), is_exact_path=path.get("type") == "Exact") for path in paths
-            ]
-    for parent in spec.get("parentRefs") or ():
-        gateway = f"{parent.get('namespace') or namespace}/{parent.get('name')}"
-        for host in spec.get("hostnames") or ["*"]:
-            place = {
-                "host": host,
-                "gateway": gateway,
-                "port": parent.get("port"),
-                "listener": parent.get("sectionName"),
-            }
-            yield from (replace(route, **place) for route in by_rule)
+def _read_attached_route(common: Route, obj: KubeObject) -> Iterator[Route]:
+    namespace = obj.namespace or "default"
+    common = replace(common, is_tcp=common.kind == "TCPRoute", passthrough=common.kind == "TLSRoute")
+    routes = [route for rule in obj.spec.parts("rules") for route in _read_rule(common, rule, namespace)]
+    for parent in obj.spec.parts("parentRefs"):
+        gateway = f"{parent.text('namespace') or namespace}/{parent.text('name')}"
+        port, listener = parent.value("port"), parent.value("sectionName")
+        for host in obj.spec.texts("hostnames") or ["*"]:
+            yield from (replace(route, host=host, gateway=gateway, port=port, listener=listener) for route in routes)
+
+
+def _read_rule(common: Route, rule: JsonView, namespace: str) -> Iterator[Route]:
+    paths = [match.part("path") for match in rule.parts("matches")] or [JsonView()]
+    for ref in rule.parts("backendRefs"):
+        backend = None
+        if ref.get("kind", "Service") == "Service":
+            backend = Backend(ref.text("namespace") or namespace, ref.text("name"), ref.value("port") or 0)
+        for path in paths:
+            yield replace(
+                common, backend=backend, path=path.get("value", "/"), is_exact_path=path.text("type") == "Exact"
+            )

@@ -7,13 +7,13 @@ generic rule for custom resources, because a wait would never end for those that
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
-from typing import Any, Literal
+from typing import Literal
 
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_API_ROUTES
 from bevel_tui.records.gateways.routes import describe_refusal
-from bevel_tui.records.objects import Object, get_metadata, get_spec, get_status
+from bevel_tui.records.objects import KubeObject, KubeService, Object, Pod, Workload
 from bevel_tui.records.steps import Produced
 
 State = Literal["pending", "progressing", "ready", "failed", "gone"]
@@ -37,8 +37,11 @@ def judge_readiness(kind: str, obj: Object | None) -> Readiness:
         return MISSING
     if is_being_deleted(obj):
         return Readiness("progressing", "being deleted")
+    view = KubeObject(obj)
+    if kind in _WORKLOADS and _is_stale(view):
+        return Readiness("progressing", "not processed by its controller yet")
     rule = _RULES.get(kind)
-    return rule(obj) if rule is not None else READY
+    return rule(view) if rule is not None else READY
 
 
 def has_exited_successfully(pod: Object) -> bool:
@@ -46,27 +49,25 @@ def has_exited_successfully(pod: Object) -> bool:
 
     The pod only gets the phase Succeeded after the kubelet has removed its network, and the Job completes after that.
     """
-    statuses = get_status(pod).get("containerStatuses") or ()
-    exit_codes = {((entry.get("state") or {}).get("terminated") or {}).get("exitCode") for entry in statuses}
+    pod = Pod(pod)
+    exit_codes = {status.terminated.value("exitCode") for status in pod.statuses}
     # a script that is told to stop may exit with 0 before its work is done
-    is_stopped = is_being_deleted(pod) or get_status(pod).get("reason") or _find_condition(pod, "DisruptionTarget")
+    is_stopped = pod.is_being_deleted or pod.status.flag("reason") or pod.condition("DisruptionTarget")
     return exit_codes == {0} and not is_stopped
 
 
 def is_job_finishing(job: Object, pods: Iterable[Object]) -> bool:
     """Whether the only pod that a Job needs has done its work. `pods` may contain those of other owners."""
-    if is_being_deleted(job) or get_spec(job).get("completions", 1) != 1:
+    job = KubeObject(job)
+    if job.is_being_deleted or job.spec.get("completions", 1) != 1:
         return False
-    for pod in pods:
-        owners = {owner.get("uid") for owner in pod["metadata"].get("ownerReferences") or ()}
-        if job["metadata"].get("uid") in owners and has_exited_successfully(pod):
-            return True
-    return False
+    own_pods = (pod for pod in map(Pod, pods) if any(owner.uid == job.uid for owner in pod.owners))
+    return any(map(has_exited_successfully, own_pods))
 
 
 def is_being_deleted(obj: Object | None) -> bool:
     """Whether an object is being deleted."""
-    return obj is not None and bool(get_metadata(obj).get("deletionTimestamp"))
+    return KubeObject(obj).is_being_deleted
 
 
 def is_complete(made: Produced, found: Object | None) -> bool:
@@ -79,99 +80,70 @@ def has_readiness_rule(kind: str) -> bool:
     return kind in _RULES
 
 
-def _find_condition(obj: Object, kind: str) -> Mapping[str, Any]:
-    for entry in get_status(obj).get("conditions") or ():
-        if entry.get("type") == kind:
-            return dict(entry)
-    return {}
+def _is_stale(obj: KubeObject) -> bool:
+    return obj.status.number("observedGeneration", default=-1) < obj.meta.number("generation", default=-1)
 
 
-def _is_stale(obj: Object) -> bool:
-    generation = get_metadata(obj).get("generation")
-    observed = get_status(obj).get("observedGeneration")
-    return generation is not None and (observed is None or int(observed) < int(generation))
+def _count(count: int, desired: int, description: str) -> Readiness:
+    return Readiness("progressing", f"{count} of {desired} {description}")
 
 
-def _desired_replicas(obj: Object) -> int:
-    replicas = get_spec(obj).get("replicas")
-    return 1 if replicas is None else int(replicas)
-
-
-def _status_count(obj: Object, field: str) -> int:
-    return int(get_status(obj).get(field) or 0)
-
-
-def _judge_deployment(obj: Object) -> Readiness:
-    if _is_stale(obj):
-        return Readiness("progressing", "not processed by its controller yet")
-    desired_replicas = _desired_replicas(obj)
-    progress = _find_condition(obj, "Progressing")
-    if progress.get("reason") == "ProgressDeadlineExceeded":
+def _judge_deployment(obj: KubeObject) -> Readiness:
+    if obj.condition("Progressing").reason == "ProgressDeadlineExceeded":
         return Readiness("failed", "exceeded its progress deadline")
-    if _status_count(obj, "updatedReplicas") < desired_replicas:
-        return Readiness("progressing", f"{_status_count(obj, 'updatedReplicas')} of {desired_replicas} updated")
-    if _status_count(obj, "replicas") > _status_count(obj, "updatedReplicas"):
+    desired = Workload(obj).replicas
+    updated, available = obj.status.number("updatedReplicas"), obj.status.number("availableReplicas")
+    if updated < desired:
+        return _count(updated, desired, "updated")
+    if obj.status.number("replicas") > updated:
         return Readiness("progressing", "old pods are still terminating")
-    if _status_count(obj, "availableReplicas") < desired_replicas:
-        return Readiness("progressing", f"{_status_count(obj, 'availableReplicas')} of {desired_replicas} available")
-    return Readiness("ready", f"{desired_replicas} of {desired_replicas} available")
+    if available < desired:
+        return _count(available, desired, "available")
+    return Readiness("ready", f"{desired} of {desired} available")
 
 
-def _judge_stateful_set(obj: Object) -> Readiness:
-    if _is_stale(obj):
-        return Readiness("progressing", "not processed by its controller yet")
-    desired_replicas = _desired_replicas(obj)
-    if _status_count(obj, "readyReplicas") < desired_replicas:
-        return Readiness("progressing", f"{_status_count(obj, 'readyReplicas')} of {desired_replicas} ready")
-    strategy = get_spec(obj).get("updateStrategy") or {}
-    if strategy.get("type") != "OnDelete":
-        partition = int((strategy.get("rollingUpdate") or {}).get("partition") or 0)
-        if partition:
-            if _status_count(obj, "updatedReplicas") < desired_replicas - partition:
-                return Readiness(
-                    "progressing", f"{_status_count(obj, 'updatedReplicas')} of {desired_replicas - partition} updated"
-                )
-        elif get_status(obj).get("currentRevision") != get_status(obj).get("updateRevision"):
-            return Readiness("progressing", f"{_status_count(obj, 'updatedReplicas')} of {desired_replicas} updated")
-    return Readiness("ready", f"{desired_replicas} of {desired_replicas} ready")
+def _judge_stateful_set(obj: KubeObject) -> Readiness:
+    desired = Workload(obj).replicas
+    ready, updated = obj.status.number("readyReplicas"), obj.status.number("updatedReplicas")
+    if ready < desired:
+        return _count(ready, desired, "ready")
+    if obj.spec.text("updateStrategy", "type") != "OnDelete":
+        partition = obj.spec.number("updateStrategy", "rollingUpdate", "partition")
+        if partition and updated < desired - partition:
+            return _count(updated, desired - partition, "updated")
+        if not partition and obj.status.text("currentRevision") != obj.status.text("updateRevision"):
+            return _count(updated, desired, "updated")
+    return Readiness("ready", f"{desired} of {desired} ready")
 
 
-def _judge_daemon_set(obj: Object) -> Readiness:
-    if _is_stale(obj):
-        return Readiness("progressing", "not processed by its controller yet")
-    desired_pods = _status_count(obj, "desiredNumberScheduled")
-    for field, description in (
-        ("updatedNumberScheduled", "updated"),
-        ("numberAvailable", "available"),
-        ("numberReady", "ready"),
-    ):
-        if _status_count(obj, field) < desired_pods:
-            return Readiness("progressing", f"{_status_count(obj, field)} of {desired_pods} {description}")
-    return Readiness("ready", f"{desired_pods} of {desired_pods} ready")
+def _judge_daemon_set(obj: KubeObject) -> Readiness:
+    desired = obj.status.number("desiredNumberScheduled")
+    descriptions = {"updatedNumberScheduled": "updated", "numberAvailable": "available", "numberReady": "ready"}
+    for field, description in descriptions.items():
+        if obj.status.number(field) < desired:
+            return _count(obj.status.number(field), desired, description)
+    return Readiness("ready", f"{desired} of {desired} ready")
 
 
-def _judge_job(obj: Object) -> Readiness:
-    if _find_condition(obj, "Complete").get("status") == "True":
+def _judge_job(job: KubeObject) -> Readiness:
+    if job.condition("Complete").is_true:
         return Readiness("ready", "complete")
-    failed = _find_condition(obj, "Failed")
-    if failed.get("status") == "True":
-        return Readiness("failed", str(failed.get("reason") or "failed"))
-    if get_spec(obj).get("suspend"):
+    if (failed := job.condition("Failed")).is_true:
+        return Readiness("failed", failed.reason or "failed")
+    if job.spec.flag("suspend"):
         return Readiness("progressing", "suspended")
-    if _status_count(obj, "failed"):
-        return Readiness("progressing", f"{_status_count(obj, 'failed')} failed so far")
-    return Readiness(
-        "progressing" if _status_count(obj, "active") else "pending", "running" if _status_count(obj, "active") else ""
-    )
+    if failures := job.status.number("failed"):
+        return Readiness("progressing", f"{failures} failed so far")
+    return Readiness("progressing", "running") if job.status.number("active") else Readiness("pending")
 
 
-def _judge_claim(obj: Object) -> Readiness:
-    phase = str(get_status(obj).get("phase") or "Pending")
+def _judge_claim(claim: KubeObject) -> Readiness:
+    phase = claim.phase or "Pending"
     return Readiness("ready", "bound") if phase == "Bound" else Readiness("progressing", phase.lower())
 
 
-def _judge_service(obj: Object) -> Readiness:
-    if get_spec(obj).get("type") != "LoadBalancer" or balancer_addresses(obj):
+def _judge_service(service: KubeObject) -> Readiness:
+    if service.spec.text("type") != "LoadBalancer" or balancer_addresses(service):
         return READY
     return Readiness("progressing", "no load balancer address yet")
 
@@ -181,36 +153,35 @@ def balancer_addresses(service: Object) -> tuple[str, ...]:
 
     Without a load balancer, these are its external IPs.
     """
-    entries = (get_status(service).get("loadBalancer") or {}).get("ingress") or ()
-    addresses = [entry.get("ip") or entry.get("hostname") for entry in entries]
-    return tuple(map(str, filter(None, addresses))) or tuple(map(str, get_spec(service).get("externalIPs") or ()))
+    service = KubeService(service)
+    addresses = [entry.text("ip") or entry.text("hostname") for entry in service.balancer_entries]
+    return tuple(address for address in addresses if address) or service.spec.texts("externalIPs")
 
 
-def _judge_definition(obj: Object) -> Readiness:
-    if _find_condition(obj, "NamesAccepted").get("status") == "False":
-        return Readiness("failed", str(_find_condition(obj, "NamesAccepted").get("message") or "names not accepted"))
-    if _find_condition(obj, "Established").get("status") == "True":
+def _judge_definition(definition: KubeObject) -> Readiness:
+    if (accepted := definition.condition("NamesAccepted")).is_false:
+        return Readiness("failed", accepted.message or "names not accepted")
+    if definition.condition("Established").is_true:
         return Readiness("ready", "established")
     return Readiness("progressing", "not established yet")
 
 
-def _judge_pod(obj: Object) -> Readiness:
-    phase = get_status(obj).get("phase")
-    if phase == "Succeeded":
+def _judge_pod(pod: KubeObject) -> Readiness:
+    if pod.phase == "Succeeded":
         return Readiness("ready", "succeeded")
-    if phase == "Failed":
-        return Readiness("failed", str(get_status(obj).get("reason") or "failed"))
-    if _find_condition(obj, "Ready").get("status") == "True":
-        return READY
-    return Readiness("progressing", str(phase or "Pending").lower())
+    if pod.phase == "Failed":
+        return Readiness("failed", pod.status.text("reason") or "failed")
+    return READY if pod.is_ready else Readiness("progressing", (pod.phase or "Pending").lower())
 
 
-def _judge_route(obj: Object) -> Readiness:
-    refusal = describe_refusal(obj)
+def _judge_route(route: KubeObject) -> Readiness:
+    refusal = describe_refusal(route)
     return Readiness("progressing", f"not accepted by its Gateway: {refusal}") if refusal else READY
 
 
-_RULES: dict[str, Callable[[Object], Readiness]] = {
+#: the kinds whose controllers report the generation that they have seen
+_WORKLOADS = frozenset({"Deployment", "StatefulSet", "DaemonSet"})
+_RULES: dict[str, Callable[[KubeObject], Readiness]] = {
     "Deployment": _judge_deployment,
     "StatefulSet": _judge_stateful_set,
     "DaemonSet": _judge_daemon_set,

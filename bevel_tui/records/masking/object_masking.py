@@ -7,15 +7,13 @@ files that a ConfigMap holds.
 from __future__ import annotations
 
 import base64
-import binascii
 import contextlib
 import json
 import re
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Any
 
 from bevel_tui.records.masking.redaction import MASK
-from bevel_tui.records.objects import MutableObject, Object, get_labels
+from bevel_tui.records.objects import KubeObject, MutableObject, Object, get_mutable
 
 _SECRET_NAME = re.compile(
     r"pass(?:word|wd|phrase)|(?:^|[_.-])(?:pass|pwd?)$|secret|token|credential|creds|authorization|seed|mnemonic|suri"
@@ -36,17 +34,18 @@ _LONG = 8
 
 def mask_object(obj: Object) -> MutableObject:
     """A copy of an object without the values of a Secret, and with every field masked whose name means a secret."""
-    masked: MutableObject = _mask_tree(
+    masked: MutableObject = _mask_fields(
         {key: value for key, value in obj.items() if key not in ("data", "stringData", "binaryData")}
     )
-    is_opaque = obj.get("kind") == "Secret" or get_labels(obj).get("owner") == "helm"  # Helm's record has the values
+    is_opaque = (
+        obj.get("kind") == "Secret" or KubeObject(obj).labels.get("owner") == "helm"
+    )  # Helm's record has the values
     for field in ("data", "stringData", "binaryData"):
         if isinstance(obj.get(field), Mapping):
             is_hidden = is_opaque or field == "binaryData"
-            masked[field] = dict.fromkeys(obj[field], MASK) if is_hidden else _mask_tree(obj[field])
-    metadata = masked.get("metadata") or {}
-    metadata.pop("managedFields", None)
-    (metadata.get("annotations") or {}).pop(_LAST_APPLIED, None)
+            masked[field] = dict.fromkeys(obj[field], MASK) if is_hidden else _mask_fields(obj[field])
+    get_mutable(masked, "metadata").pop("managedFields", None)
+    get_mutable(masked, "metadata", "annotations").pop(_LAST_APPLIED, None)
     return masked
 
 
@@ -54,23 +53,26 @@ def _is_secret_name(name: object) -> bool:
     return bool(_SECRET_NAME.search(str(name))) and not _REFERENCE_NAME.search(str(name))
 
 
-def _mask_tree(tree: Any, *, is_secret: bool = False) -> Any:
+def _is_secret_option(argument: object) -> bool:
+    return isinstance(argument, str) and bool(re.fullmatch(r"--?[\w.-]+", argument)) and _is_secret_name(argument)
+
+
+def _mask_fields(fields: Mapping[str, object], *, is_secret: bool = False) -> dict[str, object]:
+    masked = {}
+    for key, value in fields.items():
+        # an environment variable or a parameter of a chart has its name in another field
+        name = fields.get("name", key) if key == "value" else key
+        inherits = is_secret and key in ("value", "data")
+        masked[key] = _mask_tree(value, is_secret=inherits or _is_secret_name(name))
+    return masked
+
+
+def _mask_tree(tree: object, *, is_secret: bool) -> object:
     if isinstance(tree, Mapping):
-        masked = {}
-        for key, value in tree.items():
-            # an environment variable or a parameter of a chart has its name in another field
-            name = tree.get("name", key) if key == "value" else key
-            inherits = is_secret and key in ("value", "data")
-            masked[key] = _mask_tree(value, is_secret=inherits or _is_secret_name(name))
-        return masked
+        return _mask_fields(tree, is_secret=is_secret)
     if isinstance(tree, list | tuple):
-        items = []
-        for previous, item in zip((None, *tree), tree, strict=False):
-            follows_option = (
-                isinstance(previous, str) and re.fullmatch(r"--?[\w.-]+", previous) and _is_secret_name(previous)
-            )
-            items.append(_mask_tree(item, is_secret=is_secret or bool(follows_option)))
-        return items
+        pairs = zip((None, *tree), tree, strict=False)
+        return [_mask_tree(item, is_secret=is_secret or _is_secret_option(previous)) for previous, item in pairs]
     if is_secret and tree not in ("", None) and not isinstance(tree, bool):
         return MASK
     return mask_embedded(tree) if isinstance(tree, str) else tree
@@ -96,15 +98,15 @@ def _mask_encoded(match: re.Match[str]) -> str:
 def _decode(encoded: str) -> str:
     try:
         return base64.b64decode(encoded + "==").decode(errors="replace")
-    except (binascii.Error, ValueError):
+    except ValueError:
         return ""
 
 
 def list_secret_values(secrets: Iterable[Object]) -> tuple[str, ...]:
     """The texts in which the values of these Secrets may appear elsewhere: whole, encoded, by line and as fields of JSON."""
     values = set()
-    for secret in secrets:
-        for key, encoded in (secret.get("data") or {}).items():
+    for secret in map(KubeObject, secrets):
+        for key, encoded in secret.data.items():
             for name, text in _split_value(key, _decode(str(encoded))):
                 if len(text) >= _LONG or _is_secret_name(name):
                     values.add(text)
@@ -113,7 +115,7 @@ def list_secret_values(secrets: Iterable[Object]) -> tuple[str, ...]:
     return tuple(values)
 
 
-def _split_value(name: str, value: Any) -> Iterator[tuple[str, str]]:
+def _split_value(name: str, value: object) -> Iterator[tuple[str, str]]:
     if isinstance(value, Mapping):
         for key, item in value.items():
             yield from _split_value(str(key), item)

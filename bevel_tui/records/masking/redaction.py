@@ -12,6 +12,8 @@ from collections.abc import Iterator
 from functools import lru_cache
 from typing import Any
 
+from bevel_tui.records.trees import map_leaves
+
 MASK = "******"
 #: a private key in PEM format, also if its end is cut off
 PRIVATE_KEY = re.compile(
@@ -114,15 +116,9 @@ class Redaction:
             for match in form.finditer(text):
                 yield match.start() + len(match.groupdict().get("keep") or ""), match.end(), kind
 
-    def tree(self, file: str, value: Any) -> Any:
+    def tree(self, file: str, value: object) -> Any:
         """Return a JSON tree with every string masked. Keys and structure stay."""
-        if isinstance(value, str):
-            return self.text(file, value)
-        if isinstance(value, dict):
-            return {key: self.tree(file, child) for key, child in value.items()}
-        if isinstance(value, list | tuple):
-            return [self.tree(file, child) for child in value]
-        return value
+        return map_leaves(value, lambda leaf: self.text(file, leaf) if isinstance(leaf, str) else leaf)
 
     def page(self) -> str:
         """Return the list of masked texts as a page for users."""

@@ -75,7 +75,7 @@ class _Node:
     line: int
     column: int
     kind: str  # scalar, seq, map
-    value: Any = None  # of a scalar
+    value: object = None  # of a scalar
     text: str = ""  # of a scalar, as written
     plain: bool = True  # of a scalar: not quoted
     items: list[_Node] = field(default_factory=list)  # seq: items; map: key, value, key, value...
@@ -147,99 +147,125 @@ def read(text: str) -> Tree:
     Raises YamlSyntaxError if the text is not a document. Duplicate keys, foreign tags and keys that are not text are
     in `Tree.problems`.
     """
-    anchors: dict[str, _Node] = {}
-    stack: list[_Node] = []
-    root: _Node | None = None
-    conflict = _CONFLICT.search(text)
-    if conflict:
-        begin = len(split_lines(text[: conflict.start()]))
-        raise YamlSyntaxError(
-            "contains both sides of a Git merge conflict; keep one side, and delete the conflict markers", begin, 1
-        )
+    if conflict := _CONFLICT.search(text):
+        message = "contains both sides of a Git merge conflict; keep one side, and delete the conflict markers"
+        raise YamlSyntaxError(message, _find_line(text, conflict.start()), 1)
     if text.lstrip().startswith("```"):
-        begin = len(split_lines(text[: text.index("```")]))
-        raise YamlSyntaxError(
-            "starts with a Markdown code fence (```); delete the opening and closing fences", begin, 1
-        )
+        message = "starts with a Markdown code fence (```); delete the opening and closing fences"
+        raise YamlSyntaxError(message, _find_line(text, text.index("```")), 1)
     text = "\n".join(map(_replace_wide_blanks, text.split("\n")))
-    second: tuple[int, int] | None = None
+    composer = _Composer()
     try:
-        for count, event in enumerate(yaml.parse(text, Loader=_LOADER)):
-            mark: Any = event.start_mark
-            line, column = mark.line + 1, mark.column + 1
-            if count > 4 * MAX_VALUES:  # a value has at most a key, a start and an end
-                raise YamlSyntaxError(f"contains more than {MAX_VALUES} values", line, column)
-            if isinstance(event, yaml.DocumentStartEvent) and root is not None:
-                second = line, column
-            if second is not None and isinstance(event, yaml.NodeEvent):
-                if isinstance(event, yaml.ScalarEvent) and not event.value and not event.style:
-                    continue  # nothing stands behind a final `---`
-                raise YamlSyntaxError("contains more than one document (a second `---`)", *second)
-            if isinstance(event, yaml.SequenceEndEvent | yaml.MappingEndEvent):
-                stack.pop().closed = True
-                continue
-            if isinstance(event, yaml.AliasEvent):
-                name = str(event.anchor)
-                if name not in anchors:
-                    raise YamlSyntaxError(f"`*{printable(name)}` does not refer to an earlier anchor", line, column)
-                node = anchors[name]
-                if not node.closed:
-                    raise YamlSyntaxError(f"`*{printable(name)}` refers to itself", line, column)
-            elif isinstance(event, yaml.ScalarEvent):
-                plain = event.tag != "tag:yaml.org,2002:str" if event.tag else not event.style
-                value = scalar(event.value, plain=plain)
-                node = _Node(line, column, "scalar", value, event.value, plain, closed=True, tag=event.tag)
-            elif isinstance(event, yaml.SequenceStartEvent | yaml.MappingStartEvent):
-                kind = "seq" if isinstance(event, yaml.SequenceStartEvent) else "map"
-                node = _Node(line, column, kind, tag=event.tag)
-            else:
-                continue
-            if isinstance(event, yaml.NodeEvent) and event.anchor and not isinstance(event, yaml.AliasEvent):
-                anchors[event.anchor] = node
-            if stack:
-                stack[-1].items.append(node)
-            else:
-                root = node
-            if node.kind != "scalar" and not isinstance(event, yaml.AliasEvent):
-                stack.append(node)
-                if len(stack) > MAX_DEPTH:
-                    raise YamlSyntaxError(f"is nested more than {MAX_DEPTH} levels deep", line, column)
+        for event in yaml.parse(text, Loader=_LOADER):
+            composer.add(event)
     except yaml.MarkedYAMLError as exc:
-        if fence := _FENCE.search(text):
-            message = "contains a Markdown code fence; keep only the lines between the opening and closing fences"
-            raise YamlSyntaxError(message, len(split_lines(text[: fence.start()])), 1) from None
-        # the parser reports a missing colon in the next line
-        error_mark = exc.context_mark if _lacks_colon(exc) else exc.problem_mark or exc.context_mark
-        line, column = (error_mark.line + 1, error_mark.column + 1) if error_mark else (None, None)
-        raise YamlSyntaxError(_explain_error(exc, text, stack[-1].line if stack else 1), line, column) from None
+        raise _translate_error(exc, text, composer.stack[-1].line if composer.stack else 1) from None
     except yaml.reader.ReaderError as exc:
         parsed_text = text.encode(errors="replace")[: exc.position].decode(errors="ignore")  # libyaml counts bytes
         line, column = parsed_text.count("\n") + 1, len(parsed_text) - parsed_text.rfind("\n")
         raise YamlSyntaxError("contains a character that YAML does not allow", line, column) from None
     except (yaml.YAMLError, ValueError) as exc:  # ValueError: surrogates that cannot be encoded
         raise YamlSyntaxError(f"cannot be read as YAML ({printable(str(exc))})") from None
-    if root is None:
+    if composer.root is None:
         raise YamlSyntaxError("is empty")
     tree = Tree(None)
-    tree.data = _Builder(tree, len(text.encode(errors="replace")) + MAX_ADDED_BYTES).build(root, (), 0)
+    tree.data = _Builder(tree, len(text.encode(errors="replace")) + MAX_ADDED_BYTES).build(composer.root, (), 0)
     return tree
 
 
-def _lacks_colon(exc: yaml.MarkedYAMLError) -> bool:
-    return exc.context_mark is not None and "simple key" in (exc.context or "")
+def _find_line(text: str, position: int) -> int:
+    return len(split_lines(text[:position]))
 
 
-def _explain_error(exc: yaml.MarkedYAMLError, text: str, innermost: int) -> str:
-    """libyaml's message, or the most common cause of it. `innermost`: line of the last collection that is not closed."""
-    problem, context, mark, opened = exc.problem or "", exc.context or "", exc.problem_mark, exc.context_mark
-    lines = split_lines(text)
-    line = lines[mark.line] if mark and mark.line < len(lines) else ""
-    if _lacks_colon(exc) and opened:
+class _Composer:
+    """Joins libyaml's events to nodes. An alias is the very node of its anchor. Methods raise YamlSyntaxError."""
+
+    def __init__(self) -> None:
+        self.root: _Node | None = None
+        #: the collections that are not closed yet
+        self.stack: list[_Node] = []
+        self._anchors: dict[str, _Node] = {}
+        self._events = 0
+        self._second_document: tuple[int, int] | None = None
+
+    def add(self, event: yaml.Event) -> None:
+        mark: Any = event.start_mark
+        place = mark.line + 1, mark.column + 1
+        if self._events > 4 * MAX_VALUES:  # a value has at most a key, a start and an end
+            raise YamlSyntaxError(f"contains more than {MAX_VALUES} values", *place)
+        self._events += 1
+        if isinstance(event, yaml.DocumentStartEvent) and self.root is not None:
+            self._second_document = place
+        elif isinstance(event, yaml.CollectionEndEvent):
+            self.stack.pop().closed = True
+        elif isinstance(event, yaml.NodeEvent) and self._second_document is not None:
+            if not _is_empty(event):  # nothing may stand behind a final `---`
+                raise YamlSyntaxError("contains more than one document (a second `---`)", *self._second_document)
+        elif isinstance(event, yaml.AliasEvent):
+            self._attach(self._resolve(str(event.anchor), place))
+        elif isinstance(event, yaml.ScalarEvent | yaml.CollectionStartEvent):
+            self._add_node(_make_node(event, *place), event.anchor)
+
+    def _resolve(self, anchor: str, place: tuple[int, int]) -> _Node:
+        if anchor not in self._anchors:
+            raise YamlSyntaxError(f"`*{printable(anchor)}` does not refer to an earlier anchor", *place)
+        if not self._anchors[anchor].closed:
+            raise YamlSyntaxError(f"`*{printable(anchor)}` refers to itself", *place)
+        return self._anchors[anchor]
+
+    def _add_node(self, node: _Node, anchor: str | None) -> None:
+        if anchor:
+            self._anchors[anchor] = node
+        self._attach(node)
+        if not node.closed:
+            self.stack.append(node)
+        if len(self.stack) > MAX_DEPTH:
+            raise YamlSyntaxError(f"is nested more than {MAX_DEPTH} levels deep", node.line, node.column)
+
+    def _attach(self, node: _Node) -> None:
+        if self.stack:
+            self.stack[-1].items.append(node)
+        else:
+            self.root = node
+
+
+def _is_empty(event: yaml.NodeEvent) -> bool:
+    return isinstance(event, yaml.ScalarEvent) and not event.value and not event.style
+
+
+def _make_node(event: yaml.ScalarEvent | yaml.CollectionStartEvent, line: int, column: int) -> _Node:
+    if not isinstance(event, yaml.ScalarEvent):
+        return _Node(line, column, "seq" if isinstance(event, yaml.SequenceStartEvent) else "map", tag=event.tag)
+    plain = event.tag != "tag:yaml.org,2002:str" if event.tag else not event.style
+    value = scalar(event.value, plain=plain)
+    return _Node(line, column, "scalar", value, event.value, plain, closed=True, tag=event.tag)
+
+
+def _translate_error(exc: yaml.MarkedYAMLError, text: str, innermost: int) -> YamlSyntaxError:
+    """`innermost`: line of the last collection that is not closed."""
+    if fence := _FENCE.search(text):
+        message = "contains a Markdown code fence; keep only the lines between the opening and closing fences"
+        return YamlSyntaxError(message, _find_line(text, fence.start()), 1)
+    lines, opened = split_lines(text), exc.context_mark
+    if opened and "simple key" in (exc.context or ""):  # the parser reports a missing colon in the next line
         key = re.match(r"\s*(?:- +)*([A-Za-z_][\w.-]{0,40}):\S", lines[opened.line])
-        return f"needs a space after `{key[1]}:`" if key else "is not in the form `key: value`: the colon is missing"
+        message = f"needs a space after `{key[1]}:`" if key else "is not in the form `key: value`: the colon is missing"
+        return YamlSyntaxError(message, opened.line + 1, opened.column + 1)
+    message, mark = _explain_error(exc, lines, innermost), exc.problem_mark or opened
+    return YamlSyntaxError(message, mark.line + 1, mark.column + 1) if mark else YamlSyntaxError(message)
+
+
+def _is_indented_with_tab(lines: list[str], mark: yaml.Mark | None) -> bool:
+    line = lines[mark.line] if mark and mark.line < len(lines) else ""
+    return "\t" in line[: len(line) - len(line.lstrip())]
+
+
+def _explain_error(exc: yaml.MarkedYAMLError, lines: list[str], innermost: int) -> str:
+    """libyaml's message, or the most common cause of it."""
+    problem, context, opened = exc.problem or "", exc.context or "", exc.context_mark
     if "nesting depth" in problem:  # libyaml's own limit, from 0.2.6 on; it reads ahead of the events
         return f"is nested more than {MAX_DEPTH} levels deep"
-    if "\t" in line[: len(line) - len(line.lstrip())]:
+    if _is_indented_with_tab(lines, exc.problem_mark):
         return "is indented with a tab; YAML requires spaces"
     if "mapping values are not allowed" in problem:
         return "has a `:` in the wrong place (a line above may be indented incorrectly, or a string with `: ` needs quotes)"
@@ -254,7 +280,7 @@ def _explain_error(exc: yaml.MarkedYAMLError, text: str, innermost: int) -> str:
         return "has a string that begins with a special character (such as @ or `); put it in quotes"
     if "block mapping" in context or "block collection" in context:
         return "is not indented like the lines above it, or a `key:` is missing here"
-    return f"is no YAML: {printable(' '.join(part for part in (problem, context) if part) or 'unknown reason', 160)}"
+    return f"is no YAML: {printable(f'{problem} {context}'.strip() or 'unknown reason', 160)}"
 
 
 class _Builder:
@@ -269,23 +295,21 @@ class _Builder:
     def count_bytes(self, node: _Node) -> None:
         self.bytes_left -= len(node.text.encode(errors="replace")) + len(node.tag or "")
         if self.bytes_left < 0:
-            raise YamlSyntaxError(
-                f"has aliases that add more than {MAX_ADDED_BYTES >> 20} MiB of text",
-                node.line,
-                node.column,
-            )
+            message = f"has aliases that add more than {MAX_ADDED_BYTES >> 20} MiB of text"
+            raise YamlSyntaxError(message, node.line, node.column)
 
-    def build(self, node: _Node, path: YamlPath, depth: int) -> Any:
+    def count_value(self, node: _Node, depth: int) -> None:
         self.count += 1
         self.count_bytes(node)
         if self.count > MAX_VALUES:
-            raise YamlSyntaxError(
-                f"contains more than {MAX_VALUES} values (with aliases expanded)", node.line, node.column
-            )
+            message = f"contains more than {MAX_VALUES} values (with aliases expanded)"
+            raise YamlSyntaxError(message, node.line, node.column)
         if depth > MAX_DEPTH:
-            raise YamlSyntaxError(
-                f"is nested more than {MAX_DEPTH} levels deep (with aliases expanded)", node.line, node.column
-            )
+            message = f"is nested more than {MAX_DEPTH} levels deep (with aliases expanded)"
+            raise YamlSyntaxError(message, node.line, node.column)
+
+    def build(self, node: _Node, path: YamlPath, depth: int) -> object:
+        self.count_value(node, depth)
         self.tree.lines.setdefault(path, node.line)
         if node.tag and node.tag not in _TAGS and node.tag != "!":
             self.problem("yaml-tag", path, f"the tag `{printable(node.tag)}` is not supported; use the plain value")
@@ -297,32 +321,25 @@ class _Builder:
             self.tree.texts[path] = node.text
         return node.value
 
-    def mapping(self, node: _Node, path: YamlPath, depth: int) -> dict[str, Any]:
-        built: dict[str, Any] = {}
+    def mapping(self, node: _Node, path: YamlPath, depth: int) -> dict[str, object]:
+        built: dict[str, object] = {}
         for key, value in zip(node.items[::2], node.items[1::2], strict=True):
             self.count_bytes(key)
             if key.kind != "scalar" or key.value is None:
-                self.tree.problems.append(
-                    error(
-                        "yaml-key", path, f"the key on line {key.line} is not a string; a key is a word before a colon"
-                    )
-                )
+                message = f"the key on line {key.line} is not a string; a key is a word before a colon"
+                self.problem("yaml-key", path, message)
                 continue
             name = key.value if isinstance(key.value, str) else key.text
             here = (*path, name)
             if name in built:
-                self.problem(
-                    "duplicate-key",
-                    here,
-                    f"`{printable(name)}` occurs twice, on lines {self.tree.lines[here]} and {key.line}; remove one of them",
-                )
-                continue
-            if name == "<<" and key.plain:
-                self.tree.lines[here] = key.line
-                self.problem("yaml-merge", here, "merge keys (`<<`) are not supported; repeat the values instead")
+                message = f"`{printable(name)}` occurs twice, on lines {self.tree.lines[here]} and {key.line}; remove one of them"
+                self.problem("duplicate-key", here, message)
                 continue
             self.tree.lines[here] = key.line
-            built[name] = self.build(value, here, depth + 1)
+            if name == "<<" and key.plain:
+                self.problem("yaml-merge", here, "merge keys (`<<`) are not supported; repeat the values instead")
+            else:
+                built[name] = self.build(value, here, depth + 1)
         return built
 
     def problem(self, code: str, path: YamlPath, message: str) -> None:
