@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import Endpoint, ObjectRef
 from bevel_tui.tasks import gather_all
 
@@ -25,7 +26,7 @@ async def read_tokens(access: ConnectedCluster, endpoints: Iterable[Endpoint]) -
 async def _read_entries(access: ConnectedCluster, entries: Mapping[str, tuple[ObjectRef, str]]) -> dict[str, str]:
     async def read_data(ref: ObjectRef) -> Mapping[str, str]:
         try:
-            return (await access.client.get(ref) or {}).get("data") or {}
+            return KubeObject(await access.client.get(ref)).data
         except ApiError:
             return {}
 

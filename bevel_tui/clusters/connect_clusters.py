@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from pathlib import Path
 
@@ -14,8 +13,10 @@ from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network_record import HOME, inventory_name
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.simulation import CONFIGMAP_KEY, CONFIGMAP_NAME, CONFIGMAP_NAMESPACE, Simulation
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.tasks import gather_outcomes
 
 #: opens a context of a kubeconfig; None: the default files
 Connect = Callable[[str, str | None], Awaitable[ClusterClient]]
@@ -72,12 +73,9 @@ async def connect_each(
     Other exceptions are raised after all connections are closed.
     """
     chosen_clusters = [cluster for cluster in network.clusters if cluster.name in set(names)]
-    results = await asyncio.gather(
-        *(
-            _connect_one(cluster.name, cluster.context, cluster.kubeconfig or kubeconfig, open_cluster)
-            for cluster in chosen_clusters
-        ),
-        return_exceptions=True,
+    results = await gather_outcomes(
+        _connect_one(cluster.name, cluster.context, cluster.kubeconfig or kubeconfig, open_cluster)
+        for cluster in chosen_clusters
     )
     opened = {result.name: result for result in results if isinstance(result, ConnectedCluster)}
     failures: dict[str, BevelError] = {}
@@ -111,13 +109,13 @@ def _advise_without(network: Network, gone: Sequence[str]) -> str:
 async def _is_deployed_in(clusters: Iterable[ConnectedCluster], network: str) -> bool:
     """Whether one of the clusters has an inventory of the network. Clusters that do not answer are ignored."""
     ref = ObjectRef("v1", "ConfigMap", inventory_name(network), HOME)
-    answers = await asyncio.gather(*(access.client.get(ref) for access in clusters), return_exceptions=True)
+    answers = await gather_outcomes(access.client.get(ref) for access in clusters)
     return any(isinstance(answer, Mapping) for answer in answers)
 
 
 async def close_connections(clusters: Iterable[ConnectedCluster]) -> None:
     """Close all connections."""
-    await asyncio.gather(*(access.client.close() for access in clusters), return_exceptions=True)
+    await gather_outcomes(access.client.close() for access in clusters)
 
 
 async def _connect_one(name: str, context: str, kubeconfig: str | None, open_cluster: Connect) -> ConnectedCluster:
@@ -139,12 +137,12 @@ async def _connect_one(name: str, context: str, kubeconfig: str | None, open_clu
 async def simulation_of(client: ClusterClient) -> Simulation | None:
     """Return the sandbox's description. A user who may not read kube-system is not on a sandbox. Raises BevelError."""
     try:
-        config_map = await client.get(_DESCRIPTION)
+        config_map = KubeObject(await client.get(_DESCRIPTION))
     except ApiError as error:
         if error.status == 403:
             return None
         raise cluster_error(client, error) from None
-    text = ((config_map or {}).get("data") or {}).get(CONFIGMAP_KEY)
+    text = config_map.data.get(CONFIGMAP_KEY)
     if text is None:
         return None
     try:

@@ -6,15 +6,14 @@ A stated address and a Gateway are both read in the form of a Service, so that t
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import Any
 
-from bevel_tui.records.objects import get_spec, get_status
+from bevel_tui.records.objects import KubeObject, MutableObject
 from bevel_tui.records.steps import AddressStep, ObjectRef
 
 
 async def read_gateway_service(
-    get: Callable[[ObjectRef], Awaitable[dict[str, Any] | None]], step: AddressStep
-) -> dict[str, Any] | None:
+    get: Callable[[ObjectRef], Awaitable[MutableObject | None]], step: AddressStep
+) -> MutableObject | None:
     """Return the Service, or None if it does not exist. Raises the errors of `get`.
 
     For a stated address, the result has this address and the planned ports. The checks find out whether they are open.
@@ -25,18 +24,16 @@ async def read_gateway_service(
     return service
 
 
-def convert_to_service(gateway: dict[str, Any] | None) -> dict[str, Any] | None:
+def convert_to_service(obj: MutableObject | None) -> MutableObject | None:
     """Return a Service as it is, and a Gateway as a Service with its addresses and the ports of its listeners."""
-    if gateway is None or gateway.get("kind") != "Gateway":
-        return gateway
-    addresses = [entry["value"] for entry in get_status(gateway).get("addresses") or ()]
-    return {
-        "metadata": gateway["metadata"],
-        "spec": {"externalIPs": addresses, "ports": get_spec(gateway)["listeners"]},
-    }
+    gateway = KubeObject(obj)
+    if gateway.kind != "Gateway":
+        return obj
+    addresses = [entry["value"] for entry in gateway.status.parts("addresses")]
+    return {"metadata": gateway["metadata"], "spec": {"externalIPs": addresses, "ports": gateway.spec["listeners"]}}
 
 
-def _describe_stated(step: AddressStep) -> dict[str, Any]:
+def _describe_stated(step: AddressStep) -> MutableObject:
     return {
         "metadata": {"name": step.service.name, "namespace": step.service.namespace},
         "spec": {"externalIPs": [step.address], "ports": [{"port": port} for port in step.ports]},

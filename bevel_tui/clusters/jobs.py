@@ -9,15 +9,14 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import secrets
-from collections.abc import AsyncIterator, Callable, Iterator, Mapping
+from collections.abc import AsyncIterator, Callable, Iterator
 from dataclasses import dataclass
 from datetime import UTC, datetime
-from typing import Any
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.kube.client import ApiError, ref_of
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.kube.job_copies import copy_job
 from bevel_tui.clusters.mesh_sidecars import let_job_finish
 from bevel_tui.clusters.survey.permissions import find_missing_rights
@@ -27,11 +26,18 @@ from bevel_tui.plan.running.rights import describe_needs, list_job_rights
 from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.kubernetes.readiness import State, has_exited_successfully, judge_readiness
 from bevel_tui.records.labels import NETWORK
-from bevel_tui.records.objects import Object, find_condition, get_name, get_pod_spec, get_spec, get_status
+from bevel_tui.records.objects import (
+    KubeEvent,
+    KubeObject,
+    Object,
+    Pod,
+    Workload,
+)
 from bevel_tui.records.problem import Problem, ProblemError
 from bevel_tui.records.restricted_job import KEPT
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.text.shell import kubectl
+from bevel_tui.tasks import run_tasks
 
 #: values of `Problem.code`: the user or the pod is not allowed; the pod cannot run; it has not ended in time
 DENIED, STUCK, LATE = "job-denied", "job-stuck", "job-late"
@@ -74,11 +80,12 @@ async def run_job(access: ConnectedCluster, job: Object, seconds: float, *, tail
 @contextlib.asynccontextmanager
 async def start_job(access: ConnectedCluster, job: Object) -> AsyncIterator[StartedJob]:
     """Create a Job for a caller that talks to its pod, and delete it at the end. Raises JobFailed."""
-    ref = ref_of(job)
+    manifest = Workload(job)
+    ref = manifest.ref
     with _explain_api_errors(access, str(ref.namespace)):
         await access.client.create(await let_job_finish(access.client, job))
     try:
-        yield StartedJob(access, ref, str(get_pod_spec(job)["containers"][0]["name"]))
+        yield StartedJob(access, ref, manifest.pod_spec.containers[0].name)
     finally:
         await _delete_despite_cancellation(access.client, ref)
 
@@ -102,21 +109,19 @@ class StartedJob:
             return await self.access.client.logs(str(self.ref.namespace), pod, self.container, tail=tail)
 
 
-def _has_ended(pod: Object) -> bool:
-    status = get_status(pod)
-    has_failed = status.get("phase") == "Failed" and bool(status.get("containerStatuses"))
-    return has_failed or status.get("phase") == "Succeeded" or has_exited_successfully(pod)
+def _has_ended(pod: Pod) -> bool:
+    has_failed = pod.phase == "Failed" and bool(pod.statuses)
+    return has_failed or pod.phase == "Succeeded" or has_exited_successfully(pod)
 
 
-def _has_started(pod: Object) -> bool:
-    containers = get_status(pod).get("containerStatuses") or ()
-    return _has_ended(pod) or any({"running", "terminated"} & (one.get("state") or {}).keys() for one in containers)
+def _has_started(pod: Pod) -> bool:
+    return _has_ended(pod) or any({"running", "terminated"} & status.part("state").keys() for status in pod.statuses)
 
 
 class _PodWait:
     """One wait for a Job's pod. The time in which an autoscaler adds a node does not count as the pod's."""
 
-    def __init__(self, job: StartedJob, has_arrived: Callable[[Object], bool], goal: str, seconds: float) -> None:
+    def __init__(self, job: StartedJob, has_arrived: Callable[[Pod], bool], goal: str, seconds: float) -> None:
         self._access, self._ref = job.access, job.ref
         self._has_arrived, self._goal, self._seconds = has_arrived, goal, seconds
         self._limit = asyncio.timeout(seconds)
@@ -126,15 +131,9 @@ class _PodWait:
 
     async def wait(self) -> str:
         """Return the name of the pod. Raises JobFailed."""
-        tasks: list[asyncio.Task[Any]] = []
+        pod = asyncio.create_task(self._watch_pod())
         try:
-            async with self._limit:
-                pod = asyncio.create_task(self._watch_pod())
-                tasks = [
-                    pod,
-                    asyncio.create_task(self._watch_refusals()),
-                    asyncio.create_task(self._watch_autoscaler()),
-                ]
+            async with run_tasks(pod, self._watch_refusals(), self._watch_autoscaler()) as tasks, self._limit:
                 pending = set(tasks)
                 while not pod.done():
                     ended, pending = await asyncio.wait(pending, return_when=asyncio.FIRST_COMPLETED)
@@ -146,10 +145,6 @@ class _PodWait:
             if self._unschedulable:
                 raise self._fail(f"the pod cannot be scheduled: {self._unschedulable}") from None
             raise self._fail(f"Job {self._ref.name} did not {self._goal} within {self._seconds:.0f} s", LATE) from None
-        finally:
-            for task in tasks:
-                task.cancel()
-            await asyncio.gather(*tasks, return_exceptions=True)
 
     def _fail(self, cause: str, code: str = STUCK, remedy: str = "") -> JobFailed:
         return JobFailed(Problem(cause, remedy or _suggest_command(self._access, str(self._ref.namespace)), code=code))
@@ -159,43 +154,44 @@ class _PodWait:
 
     async def _watch_pod(self) -> str:
         labels = f"job-name={self._ref.name}"
-        async for change, pod in self._access.client.watch("v1", "Pod", self._ref.namespace, labels=labels):
+        async for change, obj in self._access.client.watch("v1", "Pod", self._ref.namespace, labels=labels):
             if change == "SYNCED":
                 continue
+            pod = Pod(obj)
             if self._has_arrived(pod):
-                return get_name(pod)
-            status = get_status(pod)
-            if change == "DELETED" or status.get("phase") == "Failed":
-                raise self._fail(f"the pod was stopped: {status.get('message') or status.get('reason') or 'deleted'}")
-            for container in status.get("containerStatuses") or ():
-                waiting = (container.get("state") or {}).get("waiting") or {}
-                if waiting.get("reason") in _STUCK:
-                    cause = f"the pod's image cannot be used: {waiting.get('message') or waiting['reason']}"
-                    raise self._fail(
-                        cause, remedy="Set probe.image in the preset to an image that this cluster can pull."
-                    )
+                return pod.name
+            if change == "DELETED" or pod.phase == "Failed":
+                reason = pod.status.text("message") or pod.status.text("reason") or "deleted"
+                raise self._fail(f"the pod was stopped: {reason}")
+            self._require_image(pod)
             self._follow_scheduler(pod)
         raise AssertionError("a watch has no end")
 
-    def _follow_scheduler(self, pod: Object) -> None:
-        scheduled = find_condition(pod, "PodScheduled") or {}
-        if scheduled.get("status") == "True" and self._unschedulable:
+    def _require_image(self, pod: Pod) -> None:
+        for status in pod.statuses:
+            if status.waiting.reason in _STUCK:
+                cause = f"the pod's image cannot be used: {status.waiting.message or status.waiting.reason}"
+                raise self._fail(cause, remedy="Set probe.image in the preset to an image that this cluster can pull.")
+
+    def _follow_scheduler(self, pod: Pod) -> None:
+        scheduled = pod.condition("PodScheduled")
+        if scheduled.is_true and self._unschedulable:
             self._unschedulable = ""
             self._reset_limit(self._seconds)
-        elif scheduled.get("reason") == "Unschedulable":
+        elif scheduled.reason == "Unschedulable":
             if not self._unschedulable:  # the scheduler repeats its refusal, which gives the autoscaler no more time
                 self._reset_limit(autoscaling.ANSWERING)
-            self._unschedulable = str(scheduled.get("message"))
+            self._unschedulable = scheduled.message or scheduled.reason
             if not self._unschedulable_pod.done():
-                self._unschedulable_pod.set_result(get_name(pod))
+                self._unschedulable_pod.set_result(pod.name)
 
-    async def _watch_events(self, kind: str, name: str) -> AsyncIterator[Mapping[str, Any]]:
+    async def _watch_events(self, kind: str, name: str) -> AsyncIterator[KubeEvent]:
         """The events about an object. They end if the user may not read them."""
         fields = f"involvedObject.kind={kind},involvedObject.name={name}"
         with contextlib.suppress(ApiError):
             async for change, event in self._access.client.watch("v1", "Event", self._ref.namespace, fields=fields):
                 if change in ("ADDED", "MODIFIED"):
-                    yield event
+                    yield KubeEvent(event)
 
     async def _watch_autoscaler(self) -> None:
         async for event in self._watch_events("Pod", await self._unschedulable_pod):
@@ -203,13 +199,14 @@ class _PodWait:
             if answer == "adds":
                 self._reset_limit(autoscaling.PROVISIONING)
             elif answer == "refuses":
-                cause = f"the pod cannot be scheduled, and the autoscaler is not adding a node: {event.get('message')}"
-                raise self._fail(cause)
+                raise self._fail(
+                    f"the pod cannot be scheduled, and the autoscaler is not adding a node: {event.message}"
+                )
 
     async def _watch_refusals(self) -> None:
         async for event in self._watch_events("Job", self._ref.name):
-            if event.get("reason") == "FailedCreate":
-                message = str(event.get("message") or "").removeprefix("Error creating: ")
+            if event.reason == "FailedCreate":
+                message = event.message.removeprefix("Error creating: ")
                 raise self._fail(f"the cluster rejected the pod: {message}", DENIED)
 
 
@@ -256,20 +253,20 @@ async def delete_leftover_jobs(
     """
     client, labels = access.client, f"{ROLE}={role},{NETWORK}={network}"
     with _explain_api_errors(access, namespace):
-        for job in await client.list("batch/v1", "Job", namespace, labels=labels):
+        for job in map(KubeObject, await client.list("batch/v1", "Job", namespace, labels=labels)):
             if has_lease or _is_expired(job):
-                await client.delete(
-                    ObjectRef("batch/v1", "Job", get_name(job), namespace), uid=job["metadata"].get("uid")
-                )
+                await client.delete(ObjectRef("batch/v1", "Job", job.name, namespace), uid=job.uid or None)
+        if not has_lease:
+            return
         with contextlib.suppress(TimeoutError):  # a pod on a lost machine stays; the new one then reports its own cause
             async with asyncio.timeout(_GONE):
-                for pod in await client.list("v1", "Pod", namespace, labels=labels) if has_lease else ():
-                    await until_gone(client, ObjectRef("v1", "Pod", get_name(pod), namespace))
+                for pod in map(Pod, await client.list("v1", "Pod", namespace, labels=labels)):
+                    await until_gone(client, ObjectRef("v1", "Pod", pod.name, namespace))
 
 
-def _is_expired(job: Object) -> bool:
-    created = datetime.fromisoformat(str(job["metadata"]["creationTimestamp"]))
-    return (datetime.now(UTC) - created).total_seconds() > float(get_spec(job).get("activeDeadlineSeconds") or 0) + KEPT
+def _is_expired(job: KubeObject) -> bool:
+    created = datetime.fromisoformat(job.meta["creationTimestamp"])
+    return (datetime.now(UTC) - created).total_seconds() > job.spec.number("activeDeadlineSeconds") + KEPT
 
 
 async def replace_job(client: ClusterClient, ref: ObjectRef, job: Object) -> None:

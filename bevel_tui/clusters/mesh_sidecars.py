@@ -15,17 +15,7 @@ from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.plan.chart_manifests import find_behaviour, manifests
 from bevel_tui.platforms.common.pod_policy import POD_POLICY, extend_policy, read_policy
-from bevel_tui.records.objects import (
-    MutableObject,
-    Object,
-    get_annotations,
-    get_labels,
-    get_metadata,
-    get_name,
-    get_namespace,
-    get_pod_spec,
-    get_spec,
-)
+from bevel_tui.records.objects import KubeObject, MutableObject, Object, Pod, Workload
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.tasks import gather_all
 
@@ -61,8 +51,9 @@ _NAMESPACE_MARKS = (
 
 async def let_job_finish(client: ClusterClient, job: Object) -> Object:
     """Return a Job with the marks that it needs in its namespace. Raises ApiError."""
-    template = _mark_template(get_spec(job)["template"], await choose_marks(client, job))
-    return {**job, "spec": {**get_spec(job), "template": template}}
+    manifest = Workload(job)
+    template = _mark_template(manifest.template, await choose_marks(client, manifest))
+    return {**job, "spec": {**manifest.spec, "template": template}}
 
 
 async def let_release_finish(client: ClusterClient, step: ReleaseStep) -> ReleaseStep:
@@ -70,10 +61,14 @@ async def let_release_finish(client: ClusterClient, step: ReleaseStep) -> Releas
     if all(item.ref.kind != "Job" for item in step.expects) or find_behaviour(step.chart) is None:
         return step
     job = next((obj for obj in manifests(step) if obj["kind"] == "Job"), None)
-    # a manifest may refer to files and secrets, whose content does not matter for the trial
-    marks = await choose_marks(client, json.loads(json.dumps(job, default=str))) if job else {}
-    if not marks:
+    if job is None:
         return step
+    # a manifest may refer to files and secrets, whose content does not matter for the trial
+    marks = await choose_marks(client, json.loads(json.dumps(job, default=str)))
+    return _mark_jobs(step, marks) if marks else step
+
+
+def _mark_jobs(step: ReleaseStep, marks: Marks) -> ReleaseStep:
     rules = [*read_policy(step.values).get("rules", ()), {"job": True}]
     values = extend_policy(step.values, rules=[_add_marks(rule, marks) if rule["job"] else rule for rule in rules])
     if POD_POLICY in step.patches:
@@ -83,47 +78,46 @@ async def let_release_finish(client: ClusterClient, step: ReleaseStep) -> Releas
 
 async def choose_marks(client: ClusterClient, job: Object) -> Marks:
     """Return `NATIVE`, `OUTSIDE`, or no marks if the Job ends as it is. Raises ApiError."""
-    proxy, is_asked_for = await gather_all(
-        [_try_pod(client, job, {}), _asks_for_proxy(client, str(get_namespace(job)))]
-    )
+    job = Workload(job)
+    proxy, is_asked_for = await gather_all([_try_pod(client, job, {}), _asks_for_proxy(client, str(job.namespace))])
     if proxy == "native" or not (proxy or is_asked_for):
         return {}
     return NATIVE if await _try_pod(client, job, NATIVE) == "native" else OUTSIDE
 
 
-async def _try_pod(client: ClusterClient, job: Object, marks: Marks) -> str:
+async def _try_pod(client: ClusterClient, job: Workload, marks: Marks) -> str:
     """The kind of sidecar that the Job's pod gets: ``lasting`` or ``native``. Empty for none, or if the trial is refused."""
-    template = _mark_template(get_spec(job)["template"], marks)
     # the release may not have created its ServiceAccount yet
-    spec = {key: value for key, value in get_pod_spec(job).items() if not key.startswith("serviceAccount")}
-    owner = {"apiVersion": "batch/v1", "kind": "Job", "name": get_name(job), "uid": "0", "controller": True}
-    identity = {"name": "bevel-tui-dry-run", "namespace": get_namespace(job), "ownerReferences": [owner]}
-    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {**get_metadata(template), **identity}, "spec": spec}
+    spec = {key: value for key, value in job.pod_spec.items() if not key.startswith("serviceAccount")}
+    owner = {"apiVersion": "batch/v1", "kind": "Job", "name": job.name, "uid": "0", "controller": True}
+    identity = {"name": "bevel-tui-dry-run", "namespace": job.namespace, "ownerReferences": [owner]}
+    metadata = _add_marks(job.template.meta, marks) | identity
+    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}
     try:
-        admitted = get_spec(await client.try_create(pod))
+        admitted = Pod(await client.try_create(pod)).pod_spec
     except ApiError as error:
         if error.status in (0, 401):
             raise
         return ""
-    if len(admitted["containers"]) > len(spec["containers"]):
+    if len(admitted.containers) > len(job.pod_spec.containers):
         return "lasting"
-    is_native = any(container.get("restartPolicy") == "Always" for container in admitted.get("initContainers", ()))
+    is_native = any(container.text("restartPolicy") == "Always" for container in admitted.init_containers)
     return "native" if is_native else ""
 
 
 async def _asks_for_proxy(client: ClusterClient, name: str) -> bool:
     try:
-        namespace = await client.get(ObjectRef("v1", "Namespace", name)) or {}
+        namespace = KubeObject(await client.get(ObjectRef("v1", "Namespace", name)))
     except ApiError as error:
         if error.status != 403:
             raise
         return False
-    stated = {**get_labels(namespace), **get_annotations(namespace)}
+    stated = {**namespace.labels, **namespace.annotations}
     return any(stated.get(key, "disabled") not in ("disabled", "false") for key in _NAMESPACE_MARKS)
 
 
-def _mark_template(template: Object, marks: Marks) -> MutableObject:
-    return {**template, "metadata": _add_marks(get_metadata(template), marks)}
+def _mark_template(template: Pod, marks: Marks) -> MutableObject:
+    return {**template, "metadata": _add_marks(template.meta, marks)}
 
 
 def _add_marks(owner: Object, marks: Marks) -> MutableObject:

@@ -1,6 +1,6 @@
 """Current objects of the clusters, with one watch per cluster, namespace and kind that all steps share.
 
-Steps do not poll: they read a object_cache and wait until it changes. Secrets and ConfigMaps are kept without values, because
+Steps do not poll: they read a cache and wait until it changes. Secrets and ConfigMaps are kept without values, because
 readiness and diagnosis only need names and keys.
 """
 
@@ -9,13 +9,13 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Iterable, Mapping
-from typing import Any
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.records.kubernetes.readiness import API_VERSION
-from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, Object, get_metadata, parse_time
+from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, KubeObject, MutableObject, Object
 from bevel_tui.records.snapshot import ClusterSnapshot
+from bevel_tui.tasks import gather_all, stop_tasks
 
 #: Helm's release records are large and numerous, and irrelevant for readiness
 _FIELDS = {"Secret": WITHOUT_HELM_RECORDS}
@@ -33,7 +33,9 @@ class ServerClock:
 
     def observe(self, obj: Object) -> None:
         """Update the estimate from an object that has just changed."""
-        stamps = [stamp for stamp in map(parse_time, _timestamps_of(obj)) if stamp is not None]
+        changed = KubeObject(obj)
+        times = [changed.created_at, changed.time("lastTimestamp"), *(entry.changed_at for entry in changed.conditions)]
+        stamps = [stamp for stamp in times if stamp is not None]
         if stamps:
             offset = max(stamps) - time.time()
             self._offset = offset if self._offset is None else max(self._offset, offset)
@@ -47,15 +49,6 @@ class ServerClock:
         return time.time() + offset
 
 
-def _timestamps_of(obj: Object) -> Iterable[object]:
-    yield get_metadata(obj).get("creationTimestamp")
-    yield obj.get("lastTimestamp")
-    status = obj.get("status")
-    if isinstance(status, Mapping):
-        for entry in status.get("conditions") or ():
-            yield entry.get("lastTransitionTime")
-
-
 class ObjectCache:
     """The objects of one namespace (None: cluster-scoped objects) in one cluster, kept current by watches."""
 
@@ -64,7 +57,7 @@ class ObjectCache:
         self.namespace = namespace
         self._client = client
         self._clock = clock
-        self._objects: dict[str, dict[str, dict[str, Any]]] = {}
+        self._objects: dict[str, dict[str, MutableObject]] = {}
         self._tasks: dict[str, asyncio.Task[None]] = {}
         self._synced: dict[str, asyncio.Event] = {}
         self._changed = asyncio.Event()
@@ -83,7 +76,7 @@ class ObjectCache:
                 self._tasks[kind] = asyncio.create_task(self._watch_kind(kind), name=f"watch {self.cluster} {kind}")
         await asyncio.gather(*(self._synced[kind].wait() for kind in watched_kinds))
 
-    def get(self, kind: str, name: str) -> dict[str, Any] | None:
+    def get(self, kind: str, name: str) -> MutableObject | None:
         """Return the last observed state of an object, or None."""
         return self._objects.get(kind, {}).get(name)
 
@@ -103,7 +96,7 @@ class ObjectCache:
         except TimeoutError:
             return
 
-    def objects(self) -> dict[str, tuple[dict[str, Any], ...]]:
+    def objects(self) -> dict[str, tuple[MutableObject, ...]]:
         """Return all objects by kind, without kinds that could not be watched."""
         return {
             kind: tuple(objects_by_name.values())
@@ -113,9 +106,7 @@ class ObjectCache:
 
     async def close(self) -> None:
         """End all watches."""
-        for task in self._tasks.values():
-            task.cancel()
-        await asyncio.gather(*self._tasks.values(), return_exceptions=True)
+        await stop_tasks(*self._tasks.values())
         self._tasks.clear()
 
     async def _watch_kind(self, kind: str) -> None:
@@ -146,7 +137,7 @@ class ObjectCache:
         self._changed.set()
 
 
-def drop_unused_fields(obj: dict[str, Any]) -> dict[str, Any]:
+def drop_unused_fields(obj: MutableObject) -> MutableObject:
     """Remove unused fields in place: managed fields, and the values of Secrets and ConfigMaps."""
     obj["metadata"].pop("managedFields", None)
     if obj.get("kind") in {"Secret", "ConfigMap"}:
@@ -176,7 +167,7 @@ class Watcher:
         self, cluster: str, object_caches: Iterable[ObjectCache], logs: Mapping[str, tuple[str, ...]]
     ) -> ClusterSnapshot:
         """Return the objects of several caches in the format that diagnosis reads."""
-        objects: dict[str, tuple[dict[str, Any], ...]] = {}
+        objects: dict[str, tuple[MutableObject, ...]] = {}
         for object_cache in object_caches:
             for kind, cached_objects in object_cache.objects().items():
                 objects[kind] = objects.get(kind, ()) + cached_objects
@@ -184,5 +175,5 @@ class Watcher:
 
     async def close(self) -> None:
         """End all watches."""
-        await asyncio.gather(*(object_cache.close() for object_cache in self._object_caches.values()))
+        await gather_all(object_cache.close() for object_cache in self._object_caches.values())
         self._object_caches.clear()

@@ -14,7 +14,7 @@ from functools import partial
 from typing import Any, TypeVar
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.kube.remembering_client import is_remembering
+from bevel_tui.clusters.kube.deduplicating_client import is_remembering
 from bevel_tui.clusters.read_answers import (
     Readers,
     begin_observation,
@@ -25,13 +25,7 @@ from bevel_tui.clusters.read_answers import (
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.proposal import Command, Proposal
-from bevel_tui.plan.running.running import (
-    NotObserved,
-    ObjectList,
-    OneObject,
-    Question,
-    Running,
-)
+from bevel_tui.plan.running.running import NotObserved, ObjectList, OneObject, Question, Running
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ReleaseStep
 
@@ -75,15 +69,18 @@ def _list_likely_questions(network: Network, clusters: Container[str], command: 
     if not command.goal.runs_preset or command.scope == "plan":
         return
     for step in (command.plan or command.planner(network, None)).steps:
-        if not isinstance(step, ReleaseStep) or not step.managed or step.cluster not in clusters:
-            continue
-        yield ObjectList(step.cluster, "v1", "Node")
-        yield from list_namespace_questions(step.cluster, str(step.namespace))
-        for api_version, kind in _CHECKED_KINDS:
-            yield ObjectList(step.cluster, api_version, kind, step.namespace)
-        for ref in (item.ref for item in step.expects if not item.hook and item.ref.kind != "Secret"):
-            listed = ObjectList(step.cluster, ref.api_version, ref.kind, ref.namespace)
-            yield listed if ref.namespace else OneObject(step.cluster, ref)
+        if isinstance(step, ReleaseStep) and step.managed and step.cluster in clusters:
+            yield from _list_release_questions(step)
+
+
+def _list_release_questions(step: ReleaseStep) -> Iterator[Question[Any]]:
+    yield ObjectList(step.cluster, "v1", "Node")
+    yield from list_namespace_questions(step.cluster, str(step.namespace))
+    for api_version, kind in _CHECKED_KINDS:
+        yield ObjectList(step.cluster, api_version, kind, step.namespace)
+    for ref in (item.ref for item in step.expects if not item.hook and item.ref.kind != "Secret"):
+        listed = ObjectList(step.cluster, ref.api_version, ref.kind, ref.namespace)
+        yield listed if ref.namespace else OneObject(step.cluster, ref)
 
 
 async def evaluate(

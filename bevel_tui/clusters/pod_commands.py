@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Mapping, Sequence
-from typing import Any
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import LATE, JobFailed, StartedJob, name_job, require_job_rights, start_job
@@ -13,6 +12,7 @@ from bevel_tui.plan.pod_settings import apply_to_job
 from bevel_tui.platforms.common.pod_commands import UNFINISHED, PodAnswer, PodCommand
 from bevel_tui.reachability.probe_pod.job import ROLE, START
 from bevel_tui.records.labels import network_labels
+from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.restricted_job import SCRATCH, restricted_job
 
@@ -45,7 +45,7 @@ class ClusterPods:
         except JobFailed as failure:
             return PodAnswer(problem=failure.problem)
 
-    def _build_job(self, command: PodCommand) -> dict[str, Any]:
+    def _build_job(self, command: PodCommand) -> MutableObject:
         job = restricted_job(
             name_job(command.role),
             command.namespace,

@@ -14,6 +14,7 @@ from bevel_tui.platforms.common.access.ledger_access import PodUnavailable
 from bevel_tui.platforms.common.pod_commands import PodCommand
 from bevel_tui.reachability.probe_pod.job import START
 from bevel_tui.records.objects import Object
+from bevel_tui.tasks import run_tasks
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.kube.client import KubeClient
@@ -34,15 +35,11 @@ async def follow_pod_lines(access: ConnectedCluster, command: PodCommand, job: O
         async with start_job(access, job) as started:
             pod = await started.wait_for_start(START + command.seconds)
             ending = asyncio.create_task(started.read_result(START + command.seconds, tail=_LAST))
-            try:
-                async with aclosing(_follow_log(access, command, pod, ending)) as lines:
-                    async for line in lines:
-                        count += 1
-                        yield line
+            async with run_tasks(ending), aclosing(_follow_log(access, command, pod, ending)) as lines:
+                async for line in lines:
+                    count += 1
+                    yield line
                 last_lines = await ending
-            finally:
-                ending.cancel()
-                await asyncio.gather(ending, return_exceptions=True)
     except JobFailed as failure:
         if count:  # the cluster ended the pod after its deadline
             return

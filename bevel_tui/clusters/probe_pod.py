@@ -18,7 +18,7 @@ from bevel_tui.reachability.probe_pod.job import ROLE_PROBE, START, job, longest
 from bevel_tui.reachability.probe_pod.script import HostQuestion, read
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import network_labels
-from bevel_tui.records.objects import get_spec
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.problem import Problem
 
 #: maximum number of log lines; enough for 500 hosts with three lines each
@@ -54,11 +54,8 @@ async def run_probe(
     policies = await _list_egress_policies(access, place.namespace)
     base = PodReport(access.name, namespace=place.namespace, context=access.context, policies=policies)
 
-    def made(**fields: Any) -> PodReport:
-        took = time.perf_counter() - started
-        return PodReport(
-            base.cluster, namespace=base.namespace, context=base.context, policies=policies, took=took, **fields
-        )
+    def took() -> float:
+        return time.perf_counter() - started
 
     labels, seconds = network_labels(network.name), START + longest_duration(questions, patience)
     body = job(name_job("probe"), place.namespace, labels, network.probe_image, questions, timeout=patience)
@@ -70,13 +67,14 @@ async def run_probe(
         problem = failure.problem
         if problem.code == DENIED:
             problem = replace(problem, remedy=f"{_WITHOUT_POD} {problem.remedy}")
-        return made(problem=problem)
+        return replace(base, took=took(), problem=problem)
     probe_log = read(lines)
     if not probe_log.complete:
         last = lines[-1].strip() if lines else "nothing"
         message = f"the test pod stopped early; its last log line was {last[:120]!r}"
-        return made(problem=Problem(message, "Use an image with sh, curl and openssl (probe.image in the preset)."))
-    return made(probe_log=probe_log)
+        problem = Problem(message, "Use an image with sh, curl and openssl (probe.image in the preset).")
+        return replace(base, took=took(), problem=problem)
+    return replace(base, took=took(), probe_log=probe_log)
 
 
 _WITHOUT_POD = "To test without a pod, use --from here, or set probe.pods: false in the preset."
@@ -91,11 +89,8 @@ async def _list_egress_policies(access: ConnectedCluster, namespace: str) -> tup
         )
     except BevelError:
         return ()
-    return tuple(
-        sorted(
-            str(policy["metadata"]["name"])
-            for policy in policies
-            if "Egress" in (get_spec(policy).get("policyTypes") or ())
-            and not any((get_spec(policy).get("podSelector") or {}).values())
-        )
-    )
+    return tuple(sorted(policy.name for policy in map(KubeObject, policies) if _restricts_all_egress(policy)))
+
+
+def _restricts_all_egress(policy: KubeObject) -> bool:
+    return "Egress" in policy.spec.texts("policyTypes") and not any(policy.spec.part("podSelector").values())

@@ -5,9 +5,7 @@ Texts that look like a private key are never returned.
 
 from __future__ import annotations
 
-import asyncio
 import base64
-import binascii
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
@@ -17,7 +15,9 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.plan.private_material_filter import looks_private
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.tasks import gather_all
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,9 +50,7 @@ async def read(
         return Published({}, ())
     clusters, failures = await connect_some(network, {p.cluster for p in sorted_places}, kubeconfig, open_cluster)
     try:
-        results = await asyncio.gather(
-            *(_read_text(clusters.get(place.cluster), place, failures) for place in sorted_places)
-        )
+        results = await gather_all(_read_text(clusters.get(place.cluster), place, failures) for place in sorted_places)
     finally:
         await close_connections(clusters.values())
     texts = {place: text for place, (text, reason) in zip(sorted_places, results, strict=True) if not reason}
@@ -67,15 +65,14 @@ async def _read_text(
         error = failures.get(place.cluster)
         return "", f"cluster {place.cluster} cannot be used: {error.message if error else 'it is not in the preset'}"
     try:
-        existing_object = await access.client.get(place.ref)
+        value = KubeObject(await access.client.get(place.ref)).data.get(place.key)
     except ApiError as error:
         return "", f"{place} cannot be read: {error.reason or error.status}"
-    value = ((existing_object or {}).get("data") or {}).get(place.key)
     if not value:
         return "", f"{place} does not exist yet"
     try:
         content = base64.b64decode(value, validate=True) if place.ref.kind == "Secret" else value.encode()
-    except (binascii.Error, ValueError):
+    except ValueError:
         return "", f"{place} is not base64"
     private_kind = looks_private(content)
     if private_kind and not place.is_token:

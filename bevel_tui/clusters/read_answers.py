@@ -40,7 +40,7 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_all
 
 #: by the type of a question, the function that answers it. It may raise BevelError and ApiError
-Readers = Mapping[type, Callable[[Any], Awaitable[Any]]]
+Readers = Mapping[type, Callable[[Any], Awaitable[object]]]
 #: maximum number of parallel requests per cluster
 _AT_ONCE = 32
 _ERRORS: Mapping[int, type[BevelError]] = {403: Forbidden, 404: UnknownKind}
@@ -93,7 +93,7 @@ async def read_answers(
     limits = {name: asyncio.Semaphore(_AT_ONCE) for name in clusters}
     known_clusters = set(clusters)
 
-    async def ask(question: Question[Any]) -> Any:
+    async def ask(question: Question[Any]) -> object:
         cluster = getattr(question, "cluster", "")
         try:
             async with limits.get(cluster) or contextlib.nullcontext():
@@ -113,7 +113,7 @@ async def read_answers(
     return replace(running, clusters={**running.clusters, **connected}, answers={**running.answers, **answers})
 
 
-async def _ask_kubernetes(question: Question[Any], clusters: Mapping[str, ConnectedCluster]) -> Any:
+async def _ask_kubernetes(question: Question[Any], clusters: Mapping[str, ConnectedCluster]) -> object:
     match question:
         case OneObject(cluster, ref):
             return await clusters[cluster].client.get(ref)

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping
 from typing import Any
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.plan.running.release_records import decode
 from bevel_tui.plan.running.step_questions import UnpackedRecord
+from bevel_tui.records.objects import Object
 from bevel_tui.records.release_revision import HELM_RECORDS, Record, group_revisions
 from bevel_tui.records.steps import ObjectRef
 
@@ -18,7 +18,7 @@ async def release_records(client: ClusterClient, namespace: str) -> dict[str, tu
     return group_revisions(await client.list("v1", "Secret", namespace, labels=HELM_RECORDS))
 
 
-async def installed_objects(client: ClusterClient, namespace: str, secret: str) -> tuple[Mapping[str, Any], ...]:
+async def installed_objects(client: ClusterClient, namespace: str, secret: str) -> tuple[Object, ...]:
     """Return the objects of a release's revision, without hooks; empty if its record cannot be read. Raises ApiError."""
     record_secret = await client.get(ObjectRef("v1", "Secret", secret, namespace))
     if record_secret is None:
@@ -29,7 +29,7 @@ async def installed_objects(client: ClusterClient, namespace: str, secret: str) 
         return ()
 
 
-async def unpack_record(question: UnpackedRecord[Any]) -> Any:
+async def unpack_record(question: UnpackedRecord[Any]) -> object:
     """Answer the question in another thread, so that other tasks go on."""
     try:
         return await asyncio.to_thread(question.unpack, question.record)

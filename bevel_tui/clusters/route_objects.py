@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import base64
+import contextlib
 import time
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
@@ -12,8 +13,9 @@ from bevel_tui.gateways.registry import load_route_writer
 from bevel_tui.network.model import Network
 from bevel_tui.reachability.routes.objects import BACKENDS, RouteObjects, secret_of
 from bevel_tui.records.gateways.facts import AMBASSADOR_API, GATEWAYS
-from bevel_tui.records.objects import Object
+from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import AddressStep, CheckStep, ObjectRef
+from bevel_tui.tasks import gather_all
 
 #: seconds for which the objects are cached, because many endpoints need them at the same moment, and again for a
 #: retry
@@ -51,22 +53,23 @@ class Routes:
 
     async def _read_objects(self) -> RouteObjects | None:
         kinds = (*self._kinds, *BACKENDS)
-        object_lists = await asyncio.gather(*(self._list_objects(version, kind) for version, kind in kinds))
+        object_lists = await gather_all(self._list_objects(version, kind) for version, kind in kinds)
         objects = {kind: items for (_, kind), items in zip(kinds, object_lists, strict=True) if items is not None}
         if not any(kind in objects for _, kind in self._kinds):
             return None
-        secret_places = {
-            secret_place for host in objects.get("Host", ()) if (secret_place := secret_of(host)) is not None
-        }
-        certificate_results = await asyncio.gather(
-            *(self._read_certificate(*secret_place) for secret_place in secret_places)
-        )
-        certificates = {
-            secret_place: pem
-            for secret_place, (is_readable, pem) in zip(secret_places, certificate_results, strict=True)
-            if is_readable
-        }
-        return RouteObjects(self._type, objects, certificates, self._name)
+        return RouteObjects(self._type, objects, await self._read_certificates(objects.get("Host", ())), self._name)
+
+    async def _read_certificates(self, hosts: tuple[Object, ...]) -> dict[tuple[str, str], str | None]:
+        """The tls.crt of each Host's Secret, without the Secrets that cannot be read. The key beside it is not used."""
+        certificates: dict[tuple[str, str], str | None] = {}
+
+        async def read(namespace: str, name: str) -> None:
+            with contextlib.suppress(ApiError):
+                secret = KubeObject(await self._access.client.get(ObjectRef("v1", "Secret", name, namespace)))
+                certificates[namespace, name] = _decode_certificate(secret)
+
+        await gather_all(read(*place) for place in set(map(secret_of, hosts)) if place is not None)
+        return certificates
 
     async def _list_objects(self, api_version: str, kind: str) -> tuple[Object, ...] | None:
         """All objects of a kind in the namespaces. None if they cannot be read, empty if the cluster does not have
@@ -82,14 +85,10 @@ class Routes:
                     raise
         return tuple(items)
 
-    async def _read_certificate(self, namespace: str, name: str) -> tuple[bool, str | None]:
-        """Whether the Secret could be read, and its tls.crt. The key beside it is not used."""
-        try:
-            secret = await self._access.client.get(ObjectRef("v1", "Secret", name, namespace))
-        except ApiError:
-            return False, None
-        value = ((secret or {}).get("data") or {}).get("tls.crt")
-        try:
-            return True, base64.b64decode(value).decode() if value else None
-        except ValueError:
-            return True, None
+
+def _decode_certificate(secret: KubeObject) -> str | None:
+    value = secret.data.get("tls.crt")
+    try:
+        return base64.b64decode(value).decode() if value else None
+    except ValueError:
+        return None

@@ -7,14 +7,13 @@ private keys, so the values are deleted as soon as the certificates are read.
 from __future__ import annotations
 
 import base64
-import binascii
 import re
 import struct
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from bevel_tui.platforms.common.renewal.renewal_records import REVOKED, USER_STATE
-from bevel_tui.records.objects import get_annotations
+from bevel_tui.records.objects import KubeObject, MutableObject
 from bevel_tui.records.snapshot import CertificateFacts
 
 if TYPE_CHECKING:
@@ -26,17 +25,17 @@ _PEM = re.compile(rb"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", r
 _JKS = 0xFEEDFEED
 
 
-def take_certificates(secret: dict[str, Any]) -> tuple[CertificateFacts, ...]:
+def take_certificates(secret: MutableObject) -> tuple[CertificateFacts, ...]:
     """Return the certificates in a Secret, without duplicates, and remove the Secret's values from `secret`."""
     values: dict[str, str] = secret.pop("data", None) or {}
-    if secret.get("type") in _OTHERS or get_annotations(secret).get(USER_STATE) == REVOKED:
+    if secret.get("type") in _OTHERS or KubeObject(secret).annotations.get(USER_STATE) == REVOKED:
         return ()
     meta = secret["metadata"]
     certificates = []
     for key in sorted(values):
         try:
             content = base64.b64decode(values.pop(key))
-        except (binascii.Error, ValueError):
+        except ValueError:
             continue
         certificates += [
             _describe_certificate(str(meta["namespace"]), str(meta["name"]), key, certificate)
@@ -58,7 +57,7 @@ def _parse_certificates(content: bytes) -> Iterator[Certificate]:
     if b"-----BEGIN" not in content:
         try:
             content = base64.b64decode(content, validate=True)
-        except (binascii.Error, ValueError):
+        except ValueError:
             return
     for pem in _PEM.findall(content):
         try:
@@ -71,15 +70,13 @@ def _read_jks_certificates(store: bytes) -> Iterator[bytes]:
     """Yield the certificates (DER) of a JKS store. Only its keys are encrypted (OpenJDK: JavaKeyStore.engineLoad)."""
     place = 12
 
-    def number(size: int = 4) -> int:
-        nonlocal place
-        place += size
-        return int.from_bytes(store[place - size : place], "big")
-
     def piece(size: int) -> bytes:
         nonlocal place
         place += size
         return store[place - size : place]
+
+    def number(size: int = 4) -> int:
+        return int.from_bytes(piece(size), "big")
 
     for _ in range(min(struct.unpack(">I", store[8:12])[0], 1000) if len(store) >= 12 else 0):
         is_key = number() == 1

@@ -17,6 +17,7 @@ from typing import Any
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import DnsStep, KeysStep, ReleaseStep, SecretStep, SecretValue, Step, find_placeholders
 from bevel_tui.records.text import text_files
+from bevel_tui.records.trees import map_leaves
 
 #: maximum size in bytes of a file with a secret; an object of Kubernetes can hold no more
 MAX_SIZE = text_files.MIB
@@ -41,43 +42,21 @@ class Secrets:
         """
         values: dict[SecretValue, str] = {}
         problems: list[str] = []
-        unfit: list[str] = []
-        in_urls: list[str] = []
+        first_users: dict[SecretValue, str] = {}
         for step in steps:
             for reference in secret_references(step):
-                if reference in values:
-                    continue
-                try:
-                    values[reference] = _look_up(reference)
-                except LookupError as error:
-                    problems.append(f"{error.args[0]} (needed by {step.id})")
-                    values[reference] = ""
-                    continue
-                if reference.url and not _URL.fullmatch(values[reference]):
-                    in_urls.append(f"{_describe_reference(reference)} (needed by {step.id})")
-                elif reference.word and not _WORD.fullmatch(values[reference]):
-                    unfit.append(f"{_describe_reference(reference)} (needed by {step.id})")
+                first_users.setdefault(reference, step.id)
+        for reference, step_id in first_users.items():
+            try:
+                values[reference] = _look_up(reference)
+            except LookupError as error:
+                problems.append(f"{error.args[0]} (needed by {step_id})")
         if problems:
-            raise BevelError(
-                Code.SECRET_UNSET,
-                "A secret referenced in the preset is not set."
-                if len(problems) == 1
-                else f"{len(problems)} secrets referenced in the preset are not set.",
-                details=tuple(problems),
-            )
-        if unfit:
-            raise BevelError(
-                Code.SECRET_UNFIT,
-                "A secret contains a space or a shell special character. Bevel's charts insert the secret unescaped into a "
-                "script.",
-                details=tuple(unfit),
-            )
-        if in_urls:
-            raise BevelError(
-                Code.SECRET_UNFIT,
-                "A secret contains characters other than letters, digits and .~_-. Bevel's charts insert the secret unescaped into a URL.",
-                details=tuple(in_urls),
-            )
+            message = "A secret referenced in the preset is not set."
+            if len(problems) > 1:
+                message = f"{len(problems)} secrets referenced in the preset are not set."
+            raise BevelError(Code.SECRET_UNSET, message, details=tuple(problems))
+        _refuse_unfit_values(values, first_users)
         return cls(values)
 
     def values(self) -> tuple[str, ...]:
@@ -88,15 +67,9 @@ class Secrets:
         """Return the value of one reference."""
         return self._values[reference]
 
-    def fill(self, tree: Any) -> Any:
+    def fill(self, tree: object) -> Any:
         """Return a copy of a tree of values with every reference replaced by its value."""
-        if isinstance(tree, SecretValue):
-            return self._values[tree]
-        if isinstance(tree, Mapping):
-            return {key: self.fill(value) for key, value in tree.items()}
-        if isinstance(tree, list | tuple):
-            return [self.fill(value) for value in tree]
-        return tree
+        return map_leaves(tree, lambda leaf: self._values[leaf] if isinstance(leaf, SecretValue) else leaf)
 
     def data(self, step: SecretStep) -> dict[str, str]:
         """Return the ``data`` of the Secret object for `step`, in base64."""
@@ -144,8 +117,20 @@ def secret_references(step: Step) -> Iterator[SecretValue]:
         yield step.update.key
 
 
-def _describe_reference(reference: SecretValue) -> str:
-    return f"environment variable {reference.env}" if reference.env is not None else f"file {reference.file}"
+def _refuse_unfit_values(values: Mapping[SecretValue, str], first_users: Mapping[SecretValue, str]) -> None:
+    in_scripts, in_urls = [], []
+    for reference, value in values.items():
+        source = f"environment variable {reference.env}" if reference.env is not None else f"file {reference.file}"
+        if reference.url and not _URL.fullmatch(value):
+            in_urls.append(f"{source} (needed by {first_users[reference]})")
+        elif reference.word and not _WORD.fullmatch(value):
+            in_scripts.append(f"{source} (needed by {first_users[reference]})")
+    if in_scripts:
+        message = "A secret contains a space or a shell special character. Bevel's charts insert the secret unescaped into a script."
+        raise BevelError(Code.SECRET_UNFIT, message, details=tuple(in_scripts))
+    if in_urls:
+        message = "A secret contains characters other than letters, digits and .~_-. Bevel's charts insert the secret unescaped into a URL."
+        raise BevelError(Code.SECRET_UNFIT, message, details=tuple(in_urls))
 
 
 def _look_up(reference: SecretValue) -> str:

@@ -19,6 +19,8 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import Literal, TypeVar
 
+from bevel_tui.tasks import run_tasks
+
 T = TypeVar("T")
 
 #: seconds for running steps to end cleanly after the second request
@@ -57,14 +59,9 @@ class Cancellation:
         `work` is then cancelled, so it must not make changes.
         """
         doing = asyncio.ensure_future(work)
-        stopping = asyncio.create_task(self.stopping.wait())
-        try:
-            await asyncio.wait({doing, stopping}, timeout=within, return_when=asyncio.FIRST_COMPLETED)
+        async with run_tasks(doing, self.stopping.wait()) as tasks:
+            await asyncio.wait(tasks, timeout=within, return_when=asyncio.FIRST_COMPLETED)
             return doing.result() if doing.done() else None
-        finally:
-            for task in (doing, stopping):
-                task.cancel()
-            await asyncio.gather(doing, stopping, return_exceptions=True)
 
     async def pause(self, seconds: float) -> bool:
         """Wait for some seconds, or until a stop is requested. Return whether one is requested."""

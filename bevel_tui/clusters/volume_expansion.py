@@ -9,7 +9,6 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import dataclass
-from typing import Any
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
@@ -17,7 +16,7 @@ from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.common.volumes import get_size, list_claims
 from bevel_tui.platforms.registry import PLATFORMS
-from bevel_tui.records.objects import Object, get_annotations, get_name, get_spec
+from bevel_tui.records.objects import KubeObject, MutableObject, Object, Workload
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.quantities import quantity
 
@@ -25,7 +24,7 @@ ALLOW_EXPANSION = {"allowVolumeExpansion": True}
 #: seconds between attempts while the API server's cache has not seen the change of a StorageClass
 _PAUSES = (0.2, 0.5, 1.0, 3.0)
 #: by the identity of a step, because its values are not hashable. The entry keeps the step, so no other gets its identity
-_rendered: dict[int, tuple[ReleaseStep, tuple[Object, ...]]] = {}
+_rendered: dict[int, tuple[ReleaseStep, tuple[Workload, ...]]] = {}
 _MOST_RENDERED = 256
 
 
@@ -56,13 +55,13 @@ class PlannedClaim:
         return is_new_size and self.claim is not None and quantity(self.size) > quantity(get_size(self.claim))
 
     @property
-    def size_patch(self) -> dict[str, Any]:
+    def size_patch(self) -> MutableObject:
         """The merge patch that gives the claim the planned size."""
         return {"spec": {"resources": {"requests": {"storage": self.size}}}}
 
 
 async def read_planned_claims(
-    get: Callable[[ObjectRef], Awaitable[dict[str, Any] | None]], step: ReleaseStep
+    get: Callable[[ObjectRef], Awaitable[Object | None]], step: ReleaseStep
 ) -> list[PlannedClaim]:
     """Return the claims of a release's StatefulSets, if a preset can set their sizes. Raises the errors of `get`."""
     return list_planned_claims(step, {ref: await get(ref) for ref in list_claim_refs(step)}.get)
@@ -80,29 +79,27 @@ def list_planned_claims(step: ReleaseStep, get: Callable[[ObjectRef], Object | N
         return []
     claims, namespace = [], step.namespace
     for manifest in _render_stateful_sets(step):
-        stateful_set = ObjectRef("apps/v1", "StatefulSet", get_name(manifest), namespace)
-        running = get(stateful_set)
-        installed = {get_name(each): each for each in get_spec(running or {}).get("volumeClaimTemplates") or ()}
-        for template in list_claims(manifest):
-            for ordinal in range(int(get_spec(manifest).get("replicas", 1))):
-                name = f"{get_name(template)}-{stateful_set.name}-{ordinal}"
-                ref = ObjectRef("v1", "PersistentVolumeClaim", name, namespace)
-                claims.append(PlannedClaim(ref, stateful_set, template, installed.get(get_name(template)), get(ref)))
+        stateful_set = ObjectRef("apps/v1", "StatefulSet", manifest.name, namespace)
+        installed = {template.name: template.json for template in Workload(get(stateful_set)).claim_templates}
+        for template in map(KubeObject, list_claims(manifest.json)):
+            for ordinal in range(manifest.replicas):
+                ref = ObjectRef("v1", "PersistentVolumeClaim", f"{template.name}-{manifest.name}-{ordinal}", namespace)
+                claims.append(PlannedClaim(ref, stateful_set, template.json, installed.get(template.name), get(ref)))
     return claims
 
 
-def _render_stateful_sets(step: ReleaseStep) -> tuple[Object, ...]:
+def _render_stateful_sets(step: ReleaseStep) -> tuple[Workload, ...]:
     """Rendering is slow, and a rule about claims is evaluated once for each round of an observation."""
     if id(step) not in _rendered:
         if len(_rendered) >= _MOST_RENDERED:
             _rendered.clear()
-        _rendered[id(step)] = step, tuple(each for each in manifests(step) if each["kind"] == "StatefulSet")
+        _rendered[id(step)] = step, tuple(Workload(obj) for obj in manifests(step) if obj["kind"] == "StatefulSet")
     return _rendered[id(step)][1]
 
 
 async def find_class_to_change(client: ClusterClient, planned: PlannedClaim) -> ObjectRef | None:
     """Return the StorageClass of an existing claim if a chart of Bevel has created it without expansion. Raises ApiError."""
-    name = str(get_spec(planned.claim or {}).get("storageClassName") or "")
+    name = KubeObject(planned.claim).spec.text("storageClassName")
     ref = ObjectRef("storage.k8s.io/v1", "StorageClass", name)
     try:
         storage_class = await client.get(ref) if name else None
@@ -115,9 +112,10 @@ async def find_class_to_change(client: ClusterClient, planned: PlannedClaim) -> 
 
 def is_fixed_chart_class(storage_class: Object) -> bool:
     """Whether a chart of Bevel has created a StorageClass, and it does not allow expansion."""
-    release = get_annotations(storage_class).get("meta.helm.sh/release-name")
-    is_of_chart = bool(release) and get_name(storage_class).endswith(f"storage-{release}")
-    return is_of_chart and not storage_class.get("allowVolumeExpansion")
+    storage_class = KubeObject(storage_class)
+    release = storage_class.annotations.get("meta.helm.sh/release-name")
+    is_of_chart = bool(release) and storage_class.name.endswith(f"storage-{release}")
+    return is_of_chart and not storage_class.flag("allowVolumeExpansion")
 
 
 async def expand_claims(client: ClusterClient, claims: Iterable[PlannedClaim]) -> None:

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
-from typing import Any, Literal
+from collections.abc import Callable
+from typing import Literal
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.records.kubernetes.readiness import is_being_deleted
+from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ObjectRef
 
 
 async def until_gone(
-    client: ClusterClient, ref: ObjectRef, unless: Callable[[Mapping[str, Any]], bool] = lambda _: False
+    client: ClusterClient, ref: ObjectRef, unless: Callable[[Object], bool] = lambda _: False
 ) -> Literal[True]:
     """Return when an object that is being deleted is gone, or as soon as `unless` returns True for it. Raises ApiError."""
     async for change, obj in client.watch(ref.api_version, ref.kind, ref.namespace, fields=f"metadata.name={ref.name}"):

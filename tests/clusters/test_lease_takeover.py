@@ -46,3 +46,22 @@ async def test_dead_lease_that_is_taken_over_meanwhile_stays(client):
     await delete_dead_lease(LateReader(client), "trade")
     await lease.release()
     assert (await client.get(lease_ref("trade")))["spec"]["holderIdentity"] == SUCCESSOR["spec"]["holderIdentity"]
+
+
+@pytest.mark.parametrize(
+    ("late_change", "stays"), [({"spec": {"renewTime": "2031-01-01T00:00:00.000000Z"}}, False), (SUCCESSOR, True)]
+)
+async def test_release_reads_again_after_a_late_change(client, monkeypatch, late_change, stays):
+    lease = Lease(client, "east", "trade", "first", lost=pytest.fail)
+    await lease.acquire()
+    delete, late_changes = client.delete, [late_change]
+
+    async def delete_after_change(ref, **options):
+        if late_changes:
+            await client.patch(ref, late_changes.pop())
+        return await delete(ref, **options)
+
+    monkeypatch.setattr(client, "delete", delete_after_change)
+    await lease.release()
+    assert not late_changes
+    assert (await client.get(lease_ref("trade")) is not None) == stays

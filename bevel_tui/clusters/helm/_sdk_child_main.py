@@ -72,7 +72,7 @@ def main() -> NoReturn:
     os._exit(0)
 
 
-def _answer_request(request: dict[str, Any], parent: Input) -> dict[str, Any]:
+def _answer_request(request: dict[str, Any], parent: Input) -> dict[str, object]:
     import helm_python
     from helm_python import _native
 
@@ -100,7 +100,7 @@ def _answer_request(request: dict[str, Any], parent: Input) -> dict[str, Any]:
 
 def _carry_out(native: Any, config: Any, context: Any, request: dict[str, Any]) -> int | None:
     verb, release = request["verb"], request["release"]
-    options: dict[str, Any] = {
+    options: dict[str, object] = {
         "timeout_seconds": request["hook_timeout"],
         "wait": "hookOnly",
         "disable_hooks": not request["keep_hooks"],
@@ -155,7 +155,7 @@ def _log_to_stderr(native: Any) -> None:
     if hasattr(_log_to_stderr, "callback"):
         return
 
-    def write(level: int, message: bytes | None, _: Any) -> None:
+    def write(level: int, message: bytes | None, _: object) -> None:
         text = (message or b"").decode(errors="replace")
         name = "ERROR" if level > 2 else "WARN"
         os.write(2, f"level={name} msg={json.dumps(text, ensure_ascii=False)}\n".encode())

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 from urllib.parse import unquote
 
@@ -52,7 +53,7 @@ class FolderSource:
             if chart_metadata["version"].removeprefix("v") != version.removeprefix("v"):
                 other_versions.append(f"{place} is version {chart_metadata['version']}")
                 continue
-            return gather(tree, lambda dependency, place=place: self._read_dependency(place, dependency))  # type: ignore[misc]
+            return gather(tree, partial(self._read_dependency, place))
         if other_versions:
             raise LookupError("; ".join(other_versions))
         raise LookupError(
@@ -68,18 +69,19 @@ class FolderSource:
 
     def _find_places(self, name: str) -> Iterator[Path]:
         """Yield each folder and archive that may hold the chart once, the most likely first."""
-        checked_places: set[Path] = set()
-        for pattern in _FOLDERS:
-            for folder in [self.root] if pattern == "." else sorted(self.root.glob(pattern)):
-                chart = folder / "Chart.yaml"
-                if folder not in checked_places and chart.is_file() and is_chart_named(chart.read_bytes(), name):
-                    checked_places.add(folder)
-                    yield folder
-        for pattern in _ARCHIVES:
-            for archive in sorted(self.root.glob(pattern)):
-                if archive not in checked_places and archive.name.startswith(f"{name}-"):
-                    checked_places.add(archive)
-                    yield archive
+        for folder in self._match(_FOLDERS):
+            chart = folder / "Chart.yaml"
+            if chart.is_file() and is_chart_named(chart.read_bytes(), name):
+                yield folder
+        yield from (archive for archive in self._match(_ARCHIVES) if archive.name.startswith(f"{name}-"))
+
+    def _match(self, patterns: tuple[str, ...]) -> Iterator[Path]:
+        """Yield each path once. A pattern is only searched when the earlier ones are used up."""
+        yielded: set[Path] = set()
+        for pattern in patterns:
+            paths = {self.root} if pattern == "." else set(self.root.glob(pattern))
+            yield from sorted(paths - yielded)
+            yielded |= paths
 
     def _load_chart(self, place: Path) -> Tree:
         if place.is_dir():

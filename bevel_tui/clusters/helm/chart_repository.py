@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 import threading
-from typing import Any
 from urllib.parse import urljoin
 
 import yaml
@@ -12,6 +11,7 @@ import yaml
 from bevel_tui.clusters.helm.download import Cache, FetchError, get, hide_credentials, sha256
 from bevel_tui.clusters.helm.subcharts import Dependency, gather
 from bevel_tui.records.chart_files import Tree, read_archive
+from bevel_tui.records.objects import JsonView
 from bevel_tui.records.text.bounded_parsers import load_yaml
 
 _HEX = re.compile(r"^(?:sha256:)?([0-9a-f]{64})$")
@@ -24,7 +24,7 @@ class RepositorySource:
         self.url = url.rstrip("/") + "/"
         self._cache = cache
         self._lock = threading.Lock()
-        self._entries: dict[str, Any] | FetchError | None = None
+        self._entries: JsonView | FetchError | None = None
 
     @property
     def label(self) -> str:
@@ -37,11 +37,11 @@ class RepositorySource:
         Raises LookupError if the index does not list it, FetchError, ValueError for a damaged archive.
         """
         entry = self._find_entry(name, version)
-        urls = entry.get("urls") or ()
+        urls = entry.texts("urls")
         if not urls:
             raise ValueError(f"the index of {hide_credentials(self.url)} has no URL for {name} {version}")
-        url = urljoin(self.url, str(urls[0]))
-        stated = _HEX.match(str(entry.get("digest") or ""))
+        url = urljoin(self.url, urls[0])
+        stated = _HEX.match(entry.text("digest"))
         data = self._cache.get(stated[1]) if stated else None
         if data is None:
             data = get(url)
@@ -56,18 +56,17 @@ class RepositorySource:
         except ValueError as error:
             raise ValueError(f"{hide_credentials(url)}: {error}") from None
 
-    def _find_entry(self, name: str, version: str) -> dict[str, Any]:
-        versions = self._read_index().get(name) or []
+    def _find_entry(self, name: str, version: str) -> JsonView:
+        versions = self._read_index().parts(name)
         for entry in versions:
-            if str(entry.get("version")).removeprefix("v") == version.removeprefix("v"):
-                matching_entry: dict[str, Any] = entry
-                return matching_entry
+            if entry.text("version").removeprefix("v") == version.removeprefix("v"):
+                return entry
         if versions:
-            other_versions = ", ".join(str(entry.get("version")) for entry in versions[:8])
+            other_versions = ", ".join(entry.text("version") for entry in versions[:8])
             raise LookupError(f"{hide_credentials(self.url)} has other versions of {name}: {other_versions}")
         raise LookupError(f"{hide_credentials(self.url)} has no chart {name}")
 
-    def _read_index(self) -> dict[str, Any]:
+    def _read_index(self) -> JsonView:
         """Return the entries of the index. It is downloaded once, so that a timeout occurs once and not for each chart."""
         with self._lock:
             if self._entries is None:
@@ -79,7 +78,7 @@ class RepositorySource:
                 raise self._entries
             return self._entries
 
-    def _download_index(self) -> dict[str, Any]:
+    def _download_index(self) -> JsonView:
         text = get(self.url + "index.yaml")
         try:
             document = load_yaml(text, max_values=2_000_000)
@@ -88,7 +87,7 @@ class RepositorySource:
         entries = document.get("entries") if isinstance(document, dict) else None
         if not isinstance(entries, dict):
             raise FetchError(f"{hide_credentials(self.url)}index.yaml is not a Helm repository index")
-        return entries
+        return JsonView(entries)
 
 
 def refuse_dependency(dependency: Dependency) -> Tree:

@@ -10,7 +10,6 @@ import signal
 import sys
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
-from typing import Any
 
 #: seconds between SIGTERM and SIGKILL
 GRACE = 5.0
@@ -154,7 +153,7 @@ async def run_child(
         preexec_fn=die_with_parent,
     )
     reading = asyncio.create_task(process.communicate() if on_line is None else _read_lines(process, on_line))
-    waits: list[asyncio.Task[Any]] = [reading]
+    waits: list[asyncio.Task[object]] = [reading]
     if cancel is not None:
         waits.append(asyncio.create_task(cancel.wait()))
     try:
@@ -170,7 +169,6 @@ async def run_child(
         for task in waits[1:]:
             task.cancel()
         await reap(process)
-        if not reading.done():
-            reading.cancel()
+        reading.cancel()
     code = process.returncode if process.returncode is not None else -1
     return code, out.decode(errors="replace"), (err or b"").decode(errors="replace")

@@ -16,6 +16,7 @@ import re
 import tempfile
 import time
 from collections.abc import Mapping
+from dataclasses import replace
 from pathlib import Path
 
 from bevel_tui.clusters.helm.child_process import child_environment, run_child, scratch_prefix, write_private
@@ -58,17 +59,9 @@ class HelmCli:
             folder = Path(name)
             async with private_kubeconfig(operation, folder) as kubeconfig:
                 outcome = await self._carry_out(operation, folder, kubeconfig, cancel)
-                revision = outcome.revision
                 if outcome.ok and operation.verb == "rollback":
-                    revision = await self._newest_revision(operation, folder, kubeconfig)
-        return HelmOutcome(
-            ok=outcome.ok,
-            revision=revision,
-            error=outcome.error,
-            reason=outcome.reason,
-            warnings=outcome.warnings,
-            seconds=time.monotonic() - began,
-        )
+                    outcome = replace(outcome, revision=await self._newest_revision(operation, folder, kubeconfig))
+        return replace(outcome, seconds=time.monotonic() - began)
 
     async def render(self, operation: HelmOperation) -> str:
         """Return the manifests that an install would apply, hooks included. Raises BevelError(CHART_RENDER)."""
@@ -86,8 +79,6 @@ class HelmCli:
                 f"Chart {Path(str(operation.chart)).name} failed to render for {operation.release}: {error or one_line(err)}",
             )
         return out
-
-    # ------------------------------------------------------------ how
 
     async def _carry_out(
         self, operation: HelmOperation, folder: Path, kubeconfig: Path, cancel: asyncio.Event | None
@@ -144,18 +135,9 @@ class HelmCli:
 
     async def _newest_revision(self, operation: HelmOperation, folder: Path, kubeconfig: Path) -> int | None:
         """Return the revision that a rollback created. `helm rollback` does not print it."""
-        arguments = [
-            "history",
-            operation.release,
-            "--max",
-            "1",
-            "--output",
-            "json",
-            *self._cluster_arguments(operation, kubeconfig),
-        ]
-        code, out, _ = await run_child(
-            [str(self.binary), *arguments], child_environment(self._environ, folder), limit=60
-        )
+        arguments = ["history", operation.release, "--max", "1", "--output", "json"]
+        command = [str(self.binary), *arguments, *self._cluster_arguments(operation, kubeconfig)]
+        code, out, _ = await run_child(command, child_environment(self._environ, folder), limit=60)
         with contextlib.suppress(ValueError, KeyError, IndexError, TypeError):
             if code == 0:
                 return int(json.loads(out)[-1]["revision"])

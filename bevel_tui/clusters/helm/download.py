@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import http.client
-import ipaddress
 import os
 import ssl
 import tempfile
@@ -41,22 +40,12 @@ class FetchError(Exception):
         self.headers = headers
 
 
-def is_loopback(host: str) -> bool:
-    """Whether a host name or address is loopback by its spelling. No name is resolved."""
-    if host == "localhost":
-        return True
-    try:
-        return ipaddress.ip_address(host).is_loopback
-    except ValueError:
-        return False
-
-
 def is_allowed(url: str) -> bool:
     """Whether a URL may be used: HTTPS for all hosts, plain HTTP for loopback only."""
     parts = urlsplit(url)
-    return bool(parts.hostname) and (
-        parts.scheme == "https" or (parts.scheme == "http" and is_loopback(str(parts.hostname)))
-    )
+    if not parts.hostname:
+        return False
+    return parts.scheme == "https" or (parts.scheme == "http" and proxies.is_loopback_host(parts.hostname))
 
 
 def hide_credentials(url: str) -> str:
@@ -87,18 +76,18 @@ class _Proxies(urllib.request.ProxyHandler):
         super().__init__({})
         self._context = context
 
-    def http_open(self, req: urllib.request.Request) -> Any:
+    def http_open(self, req: urllib.request.Request) -> object:
         """Open the URL through its proxy. None means a direct connection."""
         return self._through(req, "http")
 
-    def https_open(self, req: urllib.request.Request) -> Any:
+    def https_open(self, req: urllib.request.Request) -> object:
         """Open the URL through its proxy.
 
         None means a direct connection, or the proxy that is already set on the request.
         """
         return self._through(req, "https")
 
-    def _through(self, req: urllib.request.Request, scheme: str) -> Any:
+    def _through(self, req: urllib.request.Request, scheme: str) -> object:
         proxy = proxies.of_environment(req.full_url)
         if proxy is None:
             return None
@@ -143,13 +132,7 @@ def get(
     opener = urllib.request.build_opener(_Proxies(context), _Redirects(), urllib.request.HTTPSHandler(context=context))
     try:
         with opener.open(request, timeout=TIMEOUT) as answer:
-            body = bytearray()
-            while len(body) <= MAX_BYTES and (block := answer.read1(1 << 16)):
-                body += block
-                if progress is not None:
-                    progress(len(body))
-            if answer.length and len(body) <= MAX_BYTES:
-                raise http.client.IncompleteRead(b"", answer.length)
+            body = _read_body(answer, progress)
     except urllib.error.HTTPError as error:
         with contextlib.closing(error):
             raise FetchError(
@@ -165,6 +148,18 @@ def get(
         raise FetchError(f"{hide_credentials(url)} cannot be reached: {error}") from None
     if len(body) > MAX_BYTES:
         raise FetchError(f"{hide_credentials(url)} is larger than {MAX_BYTES >> 20} MiB")
+    return body
+
+
+def _read_body(answer: http.client.HTTPResponse, progress: Callable[[int], None] | None) -> bytes:
+    """Read to the end, or to the first block beyond `MAX_BYTES`. Raises IncompleteRead."""
+    body = bytearray()
+    while len(body) <= MAX_BYTES and (block := answer.read1(1 << 16)):
+        body += block
+        if progress is not None:
+            progress(len(body))
+    if answer.length and len(body) <= MAX_BYTES:
+        raise http.client.IncompleteRead(b"", answer.length)
     return bytes(body)
 
 

@@ -11,7 +11,7 @@ import asyncio
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, Literal, Protocol
+from typing import Literal, Protocol
 
 Reason = Literal["render", "conflict", "pending", "hook", "silent", "api", "cancelled", "killed", "other"]
 Verb = Literal["install", "upgrade", "uninstall", "rollback"]
@@ -33,7 +33,7 @@ class HelmOperation:
     kubeconfig: Path | None
     context: str
     chart: Path | None = None
-    values: Mapping[str, Any] = field(default_factory=dict)
+    values: Mapping[str, object] = field(default_factory=dict)
     labels: Mapping[str, str] = field(default_factory=dict)
     hook_timeout: int = 300
     keep_hooks: bool = True

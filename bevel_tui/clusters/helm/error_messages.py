@@ -98,11 +98,14 @@ def split_stderr(text: str) -> tuple[str, tuple[str, ...]]:
         elif error or line.startswith("Error:"):
             # the error message continues to the end of the output
             error.append(line)
-        elif line.strip():
+        else:
             warnings.append(line.strip())
-    kept_warnings = [one_line(_WARNING.sub("", line)) for line in warnings]
-    kept_warnings = [line for line in kept_warnings if not line.startswith(_NOISE)]
-    return one_line(" ".join(error)), tuple(dict.fromkeys(filter(None, kept_warnings)))
+    return one_line(" ".join(error)), _clean_warnings(warnings)
+
+
+def _clean_warnings(lines: list[str]) -> tuple[str, ...]:
+    texts = [one_line(_WARNING.sub("", line)) for line in lines]
+    return tuple(dict.fromkeys(text for text in texts if text and not text.startswith(_NOISE)))
 
 
 def _error_message(match: re.Match[str]) -> str:

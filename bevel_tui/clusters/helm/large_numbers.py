@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from typing import Any
 
 import yaml
 
@@ -41,7 +40,7 @@ def _quote_numbers(path: str, text: str) -> str:
     return text
 
 
-def _find_large_numbers(node: Any) -> Iterator[tuple[int, int, str]]:
+def _find_large_numbers(node: yaml.Node) -> Iterator[tuple[int, int, str]]:
     """Yield (start, end, digits) of each large number below a node."""
     if isinstance(node, yaml.MappingNode):
         for key, item in node.value:

@@ -8,13 +8,14 @@ from __future__ import annotations
 
 import json
 import re
-from typing import Any
 from urllib.parse import urlencode, urlsplit
 
 from bevel_tui.clusters.helm.chart_repository import refuse_dependency
-from bevel_tui.clusters.helm.download import Cache, FetchError, get, is_allowed, is_loopback, sha256
+from bevel_tui.clusters.helm.download import Cache, FetchError, get, is_allowed, sha256
 from bevel_tui.clusters.helm.subcharts import gather
+from bevel_tui.clusters.kube.proxies import is_loopback_host
 from bevel_tui.records.chart_files import Tree, read_archive
+from bevel_tui.records.objects import JsonView
 
 _MANIFEST = "application/vnd.oci.image.manifest.v1+json"
 _CHART = "application/vnd.cncf.helm.chart.content.v1.tar+gzip"
@@ -30,7 +31,7 @@ class OciSource:
         self.host = parts.netloc.rpartition("@")[2]
         self.path = parts.path.strip("/")
         self._cache = cache
-        scheme = "http" if is_loopback(parts.hostname or "") else "https"
+        scheme = "http" if is_loopback_host(parts.hostname or "") else "https"
         self._base = f"{scheme}://{self.host}/v2"
         self._tokens: dict[str, str] = {}
 
@@ -44,19 +45,7 @@ class OciSource:
         repository = f"{self.path}/{name}".lstrip("/")
         # Tags cannot contain "+". Helm replaces it with "_".
         tag = version.replace("+", "_")
-        try:
-            manifest = json.loads(self._get_content(repository, f"manifests/{tag}", accept=_MANIFEST))
-        except FetchError as error:
-            if error.status in {401, 403, 404}:
-                raise LookupError(
-                    f"{self.label}/{name}:{tag} does not exist or is not public ({error.status})"
-                ) from None
-            raise
-        except ValueError as error:
-            raise ValueError(f"{self.label}/{name}:{tag}: the manifest is not valid JSON: {error}") from None
-        layers = manifest.get("layers") if isinstance(manifest, dict) else None
-        layer: dict[str, Any] = next((item for item in layers or () if item.get("mediaType") == _CHART), {})
-        stated = _DIGEST.match(str(layer.get("digest") or ""))
+        stated = _DIGEST.match(self._find_chart_layer(repository, tag, f"{self.label}/{name}:{tag}").text("digest"))
         if stated is None:
             raise ValueError(f"{self.label}/{name}:{tag} is not a Helm chart")
         data = self._cache.get(stated[1])
@@ -71,6 +60,19 @@ class OciSource:
             return gather(read_archive(data), refuse_dependency)
         except ValueError as error:
             raise ValueError(f"{self.label}/{name}:{tag}: {error}") from None
+
+    def _find_chart_layer(self, repository: str, tag: str, title: str) -> JsonView:
+        """The layer is empty if the artifact is no chart."""
+        try:
+            manifest = json.loads(self._get_content(repository, f"manifests/{tag}", accept=_MANIFEST))
+        except FetchError as error:
+            if error.status in {401, 403, 404}:
+                raise LookupError(f"{title} does not exist or is not public ({error.status})") from None
+            raise
+        except ValueError as error:
+            raise ValueError(f"{title}: the manifest is not valid JSON: {error}") from None
+        layers = JsonView(manifest).parts("layers")
+        return next((layer for layer in layers if layer.text("mediaType") == _CHART), JsonView())
 
     def _get_content(self, repository: str, what: str, *, accept: str = "*/*") -> bytes:
         url = f"{self._base}/{repository}/{what}"

@@ -47,10 +47,8 @@ class ReleaseCharts:
         self._manifests = manifests
         self._simulated = simulated
         self._override = {"ledger": ledger, "gateways": gateways}
-        self._preset = {
-            "ledger": preset.ledger if preset is not None else None,
-            "gateways": preset.gateways if preset is not None else None,
-        }
+        preset = preset or Charts()
+        self._preset = {"ledger": preset.ledger, "gateways": preset.gateways}
         self._placeholders = placeholders
         self._locator = locator or ChartLocator()
         self._keeps_placeholders = False
@@ -66,12 +64,8 @@ class ReleaseCharts:
 
     def uses_cache(self, step: ReleaseStep) -> bool:
         """Whether a release on a simulated cluster gets Bevel's cached chart in place of a placeholder."""
-        if (
-            step.origin != "ledger"
-            or self._placeholders
-            or self._keeps_placeholders
-            or self._choose(step) != "placeholder"
-        ):
+        wants_placeholder = self._placeholders or self._keeps_placeholders
+        if step.origin != "ledger" or wants_placeholder or self._choose(step) != "placeholder":
             return False
         return step.chart in bevel_release.load_release().charts and self._locator.bevel.is_cached()
 

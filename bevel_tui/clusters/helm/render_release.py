@@ -3,16 +3,15 @@
 from __future__ import annotations
 
 import tempfile
-from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
 
 from bevel_tui.clusters.helm.driver import HelmDriver, HelmOperation
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
 from bevel_tui.plan.running.release_records import objects
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ClusterFact, ObjectValue, ReleaseStep, SecretValue
+from bevel_tui.records.trees import map_leaves
 
 #: plain words, because charts put values into YAML without quotes
 SECRET, UNKNOWN = "masked", "unknown"
@@ -23,7 +22,7 @@ async def render_release(step: ReleaseStep, charts: ReleaseCharts, driver: HelmD
 
     Secrets of the preset are `SECRET`, values that only a cluster knows are `UNKNOWN`, and handed-off files are empty.
     """
-    step = replace(step, values=_fill_references(step.values))
+    step = replace(step, values=map_leaves(step.values, _fill_reference))
     with tempfile.TemporaryDirectory() as folder:
         operation = HelmOperation(
             verb="install",
@@ -37,11 +36,9 @@ async def render_release(step: ReleaseStep, charts: ReleaseCharts, driver: HelmD
         return objects(await driver.render(operation))
 
 
-def _fill_references(value: Any) -> Any:
+def _fill_reference(value: object) -> object:
     if isinstance(value, SecretValue):
         return SECRET
-    if isinstance(value, ClusterFact | ObjectValue):
-        return {} if isinstance(value, ClusterFact) and value.what == "parameters" else UNKNOWN
-    if isinstance(value, Mapping):
-        return {key: _fill_references(item) for key, item in value.items()}
-    return [_fill_references(item) for item in value] if isinstance(value, list | tuple) else value
+    if isinstance(value, ClusterFact) and value.what == "parameters":
+        return {}
+    return UNKNOWN if isinstance(value, ClusterFact | ObjectValue) else value

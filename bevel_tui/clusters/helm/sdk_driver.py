@@ -19,14 +19,15 @@ import json
 import os
 import time
 from collections.abc import Mapping
+from dataclasses import replace
 from pathlib import Path
-from typing import Any
 
 from bevel_tui.clusters.helm.driver import HelmOperation, HelmOutcome, Reason
 from bevel_tui.clusters.helm.error_messages import one_line, reason_of, split_stderr
 from bevel_tui.clusters.helm.sdk_process import SdkProcess, SdkProcesses
 from bevel_tui.clusters.helm.temporary_kubeconfig import private_kubeconfig
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.objects import JsonView
 
 _PACKAGE = "helm-python-sdk"
 #: Helm version in each release of the SDK. To ask the SDK, it must be loaded, which takes 80 MB of memory.
@@ -71,21 +72,8 @@ class HelmWorker:
             reply, warnings, killed = await self._ask_process(
                 process, {**request, "kubeconfig": str(kubeconfig)}, cancel
             )
-        seconds = time.monotonic() - began
-        if reply is None:
-            is_cancelled = cancel is not None and cancel.is_set()
-            error = (
-                "killed because it did not stop after it was cancelled"
-                if is_cancelled
-                else "the Helm process exited unexpectedly"
-            )
-            reason: Reason = "cancelled" if is_cancelled and killed else "killed"
-            return HelmOutcome(ok=False, error=error, reason=reason, warnings=warnings, seconds=seconds)
-        if reply["ok"]:
-            return HelmOutcome(ok=True, revision=reply["revision"], warnings=warnings, seconds=seconds)
-        error = one_line(reply["error"])
-        reason = "cancelled" if reply.get("cancelled") else _reason_of(reply, error)
-        return HelmOutcome(ok=False, error=error, reason=reason, warnings=warnings, seconds=seconds)
+        outcome = _describe_outcome(reply, is_cancelled=cancel is not None and cancel.is_set(), is_killed=killed)
+        return replace(outcome, warnings=warnings, seconds=time.monotonic() - began)
 
     async def render(self, operation: HelmOperation) -> str:
         """Return the manifests that an install would apply, hooks included. Raises BevelError(CHART_RENDER)."""
@@ -112,8 +100,8 @@ class HelmWorker:
         )
 
     async def _ask_process(
-        self, process: SdkProcess, request: Mapping[str, Any], cancel: asyncio.Event | None
-    ) -> tuple[dict[str, Any] | None, tuple[str, ...], bool]:
+        self, process: SdkProcess, request: Mapping[str, object], cancel: asyncio.Event | None
+    ) -> tuple[JsonView | None, tuple[str, ...], bool]:
         """Send one request.
 
         Returns (reply, or None if the process died; warnings; whether the process was killed after `cancel`).
@@ -121,7 +109,7 @@ class HelmWorker:
         out, err, killed = await process.ask(json.dumps(request).encode() + b"\n", cancel)
         error, warnings = split_stderr(err.decode(errors="replace"))
         with contextlib.suppress(ValueError):
-            reply = json.loads(out)
+            reply = JsonView(json.loads(out))
             if reply.get("kind") in {"HelmLibraryError", "ModuleNotFoundError"}:
                 raise BevelError(
                     Code.HELM_MISSING, f"helm-python-sdk cannot be loaded on this machine: {one_line(reply['error'])}"
@@ -130,7 +118,21 @@ class HelmWorker:
         return None, (*warnings, *([error] if error else [])), killed
 
 
-def _reason_of(reply: Mapping[str, Any], error: str) -> Reason:
+def _describe_outcome(reply: JsonView | None, *, is_cancelled: bool, is_killed: bool) -> HelmOutcome:
+    if reply is None and is_cancelled:
+        error = "killed because it did not stop after it was cancelled"
+        return HelmOutcome(ok=False, error=error, reason="cancelled" if is_killed else "killed")
+    if reply is None:
+        return HelmOutcome(ok=False, error="the Helm process exited unexpectedly", reason="killed")
+    if reply["ok"]:
+        return HelmOutcome(ok=True, revision=reply["revision"])
+    error = one_line(reply["error"])
+    return HelmOutcome(
+        ok=False, error=error, reason="cancelled" if reply.flag("cancelled") else _reason_of(reply, error)
+    )
+
+
+def _reason_of(reply: JsonView, error: str) -> Reason:
     """Return the reason of an error. The SDK's error class is used where the message alone is ambiguous."""
     kind = reply.get("kind")
     if kind in {"HelmChartLoadError", "HelmChartInvalidError", "HelmValuesError", "HelmRenderError"}:

@@ -70,20 +70,16 @@ class SdkProcess:
         if stdin is None or stdout is None or stderr is None:
             raise RuntimeError("the worker was started without pipes")
         reading = asyncio.gather(stdout.readline(), _read_until_end(stderr))
-        cancel_request = asyncio.create_task(cancel.wait()) if cancel is not None else None
-        waits: list[asyncio.Future[Any]] = [reading, *([cancel_request] if cancel_request is not None else [])]
+        waits: list[asyncio.Future[Any]] = [reading]
+        if cancel is not None:
+            waits.append(asyncio.create_task(cancel.wait()))
         killed = False
         try:
-            # If the child died at once, its output explains the cause. The write error does not.
-            with contextlib.suppress(BrokenPipeError, ConnectionResetError):
-                stdin.write(request)
-                await stdin.drain()
+            await _send(stdin, request)
             await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
             is_cancelled = not reading.done()
             if is_cancelled:
-                with contextlib.suppress(BrokenPipeError, ConnectionResetError):
-                    stdin.write(b"cancel\n")
-                    await stdin.drain()
+                await _send(stdin, b"cancel\n")
                 await asyncio.wait({reading}, timeout=GRACE)
                 if not reading.done():
                     killed = True
@@ -92,10 +88,8 @@ class SdkProcess:
             self.is_reusable = not is_cancelled and b'"ok": true' in reply[:16]
             return reply, output, killed
         finally:
-            if cancel_request is not None:
-                cancel_request.cancel()
-            if not reading.done():
-                reading.cancel()
+            for wait in waits:
+                wait.cancel()
 
     async def end(self) -> None:
         """End the process and wait for it. Its folder is removed."""
@@ -105,6 +99,13 @@ class SdkProcess:
             await reap(self._process)
         finally:
             shutil.rmtree(self.folder, ignore_errors=True)
+
+
+async def _send(stdin: asyncio.StreamWriter, line: bytes) -> None:
+    # If the child has died, its output explains the cause. The write error does not.
+    with contextlib.suppress(BrokenPipeError, ConnectionResetError):
+        stdin.write(line)
+        await stdin.drain()
 
 
 async def _read_until_end(stderr: asyncio.StreamReader) -> bytes:

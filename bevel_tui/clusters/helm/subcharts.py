@@ -9,7 +9,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
-from typing import Any
 
 import yaml
 
@@ -22,7 +21,7 @@ class Dependency:
 
     name: str
     repository: str
-    raw: Mapping[str, Any]
+    raw: Mapping[str, object]
 
     @property
     def is_local(self) -> bool:
@@ -57,9 +56,9 @@ def gather(tree: Tree, find: Callable[[Dependency], Tree]) -> Tree:
     for dependency in dependencies(tree):
         if not dependency.is_local:
             continue
-        name = dependency.name
-        packed = [path for path in gathered if path.startswith(f"charts/{name}-") and path.endswith(".tgz")]
-        folder = {path for path in gathered if path.startswith(f"charts/{name}/")}
+        prefix = f"charts/{dependency.name}"
+        packed = [path for path in gathered if path.startswith(f"{prefix}-") and path.endswith(".tgz")]
+        folder = {path for path in gathered if path.startswith(f"{prefix}/")}
         # Copies that `helm dependency update` left in a checkout may be older than the source.
         try:
             inner = find(dependency)
@@ -71,36 +70,43 @@ def gather(tree: Tree, find: Callable[[Dependency], Tree]) -> Tree:
             inner = read_archive(gathered[packed[0]])
         for path in (*packed, *folder):
             del gathered[path]
-        gathered.update({f"charts/{name}/{path}": content for path, content in inner.items()})
+        gathered.update({f"{prefix}/{path}": content for path, content in inner.items()})
     return gathered
 
 
 def normalise(tree: Mapping[str, bytes]) -> Tree:
     """Return a gathered chart as Helm gets it: one level of dependencies, no remote ones, no lock files."""
     declared = dependencies(tree)
-    present = [d for d in declared if _has_dependency(tree, d.name)]
+    present = [dict(dependency.raw) for dependency in declared if _has_dependency(tree, dependency.name)]
+    flat = _flatten(tree, {dependency.name for dependency in declared if dependency.is_local})
+    # For apiVersion v2, Helm reads Chart.yaml and warns about requirements.yaml.
+    has_misplaced_list = "requirements.yaml" in flat and not _is_v1(tree)
+    if len(present) == len(declared) and not has_misplaced_list:
+        return flat
+    flat.pop("requirements.yaml", None)
+    if not _is_v1(tree):
+        return flat | {"Chart.yaml": _with_dependencies(tree["Chart.yaml"], present)}
+    flat["Chart.yaml"] = _with_dependencies(tree["Chart.yaml"], ())
+    if present:
+        flat["requirements.yaml"] = dump_yaml({"dependencies": present})
+    return flat
+
+
+def _flatten(tree: Mapping[str, bytes], subcharts: set[str]) -> Tree:
+    """Remove the lock files, and the dependencies of these subcharts."""
     flat: Tree = {}
-    local = {d.name for d in declared if d.is_local}
     for path, content in tree.items():
-        parts = path.split("/")
-        if path in {"Chart.lock", "requirements.lock"}:
-            continue
-        if len(parts) > 2 and parts[0] == "charts" and parts[1] in local:
-            if parts[2] in {"charts", "requirements.yaml", "requirements.lock", "Chart.lock"}:
-                continue
-            if parts[2] == "Chart.yaml" and len(parts) == 3:
+        match path.split("/"):
+            case ["Chart.lock" | "requirements.lock"]:
+                pass
+            case ["charts", name, "charts" | "requirements.yaml" | "requirements.lock" | "Chart.lock", *_] if (
+                name in subcharts
+            ):
+                pass
+            case ["charts", name, "Chart.yaml"] if name in subcharts:
                 flat[path] = _with_dependencies(content, ())
-                continue
-        flat[path] = content
-    if [d.raw for d in declared] != [d.raw for d in present] or ("requirements.yaml" in flat and not _is_v1(tree)):
-        flat.pop("requirements.yaml", None)
-        if _is_v1(tree):
-            flat["Chart.yaml"] = _with_dependencies(tree["Chart.yaml"], ())
-            if present:
-                flat["requirements.yaml"] = dump_yaml({"dependencies": [dict(d.raw) for d in present]})
-        else:
-            # For apiVersion v2, Helm reads Chart.yaml and warns about requirements.yaml.
-            flat["Chart.yaml"] = _with_dependencies(tree["Chart.yaml"], (d.raw for d in present))
+            case _:
+                flat[path] = content
     return flat
 
 
@@ -112,7 +118,7 @@ def _has_dependency(tree: Mapping[str, bytes], name: str) -> bool:
     return any(path.startswith((f"charts/{name}/", f"charts/{name}-")) for path in tree)
 
 
-def _with_dependencies(chart_yaml: bytes, dependencies: Iterable[Mapping[str, Any]]) -> bytes:
+def _with_dependencies(chart_yaml: bytes, dependencies: Iterable[Mapping[str, object]]) -> bytes:
     """Return Chart.yaml with other dependencies. The bytes stay the same if nothing changes."""
     document = load_yaml(chart_yaml)
     entries = [dict(entry) for entry in dependencies]

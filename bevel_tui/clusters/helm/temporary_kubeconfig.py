@@ -51,7 +51,7 @@ async def private_kubeconfig(operation: HelmOperation, folder: Path) -> AsyncIte
         document = {
             "apiVersion": "v1",
             "kind": "Config",
-            "clusters": [{"name": "cluster", "cluster": credentials.entry.cluster}],
+            "clusters": [{"name": "cluster", "cluster": credentials.entry.cluster.json}],
             "users": [{"name": "user", "user": user}],
             "contexts": [{"name": operation.context, "context": {"cluster": "cluster", "user": "user"}}],
             "current-context": operation.context,

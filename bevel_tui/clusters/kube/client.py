@@ -9,12 +9,13 @@ from __future__ import annotations
 import asyncio
 import json
 import random
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
+from dataclasses import dataclass
 from functools import partial
-from typing import Any, Literal
+from typing import TYPE_CHECKING, Literal
 
-from bevel_tui.clusters.kube import exec_streams, transport
+from bevel_tui.clusters.kube import exec_streams, port_forward, transport
 from bevel_tui.clusters.kube.api_errors import AccessError, ApiError
 from bevel_tui.clusters.kube.contexts import read
 from bevel_tui.clusters.kube.credentials import Credentials, load_credentials
@@ -23,13 +24,19 @@ from bevel_tui.clusters.kube.transport import Transport, read_refusal
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_API_VERSIONS
 from bevel_tui.records.kubernetes.kinds import Resource, known_resource, url_prefix
-from bevel_tui.records.objects import Object, get_metadata
+from bevel_tui.records.objects import KubeObject, MutableObject, Object
 from bevel_tui.records.steps import ObjectRef
+
+if TYPE_CHECKING:
+    import aiohttp
 
 __all__ = ["ApiError", "KubeClient", "ref_of"]
 
 #: alias, because `list` is a method inside the client
-Objects = list[dict[str, Any]]
+Objects = list[MutableObject]
+#: the namespace and the name of an object
+Key = tuple[str | None, str]
+WatchEvent = tuple[Literal["ADDED", "MODIFIED", "DELETED"], MutableObject]
 PatchType = Literal["merge", "json", "strategic", "apply"]
 _PATCH = {
     "merge": "application/merge-patch+json",
@@ -43,9 +50,30 @@ _METADATA_LIST = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=
 
 
 def ref_of(obj: Object) -> ObjectRef:
-    """Return the reference of an object given as JSON."""
-    meta = get_metadata(obj)
-    return ObjectRef(obj["apiVersion"], obj["kind"], meta.get("name", ""), meta.get("namespace"))
+    return KubeObject(obj).ref
+
+
+@dataclass(frozen=True, slots=True)
+class Selection:
+    """The objects of a list or a watch."""
+
+    api_version: str
+    kind: str
+    namespace: str | None
+    labels: str | None = None
+    fields: str | None = None
+    is_metadata_only: bool = False
+
+    @property
+    def collection(self) -> ObjectRef:
+        """The reference without a name."""
+        return ObjectRef(self.api_version, self.kind, "", self.namespace)
+
+    @property
+    def query(self) -> dict[str, str]:
+        """The selectors as parameters of a request."""
+        selectors = {"labelSelector": self.labels, "fieldSelector": self.fields}
+        return {name: value for name, value in selectors.items() if value}
 
 
 class KubeClient(Transport):
@@ -102,15 +130,15 @@ class KubeClient(Transport):
 
     # ------------------------------------------------------------ objects
 
-    async def version(self) -> dict[str, Any]:
+    async def version(self) -> MutableObject:
         """Return the server's version document (``gitVersion``...)."""
-        answer: dict[str, Any] = await self.request("GET", "/version", seconds=transport.FIRST_ANSWER)
+        answer: MutableObject = await self.request("GET", "/version", seconds=transport.FIRST_ANSWER)
         return answer
 
-    async def get(self, ref: ObjectRef) -> dict[str, Any] | None:
+    async def get(self, ref: ObjectRef) -> MutableObject | None:
         """Return an object, or None if the object, its namespace or its kind does not exist."""
         try:
-            answer: dict[str, Any] = await self.request("GET", await self.path(ref))
+            answer: MutableObject = await self.request("GET", await self.path(ref))
         except ApiError as error:
             if error.status == 404:
                 return None
@@ -127,60 +155,48 @@ class KubeClient(Transport):
         fields: str | None = None,
     ) -> Objects:
         """Return all objects of a kind, in all namespaces if none is given. Each has apiVersion and kind."""
-        items, _ = await self._list(api_version, kind, namespace, labels, fields)
+        items, _ = await self._list(Selection(api_version, kind, namespace, labels, fields))
         return items
 
-    async def create(self, obj: Object) -> dict[str, Any]:
+    async def create(self, obj: Object) -> MutableObject:
         """Create an object. Raises ApiError 409 with reason AlreadyExists if it exists."""
-        answer: dict[str, Any] = await self.request(
-            "POST",
-            await self.path(ref_of(obj), named=False),
-            body=obj,
-            query={"fieldManager": self.manager},
-            look=None if "generateName" in get_metadata(obj) else partial(self._find_written, obj),
-        )
+        view = KubeObject(obj)
+        look = None if "generateName" in view.meta else partial(self._find_written, obj)
+        path, query = await self.path(view.ref, named=False), {"fieldManager": self.manager}
+        answer: MutableObject = await self.request("POST", path, body=obj, query=query, look=look)
         return answer
 
-    async def try_create(self, obj: Object) -> dict[str, Any]:
+    async def try_create(self, obj: Object) -> MutableObject:
         """Like `create`, as a dry run: the server admits and completes the object, but stores nothing."""
-        query = {"fieldManager": self.manager, "dryRun": "All"}
-        answer: dict[str, Any] = await self.request(
-            "POST", await self.path(ref_of(obj), named=False), body=obj, query=query, look=_find_nothing
-        )
+        path, query = await self.path(KubeObject(obj).ref, named=False), {"fieldManager": self.manager, "dryRun": "All"}
+        answer: MutableObject = await self.request("POST", path, body=obj, query=query, look=_find_nothing)
         return answer
 
-    async def try_patch(self, ref: ObjectRef, body: Any) -> None:
+    async def try_patch(self, ref: ObjectRef, body: object) -> None:
         """Like `patch` with a merge patch, as a dry run."""
         query = {"fieldManager": self.manager, "dryRun": "All"}
         await self.request("PATCH", await self.path(ref), body=body, query=query, content_type=_PATCH["merge"])
 
-    async def apply(self, obj: Object, *, force: bool = False, manager: str | None = None) -> dict[str, Any]:
+    async def apply(self, obj: Object, *, force: bool = False, manager: str | None = None) -> MutableObject:
         """Apply an object with server-side apply, as this client's field manager unless another one is named."""
         query = {"fieldManager": manager or self.manager, "force": "true" if force else "false"}
-        answer: dict[str, Any] = await self.request(
-            "PATCH", await self.path(ref_of(obj)), body=obj, query=query, content_type=_PATCH["apply"]
-        )
+        path = await self.path(KubeObject(obj).ref)
+        answer: MutableObject = await self.request("PATCH", path, body=obj, query=query, content_type=_PATCH["apply"])
         return answer
 
-    async def replace(self, obj: Object, *, subresource: str | None = None) -> dict[str, Any]:
+    async def replace(self, obj: Object, *, subresource: str | None = None) -> MutableObject:
         """Replace an object. If metadata.resourceVersion is set and the object has changed since, raises ApiError 409."""
-        path = await self.path(ref_of(obj))
+        path = await self.path(KubeObject(obj).ref)
         look = None if subresource else partial(self._find_written, obj, is_whole=True)
-        answer: dict[str, Any] = await self.request("PUT", _add_subresource(path, subresource), body=obj, look=look)
+        answer: MutableObject = await self.request("PUT", _add_subresource(path, subresource), body=obj, look=look)
         return answer
 
     async def patch(
-        self, ref: ObjectRef, body: Any, *, kind: PatchType = "merge", subresource: str | None = None
-    ) -> dict[str, Any]:
+        self, ref: ObjectRef, body: object, *, kind: PatchType = "merge", subresource: str | None = None
+    ) -> MutableObject:
         """Patch an object or its subresource (``status``, ``scale``)."""
-        query = {"fieldManager": self.manager}
-        answer: dict[str, Any] = await self.request(
-            "PATCH",
-            _add_subresource(await self.path(ref), subresource),
-            body=body,
-            query=query,
-            content_type=_PATCH[kind],
-        )
+        path, query = _add_subresource(await self.path(ref), subresource), {"fieldManager": self.manager}
+        answer: MutableObject = await self.request("PATCH", path, body=body, query=query, content_type=_PATCH[kind])
         return answer
 
     async def delete(
@@ -192,7 +208,7 @@ class KubeClient(Transport):
         version: str | None = None,
     ) -> bool:
         """Delete an object; with `uid` or a resource `version`, only the object that has it. Return False if it did not exist."""
-        body: dict[str, Any] = {"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": propagation}
+        body: dict[str, object] = {"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": propagation}
         if uid or version:
             body["preconditions"] = {key: value for key, value in (("uid", uid), ("resourceVersion", version)) if value}
         try:
@@ -203,18 +219,18 @@ class KubeClient(Transport):
             raise
         return True
 
-    async def _find_written(self, obj: Object, *, is_whole: bool = False) -> dict[str, Any] | None:
+    async def _find_written(self, obj: Object, *, is_whole: bool = False) -> MutableObject | None:
         """Return the stored object if it has all that `obj` has; with `is_whole`, also nothing else."""
-        ref = ref_of(obj)
+        ref = KubeObject(obj).ref
         stored = await self.get(ref) if ref.name else None  # a review has no name, and is not stored
         if stored is None:
             return None
         ours, theirs = _select_content(obj), _select_content(stored)
         return stored if _is_part_of(ours, theirs) and (not is_whole or _is_part_of(theirs, ours)) else None
 
-    async def _find_deleted(self, ref: ObjectRef, uid: str | None) -> dict[str, Any] | None:
+    async def _find_deleted(self, ref: ObjectRef, uid: str | None) -> MutableObject | None:
         """Return the server's answer to a deletion if the object is gone or going."""
-        metadata = get_metadata(await self.get(ref) or {})
+        metadata = KubeObject(await self.get(ref)).meta
         is_deleted = not metadata or "deletionTimestamp" in metadata or uid not in {None, metadata.get("uid")}
         return {"status": "Success"} if is_deleted else None
 
@@ -278,6 +294,10 @@ class KubeClient(Transport):
         """Run a command in a container, with its output (and input) as a stream. Raises ApiError."""
         return exec_streams.run(self, namespace, pod, container, command, stdin=stdin)
 
+    def forward_port(self, namespace: str, pod: str, port: int) -> AbstractAsyncContextManager[int]:
+        """A port on 127.0.0.1 that leads to the pod's port. Raises ApiError if the cluster refuses."""
+        return port_forward.forward_port(self, namespace, pod, port)
+
     # ------------------------------------------------------------ watching
 
     async def watch(
@@ -289,7 +309,7 @@ class KubeClient(Transport):
         labels: str | None = None,
         fields: str | None = None,
         metadata_only: bool = False,
-    ) -> AsyncIterator[tuple[Literal["ADDED", "MODIFIED", "DELETED", "SYNCED"], dict[str, Any]]]:
+    ) -> AsyncIterator[tuple[Literal["ADDED", "MODIFIED", "DELETED", "SYNCED"], MutableObject]]:
         """Yield all existing objects of a kind as ADDED, then SYNCED once, then every change without end.
 
         With `metadata_only` the server sends only ``metadata``, so that no values of Secrets are transferred.
@@ -298,86 +318,56 @@ class KubeClient(Transport):
         lists the objects again and yields the differences. Raises ApiError if the kind cannot be watched (403, 404) or
         the server does not respond for about a minute.
         """
-        known_objects: dict[tuple[str | None, str], dict[str, Any]] = {}
-        first = True
+        selection = Selection(api_version, kind, namespace, labels, fields, metadata_only)
+        known_objects: dict[Key, MutableObject] = {}
+        is_synced = False
         while True:
-            items, version = await self._list(api_version, kind, namespace, labels, fields, metadata_only)
-            current = {(o["metadata"].get("namespace"), o["metadata"]["name"]): o for o in items}
-            for key in [k for k in known_objects if k not in current]:
-                yield "DELETED", known_objects.pop(key)
-            for key, obj in current.items():
-                old = known_objects.get(key)
-                known_objects[key] = obj
-                if old is None:
-                    yield "ADDED", obj
-                elif old["metadata"].get("resourceVersion") != obj["metadata"].get("resourceVersion"):
-                    yield "MODIFIED", obj
-            if first:
+            items, version = await self._list(selection)
+            former_objects, known_objects = known_objects, {identify(obj): obj for obj in items}
+            for difference in _compare_lists(former_objects, known_objects):
+                yield difference
+            if not is_synced:
                 yield "SYNCED", {}
-                first = False
-            async for change, obj in self._follow(api_version, kind, namespace, labels, fields, version, metadata_only):
-                key = (obj["metadata"].get("namespace"), obj["metadata"]["name"])
+                is_synced = True
+            async for change, obj in self._follow(selection, version):
                 if change == "DELETED":
-                    known_objects.pop(key, None)
+                    known_objects.pop(identify(obj), None)
                 else:
-                    known_objects[key] = obj
+                    known_objects[identify(obj)] = obj
                 yield change, obj
 
-    async def _follow(
-        self,
-        api_version: str,
-        kind: str,
-        namespace: str | None,
-        labels: str | None,
-        fields: str | None,
-        version: str,
-        metadata_only: bool,
-    ) -> AsyncIterator[tuple[Literal["ADDED", "MODIFIED", "DELETED"], dict[str, Any]]]:
+    async def _follow(self, selection: Selection, version: str) -> AsyncIterator[WatchEvent]:
         """Watch from `version` on and reconnect as needed. Returns when the objects must be listed again."""
         import aiohttp
 
-        path = await self.path(ObjectRef(api_version, kind, "", namespace), named=False)
+        path = await self.path(selection.collection, named=False)
+        accept = _METADATA if selection.is_metadata_only else None
+        # After 330 s without data the connection is dead: the server should have ended the watch.
+        timeout = aiohttp.ClientTimeout(total=None, sock_connect=10, sock_read=330)
         silent = 0
         while True:
-            query = _selector_query(labels, fields)
+            query = selection.query | {"watch": "true", "resourceVersion": version, "allowWatchBookmarks": "true"}
             # Servers end a watch after this time. It is random, so that many watches do not reconnect together.
-            query |= {
-                "watch": "true",
-                "resourceVersion": version,
-                "allowWatchBookmarks": "true",
-                "timeoutSeconds": str(random.randint(240, 300)),  # noqa: S311 - no secret
-            }
+            query["timeoutSeconds"] = str(random.randint(240, 300))  # noqa: S311 - no secret
             try:
-                # After 330 s without data the connection is dead: the server should have ended the watch.
-                timeout = aiohttp.ClientTimeout(total=None, sock_connect=10, sock_read=330)
-                accept = _METADATA if metadata_only else None
                 async with await self.open("GET", path, query=query, timeout=timeout, accept=accept) as response:
-                    if response.status == 410:
-                        return
-                    if response.status in {429, 503}:
-                        await asyncio.sleep(transport.retry_after(response.headers.get("Retry-After"), silent))
-                    if response.status >= 400:
-                        raise await read_refusal(response)
+                    await _require_stream(response, silent)
                     async for line in response.content:
-                        event = json.loads(line)
-                        obj = event["object"]
-                        if event["type"] == "ERROR":
-                            if obj.get("code") == 410:
-                                return
-                            raise ApiError(obj.get("code", 500), obj.get("reason", ""), obj.get("message", ""))
-                        version = obj["metadata"]["resourceVersion"]
-                        silent = 0
-                        if event["type"] != "BOOKMARK":
-                            yield event["type"], obj
+                        change, obj = _parse_event(line)
+                        version, silent = obj["metadata"]["resourceVersion"], 0
+                        if change != "BOOKMARK":
+                            yield change, obj
             except (aiohttp.ClientError, OSError, TimeoutError, ValueError):
                 pass
             except ApiError as error:
+                if error.status == 410:
+                    return
                 if not error.is_passing and error.status != 500:
                     raise
             silent += 1
+            if silent > 12:
+                raise ApiError(0, "Unreachable", f"{self.server} is not responding")
             if silent > 1:
-                if silent > 12:
-                    raise ApiError(0, "Unreachable", f"{self.server} is not responding")
                 await asyncio.sleep(min(0.2 * 2**silent, 10.0))
 
     # ------------------------------------------------------------ paths
@@ -389,21 +379,14 @@ class KubeClient(Transport):
         namespace_path = f"/namespaces/{ref.namespace}" if resource.namespaced and ref.namespace else ""
         return f"{url_prefix(version)}{namespace_path}/{resource.plural}" + (f"/{ref.name}" if named else "")
 
-    async def _list(
-        self,
-        api_version: str,
-        kind: str,
-        namespace: str | None,
-        labels: str | None,
-        fields: str | None,
-        metadata_only: bool = False,
-    ) -> tuple[Objects, str]:
-        path = await self.path(ObjectRef(api_version, kind, "", namespace), named=False)
-        query = _selector_query(labels, fields) | {"limit": "500"}
+    async def _list(self, selection: Selection) -> tuple[Objects, str]:
+        path = await self.path(selection.collection, named=False)
+        accept = _METADATA_LIST if selection.is_metadata_only else None
+        query = selection.query | {"limit": "500"}
         items: Objects = []
         while True:
             try:
-                answer = await self.request("GET", path, query=query, accept=_METADATA_LIST if metadata_only else None)
+                answer = KubeObject(await self.request("GET", path, query=query, accept=accept))
             except ApiError as error:
                 if error.status != 410 or "continue" not in query:
                     raise
@@ -413,16 +396,15 @@ class KubeClient(Transport):
                 continue
             if "metadata" not in answer:
                 raise ApiError(0, "NotKubernetes", f"the answer of {self.server} is not a list of Kubernetes objects")
-            for item in answer.get("items") or ():
-                if metadata_only:
-                    item.update(apiVersion=api_version, kind=kind)
-                item.setdefault("apiVersion", api_version)
-                item.setdefault("kind", kind)
+            for item in answer.value("items") or ():
+                if selection.is_metadata_only:
+                    item.update(apiVersion=selection.api_version, kind=selection.kind)
+                item.setdefault("apiVersion", selection.api_version)
+                item.setdefault("kind", selection.kind)
                 items.append(item)
-            more = get_metadata(answer).get("continue")
-            if not more:
-                return items, str(get_metadata(answer).get("resourceVersion", ""))
-            query["continue"] = more
+            if not answer.meta.flag("continue"):
+                return items, answer.resource_version
+            query["continue"] = answer.meta.text("continue")
 
     async def _find_served_version(self, kind: str) -> str:
         """Return the API version of a kind of the Gateway API. Raises ApiError (404) if the cluster lacks it."""
@@ -449,13 +431,47 @@ class KubeClient(Transport):
         return self._discovered[key]
 
 
+def identify(obj: Object) -> Key:
+    """Return the namespace and the name."""
+    return obj["metadata"].get("namespace"), obj["metadata"]["name"]
+
+
+def _compare_lists(former: Mapping[Key, MutableObject], current: Mapping[Key, MutableObject]) -> Iterator[WatchEvent]:
+    for key, obj in former.items():
+        if key not in current:
+            yield "DELETED", obj
+    for key, obj in current.items():
+        if key not in former:
+            yield "ADDED", obj
+        elif former[key]["metadata"].get("resourceVersion") != obj["metadata"].get("resourceVersion"):
+            yield "MODIFIED", obj
+
+
+async def _require_stream(response: aiohttp.ClientResponse, attempt: int) -> None:
+    """Raise ApiError if the server refuses a watch, after the pause that a busy server asks for."""
+    if response.status in {429, 503}:
+        await asyncio.sleep(transport.retry_after(response.headers.get("Retry-After"), attempt))
+    if response.status >= 400:
+        raise await read_refusal(response)
+
+
+def _parse_event(line: bytes) -> tuple[Literal["ADDED", "MODIFIED", "DELETED", "BOOKMARK"], MutableObject]:
+    """Raises ApiError for an event that reports an error, and ValueError."""
+    event = json.loads(line)
+    obj = event["object"]
+    if event["type"] == "ERROR":
+        raise ApiError(obj.get("code", 500), obj.get("reason", ""), obj.get("message", ""))
+    return event["type"], obj
+
+
 async def _find_nothing() -> None:
     """A dry run stores nothing."""
 
 
 def _select_content(obj: Object) -> dict[str, object]:
     """Return the parts of an object that its author decides."""
-    metadata = {key: get_metadata(obj).get(key) for key in ("labels", "annotations", "finalizers", "ownerReferences")}
+    stated = KubeObject(obj).meta
+    metadata = {key: stated.get(key) for key in ("labels", "annotations", "finalizers", "ownerReferences")}
     return {**obj, "metadata": metadata, "apiVersion": None, "status": None}
 
 
@@ -470,12 +486,3 @@ def _is_part_of(written: object, stored: object) -> bool:
 
 def _add_subresource(path: str, subresource: str | None) -> str:
     return f"{path}/{subresource}" if subresource else path
-
-
-def _selector_query(labels: str | None, fields: str | None) -> dict[str, str]:
-    query = {}
-    if labels:
-        query["labelSelector"] = labels
-    if fields:
-        query["fieldSelector"] = fields
-    return query

@@ -19,21 +19,20 @@ from typing import Any
 
 from bevel_tui import locations
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.objects import JsonView
 from bevel_tui.records.preset_problem import printable
 from bevel_tui.records.text.bounded_parsers import TooComplexError, check_yaml
 from bevel_tui.records.text.text_files import NotTextError, read_text
 
 #: keys whose values are paths relative to the kubeconfig that holds them
-_CLUSTER_PATHS = ("certificate-authority",)
-_USER_PATHS = ("client-certificate", "client-key", "tokenFile")
-
+_PATHS = {"clusters": ("certificate-authority",), "users": ("client-certificate", "client-key", "tokenFile")}
 
 #: a file of 5,000 contexts with their certificates has about 20 MB, and with plugins 300,000 values
 MAX_SIZE, _MAX_VALUES = 64 << 20, 500_000
 
 #: types of the values in a kubeconfig (client-go, tools/clientcmd/api/v1/types.go). A list with one member means a list
 #: of that type; a mapping with the key "*" accepts any key. Keys that are missing here are ignored, as in kubectl.
-_EXEC = {
+_EXEC: dict[str, object] = {
     "command": str,
     "args": [str],
     "env": [{"name": str, "value": str}],
@@ -43,7 +42,7 @@ _EXEC = {
     "interactiveMode": str,
 }
 _EXTENSIONS = [{"name": str}]
-_TYPES: dict[str, Any] = {
+_TYPES: dict[str, object] = {
     "cluster": {
         **dict.fromkeys(("server", "tls-server-name", "certificate-authority", "certificate-authority-data"), str),
         "proxy-url": str,
@@ -242,7 +241,7 @@ def _find_hidden_contexts(
                 break
 
 
-def _read_one(path: Path, *, required: bool) -> dict[str, Any] | None:
+def _read_one(path: Path, *, required: bool) -> JsonView | None:
     try:
         document = _parse_once(_read_source(path), path)
     except FileNotFoundError:
@@ -260,8 +259,10 @@ def _read_one(path: Path, *, required: bool) -> dict[str, Any] | None:
         raise BevelError(Code.KUBECONFIG, f"The kubeconfig {path} is {error}, which is the limit.") from None
     if isinstance(document, BevelError):
         raise BevelError(document.code, document.message)
-    if document is None:
-        return {}
+    return JsonView() if document is None else _require_kubeconfig(document, path)
+
+
+def _require_kubeconfig(document: object, path: Path) -> JsonView:
     if not isinstance(document, dict):
         raise BevelError(Code.KUBECONFIG, f"The file {path} is not a kubeconfig: it does not contain a mapping.")
     version, kind = document.get("apiVersion") or "v1", document.get("kind") or "Config"
@@ -270,7 +271,7 @@ def _read_one(path: Path, *, required: bool) -> dict[str, Any] | None:
             Code.KUBECONFIG,
             f"The file {path} is not a kubeconfig: it contains the kind {printable(str(kind))} ({printable(str(version))}), not Config (v1).",
         )
-    return document
+    return JsonView(document)
 
 
 def _read_source(path: Path) -> str:
@@ -291,7 +292,7 @@ def _parse_once(text: str, path: Path) -> object:
         return error
 
 
-def _parse_yaml(text: str, path: Path) -> Any:
+def _parse_yaml(text: str, path: Path) -> object:
     """Return the first document of a YAML text, as kubectl does. Raises BevelError(KUBECONFIG)."""
     import yaml  # 17 ms
 
@@ -338,7 +339,7 @@ def yaml_loader() -> Any:
     return Loader
 
 
-def _read_entries(document: dict[str, Any], section: str, path: Path) -> list[dict[str, Any]]:
+def _read_entries(document: JsonView, section: str, path: Path) -> list[dict[str, Any]]:
     entries = document.get(section) or []
     body = _BODIES[section]
     if not isinstance(entries, list):
@@ -348,8 +349,7 @@ def _read_entries(document: dict[str, Any], section: str, path: Path) -> list[di
         name = entry.get("name") or "" if isinstance(entry, dict) else None
         if not isinstance(name, str):
             raise BevelError(Code.KUBECONFIG, f"The kubeconfig {path} has an entry without a name in {section}.")
-        if wrong := _find_wrong_type(entry.get(body), _TYPES[body]):
-            key, kind = wrong
+        for key, kind in _find_wrong_types(entry.get(body), _TYPES[body]):
             subject = f"{key} of {section} entry {name!r}" if key else f"{section} entry {name!r}"
             raise BevelError(Code.KUBECONFIG, f"In the kubeconfig {path}, {subject} is not a {kind}.")
         if name in entries_by_name:
@@ -362,61 +362,53 @@ def _read_entries(document: dict[str, Any], section: str, path: Path) -> list[di
     return [entry for name, entry in entries_by_name.items() if name]  # an entry without a name cannot be referred to
 
 
-def _find_wrong_type(value: Any, expected: Any, key: str = "") -> tuple[str, str] | None:
-    """Return the first key below `value` whose value has the wrong type, and the expected type."""
+def _find_wrong_types(value: object, expected: object, key: str = "") -> Iterator[tuple[str, str]]:
+    """Yield each key below `value` whose value has the wrong type, and the expected type."""
     if value is None:
-        return None
-    if isinstance(expected, type):
-        return None if isinstance(value, expected) else (key, _WORDS[expected])
-    if isinstance(expected, list):
-        if not isinstance(value, list):
-            return key, "list"
-        return next(filter(None, (_find_wrong_type(item, expected[0], key) for item in value)), None)
-    if not isinstance(value, dict):
-        return key, "mapping"
-    every = expected.get("*")
-    parts = ((name, item, every or expected.get(name)) for name, item in value.items())
-    return next(
-        filter(
-            None,
-            (
-                _find_wrong_type(item, kind, f"{key}.{name}" if key else str(name))
-                for name, item, kind in parts
-                if kind is not None
-            ),
-        ),
-        None,
-    )
+        return
+    match expected, value:
+        case type(), _ if not isinstance(value, expected):
+            yield key, _WORDS[expected]
+        case [item_type], list():
+            for item in value:
+                yield from _find_wrong_types(item, item_type, key)
+        case list(), _:
+            yield key, "list"
+        case dict(), dict():
+            for name, item in value.items():
+                item_type = expected.get("*") or expected.get(name)
+                yield from _find_wrong_types(item, item_type, f"{key}.{name}" if key else str(name))
+        case dict(), _:
+            yield key, "mapping"
 
 
-def _make_paths_absolute(entry: dict[str, Any], section: str, path: Path) -> dict[str, Any]:
-    body_key = _BODIES[section]
-    body = dict(entry.get(body_key) or {})
-    base = path.absolute().parent
-    for key in _CLUSTER_PATHS if section == "clusters" else _USER_PATHS if section == "users" else ():
-        if isinstance(body.get(key), str) and body[key]:
-            body[key] = str(base / body[key])
-    command = (body.get("exec") or {}).get("command") if isinstance(body.get("exec"), dict) else None
-    if isinstance(command, str) and os.sep in command and not Path(command).is_absolute():
+def _make_paths_absolute(entry: Mapping[str, object], section: str, path: Path) -> dict[str, Any]:
+    stated = JsonView(entry).part(_BODIES[section])
+    body, base = dict(stated.json), path.absolute().parent
+    for key in _PATHS.get(section, ()):
+        if stated.flag(key):
+            body[key] = str(base / stated[key])
+    command = stated.text("exec", "command")
+    if os.sep in command and not Path(command).is_absolute():
         body["exec"] = {**body["exec"], "command": str(base / command)}
-    return {"name": entry["name"], body_key: body}
+    return {"name": entry["name"], _BODIES[section]: body}
 
 
 def _build_contexts(merged: dict[str, Any], sources: Mapping[tuple[str, str], Path]) -> tuple[Context, ...]:
     clusters = {entry["name"]: entry["cluster"] for entry in merged["clusters"]}
     contexts = []
     for entry in merged["contexts"]:
-        body = entry["context"]
-        cluster = clusters.get(body.get("cluster"), {})
+        body = JsonView(entry["context"])
+        cluster = JsonView(clusters.get(body.get("cluster")))
         contexts.append(
             Context(
                 name=entry["name"],
-                cluster=str(body.get("cluster") or ""),
-                user=str(body.get("user") or ""),
-                server=str(cluster.get("server") or ""),
+                cluster=body.text("cluster"),
+                user=body.text("user"),
+                server=cluster.text("server"),
                 namespace=body.get("namespace"),
                 file=sources["contexts", entry["name"]],
-                insecure=bool(cluster.get("insecure-skip-tls-verify")),
+                insecure=cluster.flag("insecure-skip-tls-verify"),
             )
         )
     return tuple(contexts)

@@ -15,13 +15,14 @@ import tempfile
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 from urllib.parse import quote, urlsplit, urlunsplit
 
 from bevel_tui.clusters.kube import logins, oidc, proxies, tls, validate_context
 from bevel_tui.clusters.kube.contexts import Kubeconfig, kubeconfig_paths, read
 from bevel_tui.clusters.kube.exec_plugins import Credential, Plugin
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.objects import JsonView
 from bevel_tui.records.preset_problem import printable
 from bevel_tui.records.text.text_files import MIB, read_bytes, read_text
 
@@ -100,8 +101,8 @@ class Credentials:
         yield from _impersonation_headers(user)
         if self._is_safe and credential.token:
             yield "Authorization", f"Bearer {credential.token}"
-        elif self._is_safe and (user.get("username") or user.get("password")):
-            pair = f"{user.get('username') or ''}:{user.get('password') or ''}"
+        elif self._is_safe and (user.flag("username") or user.flag("password")):
+            pair = f"{user.text('username')}:{user.text('password')}"
             yield "Authorization", f"Basic {base64.b64encode(pair.encode()).decode()}"
 
     async def close(self) -> None:
@@ -126,7 +127,7 @@ class Credentials:
         try:
             if self.server.startswith("https://"):
                 return await asyncio.to_thread(_build_http_client, self.entry.cluster, pair, proxy)
-            return await asyncio.to_thread(_build_http_client, {}, None, proxy)
+            return await asyncio.to_thread(_build_http_client, JsonView(), None, proxy)
         except (OSError, ValueError) as error:  # ssl.SSLError is an OSError
             reason = getattr(error, "reason", None) or error
             if reason == "KEY_VALUES_MISMATCH":
@@ -182,7 +183,7 @@ def _server_url(entry: validate_context.ContextEntry) -> str:
     return urlunsplit((parts.scheme, parts.netloc, parts.path.rstrip("/"), "", ""))
 
 
-def _read_token(user: dict[str, Any], context: str) -> str | None:
+def _read_token(user: JsonView, context: str) -> str | None:
     """Return the current token. `tokenFile`, which may be rotated, takes precedence over the token in the entry."""
     path = user.get("tokenFile")
     if path:
@@ -199,18 +200,14 @@ def _read_token(user: dict[str, Any], context: str) -> str | None:
     return user.get("token") or None
 
 
-def _has_certificate(user: dict[str, Any]) -> bool:
-    return bool(user.get("client-certificate") or user.get("client-certificate-data"))
-
-
-def _read_client_certificate(user: dict[str, Any]) -> Pair | None:
+def _read_client_certificate(user: JsonView) -> Pair | None:
     """Return the client certificate of the entry and its key. Raises OSError, ValueError."""
-    if not _has_certificate(user):
+    if not validate_context.has_data(user, "client-certificate"):
         return None
     return _read_data(user, "client-certificate") or b"", _read_data(user, "client-key") or b""
 
 
-def _read_data(body: dict[str, Any], key: str) -> bytes | None:
+def _read_data(body: JsonView, key: str) -> bytes | None:
     """Return the data in the entry, or in the file that it refers to. Raises OSError, ValueError."""
     inline, path = body.get(f"{key}-data"), body.get(key)
     if inline:
@@ -221,7 +218,7 @@ def _read_data(body: dict[str, Any], key: str) -> bytes | None:
     return read_bytes(Path(path), 16 * MIB) if path else None
 
 
-def _build_http_client(cluster: dict[str, Any], pair: Pair | None, proxy: str | None) -> HttpClient:
+def _build_http_client(cluster: JsonView, pair: Pair | None, proxy: str | None) -> HttpClient:
     """Return the official client, with Go's rules for certificates. Raises OSError, ValueError."""
     from bevel_tui.clusters.kube.official_client import Configuration, HttpClient
 
@@ -248,7 +245,7 @@ def _describe_plugin(entry: validate_context.ContextEntry) -> Plugin:
     return Plugin(config, _describe_cluster(entry) if config.get("provideClusterInfo") else None)
 
 
-def _describe_cluster(entry: validate_context.ContextEntry) -> dict[str, Any]:
+def _describe_cluster(entry: validate_context.ContextEntry) -> dict[str, object]:
     """Return the cluster data for a plugin with `provideClusterInfo` (client-go, rest/exec.go)."""
     cluster = entry.cluster
     try:
@@ -256,9 +253,9 @@ def _describe_cluster(entry: validate_context.ContextEntry) -> dict[str, Any]:
     except (OSError, ValueError) as error:
         raise _unusable_entry_error(entry.context, error) from None
     settings = [
-        (extension or {}).get("extension")
-        for extension in cluster.get("extensions") or ()
-        if (extension or {}).get("name") == "client.authentication.k8s.io/exec"
+        extension.value("extension")
+        for extension in cluster.parts("extensions")
+        if extension.text("name") == "client.authentication.k8s.io/exec"
     ]
     info = {
         "server": cluster["server"],
@@ -271,16 +268,16 @@ def _describe_cluster(entry: validate_context.ContextEntry) -> dict[str, Any]:
     return {key: value for key, value in info.items() if value} | {"config": settings[0] if settings else None}
 
 
-def _impersonation_headers(user: dict[str, Any]) -> Iterator[tuple[str, str]]:
+def _impersonation_headers(user: JsonView) -> Iterator[tuple[str, str]]:
     """Yield the headers for the user that the entry impersonates (client-go, transport/round_trippers.go)."""
     if not user.get("as"):
         return
     yield "Impersonate-User", user["as"]
     if user.get("as-uid"):
         yield "Impersonate-Uid", user["as-uid"]
-    for group in user.get("as-groups") or ():
+    for group in user.texts("as-groups"):
         yield "Impersonate-Group", group
-    for key, values in (user.get("as-user-extra") or {}).items():
+    for key, values in user.part("as-user-extra").items():
         for value in values or ():
             yield f"Impersonate-Extra-{quote(str(key), safe='')}", value
 
@@ -295,13 +292,11 @@ async def log_in(kubeconfig: Kubeconfig, context: str) -> None:
         await logins.find_login(_describe_plugin(entry)).log_in()
 
 
-def uses_plugin(user: dict[str, Any]) -> bool:
+def uses_plugin(user: JsonView) -> bool:
     """Whether the user logs in with an exec plugin. Other credentials take precedence over it (client-go,
     plugin/pkg/client/auth/exec, UpdateTransportConfig)."""
-    other_credentials = ("token", "tokenFile", "username", "password")
-    return (
-        isinstance(user.get("exec"), dict) and not _has_certificate(user) and not any(map(user.get, other_credentials))
-    )
+    other_credentials = ("client-certificate", "client-certificate-data", "token", "tokenFile", "username", "password")
+    return isinstance(user.get("exec"), dict) and not any(user.flag(key) for key in other_credentials)
 
 
 def _private_file(folder: Path, name: str, content: bytes) -> str:

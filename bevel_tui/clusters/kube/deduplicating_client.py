@@ -1,4 +1,4 @@
-"""A client that takes part in a reading: it sends equal requests once, and finds objects in the lists that it has.
+"""A client that takes part in a reading (`remembered_answers`): it sends equal requests once, and finds objects in the lists that it has.
 
 Answers are kept serialized, because callers change the objects that they get.
 """
@@ -9,12 +9,13 @@ import asyncio
 import marshal
 from collections import defaultdict
 from collections.abc import AsyncIterator, Awaitable, Callable, Hashable
+from dataclasses import replace
 from functools import cached_property, partial
-from typing import Any, Literal, NamedTuple, TypeVar, cast
+from typing import Any, NamedTuple, TypeVar, cast
 
-from bevel_tui.clusters.kube.client import ApiError, KubeClient, Objects
+from bevel_tui.clusters.kube.client import ApiError, Key, KubeClient, Objects, Selection, WatchEvent, identify
 from bevel_tui.clusters.remembered_answers import forget_answers, get_remembered_answers
-from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, get_name, get_namespace
+from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, MutableObject
 from bevel_tui.records.steps import ObjectRef
 
 T = TypeVar("T")
@@ -22,22 +23,12 @@ T = TypeVar("T")
 _REVIEWS = "/apis/authorization.k8s.io/"
 
 
-class _Selection(NamedTuple):
-    api_version: str
-    kind: str
-    namespace: str | None
-    labels: str | None = None
-    fields: str | None = None
-
-
 class _KeptList(NamedTuple):
-    """`items` are by namespace and name."""
-
-    items: dict[tuple[str | None, str], bytes]
+    items: dict[Key, bytes]
     version: str
 
 
-class RememberingClient(KubeClient):
+class DeduplicatingClient(KubeClient):
     """Outside a reading, it behaves as a `KubeClient`."""
 
     @cached_property
@@ -58,34 +49,25 @@ class RememberingClient(KubeClient):
 
         return _restore(await self._ask_once(path, read))
 
-    async def get(self, ref: ObjectRef) -> dict[str, Any] | None:
+    async def get(self, ref: ObjectRef) -> MutableObject | None:
         """See `KubeClient.get`."""
         # the list of Secrets that commands share lacks only Helm's records
         is_listed_secret = ref.kind == "Secret" and not ref.name.startswith("sh.helm.")
         fields = WITHOUT_HELM_RECORDS if is_listed_secret else None
-        kept = await self._find_list(_Selection(ref.api_version, ref.kind, ref.namespace, None, fields))
+        kept = await self._find_list(Selection(ref.api_version, ref.kind, ref.namespace, None, fields))
         if kept is None:
             return await super().get(ref)
         item = kept.items.get((ref.namespace, ref.name)) or kept.items.get((None, ref.name))
-        return None if item is None else cast("dict[str, Any]", _restore(item))
+        return None if item is None else _restore(item)
 
-    async def _list(
-        self,
-        api_version: str,
-        kind: str,
-        namespace: str | None,
-        labels: str | None,
-        fields: str | None,
-        metadata_only: bool = False,
-    ) -> tuple[Objects, str]:
-        selection = _Selection(api_version, kind, namespace, labels, fields)
-        send = partial(super()._list, *selection, metadata_only)
-        if metadata_only or get_remembered_answers() is None:
+    async def _list(self, selection: Selection) -> tuple[Objects, str]:
+        send, namespace = partial(super()._list, selection), selection.namespace
+        if selection.is_metadata_only or get_remembered_answers() is None:
             return await send()
 
         async def read() -> _KeptList:
             items, version = await send()
-            return _KeptList({(get_namespace(item), get_name(item)): marshal.dumps(item) for item in items}, version)
+            return _KeptList({identify(item): marshal.dumps(item) for item in items}, version)
 
         kept = await self._find_list(selection)
         if kept is None:
@@ -93,17 +75,15 @@ class RememberingClient(KubeClient):
         items = [item for (place, _), item in kept.items.items() if not namespace or place in (None, namespace)]
         return list(map(_restore, items)), kept.version
 
-    async def _follow(
-        self, *arguments: Any, **options: Any
-    ) -> AsyncIterator[tuple[Literal["ADDED", "MODIFIED", "DELETED"], dict[str, Any]]]:
-        async for event in super()._follow(*arguments, **options):
+    async def _follow(self, selection: Selection, version: str) -> AsyncIterator[WatchEvent]:
+        async for event in super()._follow(selection, version):
             forget_answers()
             yield event
         forget_answers()  # the watch lists the objects again
 
-    async def _find_list(self, selection: _Selection) -> _KeptList | None:
+    async def _find_list(self, selection: Selection) -> _KeptList | None:
         """Return a list that has these objects, of their namespace or of all. One that is on its way is awaited."""
-        for key in dict.fromkeys((selection, selection._replace(namespace=None))):
+        for key in dict.fromkeys((selection, replace(selection, namespace=None))):
             answers = get_remembered_answers()
             if answers is None:
                 break
@@ -135,8 +115,9 @@ class RememberingClient(KubeClient):
 
 def is_remembering(client: object) -> bool:
     """Whether it pays to ask this client early. Programs may bring their own clients, which remember nothing."""
-    return isinstance(client, RememberingClient) and get_remembered_answers() is not None
+    return isinstance(client, DeduplicatingClient) and get_remembered_answers() is not None
 
 
-def _restore(serialized: bytes) -> Any:
-    return marshal.loads(serialized)  # noqa: S302 - written by this process
+def _restore(serialized: bytes) -> MutableObject:
+    answer: MutableObject = marshal.loads(serialized)  # noqa: S302 - written by this process
+    return answer

@@ -47,7 +47,7 @@ class Plugin:
     """The `exec` section of a user. `cluster` is what the plugin is told with `provideClusterInfo`."""
 
     config: Mapping[str, Any] = field(repr=False)
-    cluster: Mapping[str, Any] | None = None
+    cluster: Mapping[str, object] | None = None
 
     @property
     def command(self) -> str:

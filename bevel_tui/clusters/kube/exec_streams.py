@@ -10,10 +10,11 @@ from __future__ import annotations
 import json
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.clusters.kube.transport import Transport
+from bevel_tui.records.objects import JsonView
 
 if TYPE_CHECKING:
     import aiohttp
@@ -39,7 +40,7 @@ class ExecStream:
         self._socket = socket
         self._complaints = b""
         #: how the command ended; output that was on its way may still follow
-        self._status: dict[str, Any] | None = None
+        self._status: JsonView | None = None
         self._closed = False
 
     async def read(self) -> bytes:
@@ -61,7 +62,7 @@ class ExecStream:
             if channel == _STDERR:
                 self._complaints = (self._complaints + data)[-_WORDS:]
             if channel == _ERROR:
-                self._status = json.loads(data)
+                self._status = JsonView(json.loads(data))
         return b""
 
     async def write(self, data: bytes) -> None:
@@ -75,9 +76,9 @@ class ExecStream:
     def _check_exit_status(self) -> None:
         if self._status is None:
             raise ApiError(0, "Unreachable", "the connection to the container was lost")
-        if self._status.get("status") != "Success":
+        if self._status.text("status") != "Success":
             error_text = self._complaints.decode(errors="replace").strip()
-            raise CommandFailed(error_text or str(self._status.get("message") or "it failed"))
+            raise CommandFailed(error_text or self._status.text("message") or "it failed")
 
 
 @asynccontextmanager

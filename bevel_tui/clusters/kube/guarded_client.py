@@ -5,13 +5,12 @@ Jobs, pods, workloads and other objects that a deployment creates again need no 
 
 from __future__ import annotations
 
-from typing import Any, Literal
+from typing import Literal
 
-from bevel_tui.clusters.kube.client import ref_of
-from bevel_tui.clusters.kube.remembering_client import RememberingClient
+from bevel_tui.clusters.kube.deduplicating_client import DeduplicatingClient
 from bevel_tui.records.kubernetes.permit import require_permit
 from bevel_tui.records.network_record import FOUNDING_SUFFIX
-from bevel_tui.records.objects import Object, get_spec
+from bevel_tui.records.objects import KubeObject, KubeService, MutableObject, Object
 from bevel_tui.records.steps import ObjectRef
 
 #: kinds whose deletion takes data or other objects with it
@@ -21,12 +20,12 @@ _HELM_RECORD = "sh.helm.release.v1."
 _REGISTRY_LOGIN, _ACCOUNT = "kubernetes.io/dockerconfigjson", "bevel-account"
 
 
-class GuardedClient(RememberingClient):
+class GuardedClient(DeduplicatingClient):
     """Its `create` and `delete` also raise BevelError(DESTRUCTIVE) for a change without a permit."""
 
-    async def create(self, obj: Object) -> dict[str, Any]:
+    async def create(self, obj: Object) -> MutableObject:
         """Create an object. A key or a genesis needs a permit."""
-        ref = ref_of(obj)
+        ref = KubeObject(obj).ref
         if may_identify_ledger(ref) and obj.get("type") != _REGISTRY_LOGIN and ref.name != _ACCOUNT:
             require_permit("create", f"{ref.kind} {ref.name}", self.context, ref.namespace)
         return await super().create(obj)
@@ -40,7 +39,7 @@ class GuardedClient(RememberingClient):
         version: str | None = None,
     ) -> bool:
         """Delete an object. A key, a genesis, a volume, a namespace, a definition or an address needs a permit."""
-        has_address = ref.kind == "Service" and get_spec(await self.get(ref) or {}).get("type") == "LoadBalancer"
+        has_address = ref.kind == "Service" and KubeService(await self.get(ref)).type == "LoadBalancer"
         is_founding_record = ref.kind == "ConfigMap" and ref.name.endswith(FOUNDING_SUFFIX)
         if ref.kind in _CONTAINERS or may_identify_ledger(ref) or has_address or is_founding_record:
             namespace = ref.name if ref.kind == "Namespace" else ref.namespace
@@ -51,8 +50,8 @@ class GuardedClient(RememberingClient):
 def is_irreplaceable(obj: Object) -> bool:
     """Whether an object that a chart renders holds data, a genesis or an address."""
     if obj["kind"] == "Service":
-        return get_spec(obj).get("type") == "LoadBalancer"
-    return obj["kind"] in _CONTAINERS or (obj["kind"] == "ConfigMap" and may_identify_ledger(ref_of(obj)))
+        return KubeService(obj).type == "LoadBalancer"
+    return obj["kind"] in _CONTAINERS or (obj["kind"] == "ConfigMap" and may_identify_ledger(KubeObject(obj).ref))
 
 
 def may_identify_ledger(ref: ObjectRef) -> bool:

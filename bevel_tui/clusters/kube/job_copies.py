@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 import copy
-from typing import Any
 
-from bevel_tui.records.objects import Object, get_mutable
+from bevel_tui.records.objects import MutableObject, Object, get_mutable
 
 #: labels that the Job controller adds to a Job and that a new Job must not have [kubernetes: pkg/apis/batch/types.go]
 CONTROLLER_LABELS = (
@@ -16,9 +15,9 @@ CONTROLLER_LABELS = (
 )
 
 
-def copy_job(job: Object) -> dict[str, Any]:
+def copy_job(job: Object) -> MutableObject:
     """Return a live Job as a manifest, without the fields that the server and the controller added."""
-    manifest: dict[str, Any] = copy.deepcopy(dict(job))
+    manifest = copy.deepcopy(dict(job))
     manifest.update(apiVersion="batch/v1", kind="Job")  # items of a list lack both
     manifest.pop("status", None)
     meta = manifest["metadata"]
@@ -30,10 +29,7 @@ def copy_job(job: Object) -> dict[str, Any]:
     spec = get_mutable(manifest, "spec")
     if not spec.get("manualSelector"):
         spec.pop("selector", None)
-    for labels in (
-        get_mutable(manifest, "metadata", "labels"),
-        get_mutable(spec, "template", "metadata", "labels"),
-    ):
+    for labels in (get_mutable(manifest, "metadata", "labels"), get_mutable(spec, "template", "metadata", "labels")):
         for label in CONTROLLER_LABELS:
             labels.pop(label, None)
     return manifest

@@ -23,6 +23,7 @@ from bevel_tui.clusters.kube.api_errors import AccessError
 from bevel_tui.clusters.kube.exec_plugins import Credential, Plugin, PluginRun
 from bevel_tui.clusters.terminal import MakeRoom, get_terminal_user, keep_terminal
 from bevel_tui.records.errors import Code
+from bevel_tui.tasks import run_tasks
 
 #: seconds after which a plugin is taken to wait for a person; the same if it has written a text
 SLOW, SLOW_WITH_TEXT = 10.0, 2.0
@@ -205,10 +206,8 @@ class Login:
         """Wait for a run without the terminal. Show its text if it takes long."""
         attempt.is_chosen = True
         await asyncio.wait([attempt.task], timeout=SLOW_WITH_TEXT)
-        signs = [asyncio.create_task(event.wait()) for event in (attempt.run.spoke, attempt.slow)]
-        await asyncio.wait(signs, return_when=asyncio.FIRST_COMPLETED)
-        for sign in signs:
-            sign.cancel()
+        async with run_tasks(attempt.run.spoke.wait(), attempt.slow.wait()) as signs:
+            await asyncio.wait(signs, return_when=asyncio.FIRST_COMPLETED)
         if not attempt.task.done():
             with make_room(attempt.give_up):
                 attempt.run.show_text()

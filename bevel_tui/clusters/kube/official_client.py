@@ -26,8 +26,9 @@ _PARENT_PACKAGES = ("kubernetes", "kubernetes.aio", "kubernetes.aio.client", "ku
 def _skip_package_initializers() -> Iterator[None]:
     """Import modules of the package without the `__init__` files above them.
 
-    These files load the synchronous client, `requests` and `urllib3`, which would double the start-up time of a command.
-    A program that imports the package later gets all of it, because the empty packages are removed again.
+    These files load the synchronous client, `requests` and `urllib3`, which takes twenty times as long as the two modules.
+    importlib has no way around them: it runs a package's file for each absolute import inside the package, also with
+    `LazyLoader`. A program that imports the package later gets all of it, because the empty packages are removed again.
     """
     if "kubernetes" in sys.modules:
         yield
@@ -62,10 +63,9 @@ class HttpClient(RESTClientObject):
         self._any_proxy = proxy
 
     def _create_connector(self) -> aiohttp.TCPConnector:
-        connector: aiohttp.TCPConnector = proxies.make_connector(
+        return proxies.make_connector(
             self._any_proxy, tls=self.ssl_context, server_name=self.configuration.tls_server_name
         )
-        return connector
 
     async def close(self) -> None:
         """Close all connections. A later request opens new ones."""

@@ -9,11 +9,11 @@ from __future__ import annotations
 import asyncio
 import base64
 import json
+import ssl
 import time
 from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
 from urllib.parse import quote_plus
 from weakref import WeakKeyDictionary
 
@@ -22,6 +22,7 @@ from bevel_tui.clusters.kube.api_errors import AccessError
 from bevel_tui.clusters.kube.exec_plugins import Credential
 from bevel_tui.clusters.kube.tls import client_context
 from bevel_tui.records.errors import Code
+from bevel_tui.records.objects import JsonView
 from bevel_tui.records.text.text_files import MIB, read_bytes
 
 #: seconds before the expiry at which a token is renewed (client-go, plugin/pkg/client/auth/oidc)
@@ -65,7 +66,7 @@ def _read_id_token(text: str) -> Credential:
         return Credential(text, expires=0.0)
 
 
-async def _request_tokens(config: Mapping[str, str]) -> dict[str, Any]:
+async def _request_tokens(config: Mapping[str, str]) -> JsonView:
     import aiohttp
 
     issuer = config["idp-issuer-url"].removesuffix("/")
@@ -87,8 +88,8 @@ async def _request_tokens(config: Mapping[str, str]) -> dict[str, Any]:
 
 
 async def _request_json(
-    tls: Any, url: str, form: Mapping[str, str] | None = None, headers: Mapping[str, str] | None = None
-) -> dict[str, Any]:
+    tls: ssl.SSLContext, url: str, form: Mapping[str, str] | None = None, headers: Mapping[str, str] | None = None
+) -> JsonView:
     import aiohttp
 
     if not url.startswith("https://") and not proxies.is_loopback(url):
@@ -106,7 +107,7 @@ async def _request_json(
         document = await answer.json(content_type=None)
         if not isinstance(document, dict):
             raise TypeError("its response is not a JSON object")
-        return document
+        return JsonView(document)
 
 
 def _read_authority(config: Mapping[str, str]) -> bytes | None:

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 
 from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.clusters.kube.transport import Transport
+from bevel_tui.tasks import gather_outcomes, run_tasks, stop_tasks
 
 if TYPE_CHECKING:
     from aiohttp import ClientWebSocketResponse, web
@@ -40,9 +41,8 @@ async def forward_port(client: Transport, namespace: str, pod: str, port: int) -
         yield server.sockets[0].getsockname()[1]
     finally:
         server.close()
-        for connection in connections:
-            connection.cancel()
-        await asyncio.gather(*connections, *(socket.close() for socket in unused_sockets), return_exceptions=True)
+        await stop_tasks(*connections)
+        await gather_outcomes(socket.close() for socket in unused_sockets)
 
 
 async def _open_socket(client: Transport, namespace: str, pod: str, port: int) -> ClientWebSocketResponse:
@@ -74,11 +74,8 @@ async def relay(
             elif len(data) > 3:  # more than the port's number: the pod cannot be reached
                 return
 
-    directions = [asyncio.create_task(send()), asyncio.create_task(receive())]
     try:
-        await asyncio.wait(directions, return_when=asyncio.FIRST_COMPLETED)
+        async with run_tasks(send(), receive()) as directions:
+            await asyncio.wait(directions, return_when=asyncio.FIRST_COMPLETED)
     finally:
-        for direction in directions:
-            direction.cancel()
-        await asyncio.gather(*directions, return_exceptions=True)
         await socket.close()

@@ -10,15 +10,17 @@ from __future__ import annotations
 import ipaddress
 import os
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
-from urllib.parse import urlsplit
+from urllib.parse import unquote, urlsplit
 
 from bevel_tui.records.errors import BevelError, Code
 
 if TYPE_CHECKING:
     import socket
     import ssl
+
+    import aiohttp
 
 
 Address = ipaddress.IPv4Address | ipaddress.IPv6Address
@@ -61,12 +63,18 @@ def of_environment(url: str, environ: Mapping[str, str] | None = None) -> str | 
 
 def is_loopback(url: str) -> bool:
     """Whether a URL has a loopback host, by its spelling."""
-    host = (urlsplit(url).hostname or "").lower()
+    return is_loopback_host(urlsplit(url).hostname or "")
+
+
+def is_loopback_host(host: str) -> bool:
+    """Whether a host name or address is loopback by its spelling. No name is resolved."""
     address = _parse_address(host)
     return host == "localhost" or (address is not None and address.is_loopback)
 
 
-def make_connector(proxy: str | None, *, tls: ssl.SSLContext | None, server_name: str | None = None) -> Any:
+def make_connector(
+    proxy: str | None, *, tls: ssl.SSLContext | None, server_name: str | None = None
+) -> aiohttp.TCPConnector:
     """Return an aiohttp connector for `proxy`, or for direct connections. SOCKS proxies resolve host names themselves.
 
     An HTTP proxy must also be named in each request (`for_request`). If `tls` is None, the system's certificate
@@ -132,8 +140,6 @@ def _expect_server_name(tls: ssl.SSLContext, name: str) -> ssl.SSLContext:
 
 
 def _unquote(text: str | None) -> str | None:
-    from urllib.parse import unquote
-
     return None if text is None else unquote(text)
 
 
@@ -152,18 +158,13 @@ def _to_ascii(host: str) -> str:
 
 def _is_excepted(host: str, port: int, exceptions: str) -> bool:
     """Whether `host` is loopback, or NO_PROXY matches it."""
-    address = _parse_address(host)
-    if host == "localhost" or (address is not None and address.is_loopback):
+    entries = [entry.strip().lower() for entry in exceptions.split(",") if entry.strip()]
+    if is_loopback_host(host) or "*" in entries:
         return True
-    return any(
-        entry == "*"
-        or (_names_address(entry, address, port) if address is not None else _names_host(entry, host, port))
-        for entry in _split_exceptions(exceptions)
-    )
-
-
-def _split_exceptions(exceptions: str) -> Iterator[str]:
-    return filter(None, (entry.strip().lower() for entry in exceptions.split(",")))
+    address = _parse_address(host)
+    if address is not None:
+        return any(_names_address(entry, address, port) for entry in entries)
+    return any(_names_host(entry, host, port) for entry in entries)
 
 
 def _names_address(entry: str, address: Address, port: int) -> bool:

@@ -18,6 +18,7 @@ from bevel_tui.clusters.kube.api_errors import UNTRUSTED, ApiError
 from bevel_tui.clusters.kube.credentials import Credentials
 from bevel_tui.clusters.kube.exec_plugins import Credential
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.objects import MutableObject
 
 if TYPE_CHECKING:
     import aiohttp
@@ -32,7 +33,7 @@ ANSWER = 60.0
 FIRST_ANSWER = 10.0
 
 #: Reads whether a write has taken effect. Returns its result, or None if it has not.
-Look = Callable[[], Awaitable[dict[str, Any] | None]]
+Look = Callable[[], Awaitable[MutableObject | None]]
 
 
 class _FailedAttempt(Exception):  # noqa: N818 - it says what happened
@@ -61,7 +62,7 @@ class Transport:
         method: str,
         path: str,
         *,
-        body: Any = None,
+        body: object = None,
         query: Mapping[str, str] | None = None,
         content_type: str = "application/json",
         raw: bool = False,
@@ -101,7 +102,7 @@ class Transport:
         method: str,
         path: str,
         *,
-        body: Any = None,
+        body: object = None,
         query: Mapping[str, str] | None = None,
         content_type: str = "application/json",
         timeout: aiohttp.ClientTimeout | None = None,  # noqa: ASYNC109 - aiohttp's own
@@ -191,7 +192,7 @@ def _may_repeat(method: str, failures: Sequence[_FailedAttempt], *, is_repeatabl
     return last.error.is_passing or (method == "GET" and last.error.status == 500)
 
 
-async def _find_effect(look: Look, failures: Sequence[_FailedAttempt]) -> dict[str, Any] | None:
+async def _find_effect(look: Look, failures: Sequence[_FailedAttempt]) -> MutableObject | None:
     """Return the result of a write if one of its attempts has taken effect. Raises ApiError if the server does not tell.
 
     An earlier attempt may take effect late, and then the last one has met a conflict.
@@ -251,7 +252,7 @@ def _describe_error(error: BaseException) -> ApiError:
     return ApiError(0, "Unreachable", message)
 
 
-async def read_document(response: aiohttp.ClientResponse) -> dict[str, Any]:
+async def read_document(response: aiohttp.ClientResponse) -> MutableObject:
     """Return the JSON object of a successful response. Raises ApiError if it has none."""
     text = await response.text(errors="replace")
     try:

@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
 
 from bevel_tui.clusters.kube import proxies
 from bevel_tui.clusters.kube.contexts import Kubeconfig
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.objects import JsonView
 from bevel_tui.records.text.shell import quoted
 
 #: versions of the plugin protocol that client-go still supports
@@ -34,8 +34,8 @@ class ContextEntry:
     """The cluster and the user of a context, with absolute paths. The user may be empty."""
 
     context: str
-    cluster: dict[str, Any] = field(repr=False)
-    user: dict[str, Any] = field(repr=False)
+    cluster: JsonView = field(repr=False)
+    user: JsonView = field(repr=False)
 
 
 def find_usable_entry(kubeconfig: Kubeconfig, name: str) -> ContextEntry:
@@ -51,66 +51,78 @@ def find_usable_entry(kubeconfig: Kubeconfig, name: str) -> ContextEntry:
             remedy="Add it to the kubeconfig, or correct the context: "
             f"kubectl config set-context {quoted(name)} --cluster=... --user=...",
         )
-    document = kubeconfig.only(name).document
-    cluster: dict[str, Any] = document["clusters"][0]["cluster"]
-    user: dict[str, Any] = document["users"][0]["user"] if document["users"] else {}
-    for section, title, reasons in (
-        ("users", f"The user {context.user!r}", _check_user(user)),
-        ("clusters", f"The cluster {context.cluster!r}", _check_cluster(cluster)),
+    cluster = JsonView(kubeconfig.entries["clusters", context.cluster]).part("cluster")
+    user = JsonView(kubeconfig.entries.get(("users", context.user))).part("user")
+    for kind, entry_name, reasons in (
+        ("user", context.user, _check_user(user)),
+        ("cluster", context.cluster, _check_cluster(cluster)),
     ):
         for reason, remedy in reasons:
-            file = kubeconfig.sources.get((section, context.cluster if section == "clusters" else context.user))
-            raise BevelError(Code.KUBECONFIG, f"{title} in {file or 'the kubeconfig'} {reason}.", remedy=remedy)
+            file = kubeconfig.sources.get((f"{kind}s", entry_name), "the kubeconfig")
+            raise BevelError(Code.KUBECONFIG, f"The {kind} {entry_name!r} in {file} {reason}.", remedy=remedy)
     return ContextEntry(name, cluster, user)
 
 
 Reasons = Iterator[tuple[str, str]]
 
 
-def _check_cluster(cluster: dict[str, Any]) -> Reasons:
+def has_data(body: JsonView, key: str) -> bool:
+    """Whether an entry has a certificate or a key, as a file or in itself."""
+    return body.flag(key) or body.flag(f"{key}-data")
+
+
+def _check_cluster(cluster: JsonView) -> Reasons:
     yield from _check_hidden_values(cluster)
     proxy = cluster.get("proxy-url")
     if proxy and not proxies.is_url(proxy, "http", "https", "socks5"):
         yield "has a proxy-url that does not start with http://, https:// or socks5://", "Correct its proxy-url."
     yield from _one_source(cluster, "certificate-authority")
     yield from _check_readable(cluster, "certificate-authority")
-    authority = cluster.get("certificate-authority") or cluster.get("certificate-authority-data")
-    if authority and cluster.get("insecure-skip-tls-verify"):
+    if has_data(cluster, "certificate-authority") and cluster.flag("insecure-skip-tls-verify"):
         yield (
             "has both a certificate authority and insecure-skip-tls-verify: true; only one is allowed",
             "Delete insecure-skip-tls-verify.",
         )
 
 
-def _check_user(user: dict[str, Any]) -> Reasons:
+def _check_user(user: JsonView) -> Reasons:
     yield from _check_hidden_values(user)
-    if user.get("token") and (user.get("username") or user.get("password")):
+    if user.flag("token") and (user.flag("username") or user.flag("password")):
         yield "has both a token and a password; only one is allowed", "Delete the unused credential."
-    if user.get("client-certificate") or user.get("client-certificate-data"):
-        yield from _one_source(user, "client-certificate")
-        yield from _one_source(user, "client-key")
-        if not (user.get("client-key") or user.get("client-key-data")):
-            yield "has a client certificate without its key", CORRECT_ENTRY
-        yield from _check_readable(user, "client-certificate")
-        yield from _check_readable(user, "client-key")
-    if not user.get("token"):
+    if has_data(user, "client-certificate"):
+        yield from _check_client_certificate(user)
+    if not user.flag("token"):
         yield from _check_readable(user, "tokenFile")
-    if (user.get("as-uid") or user.get("as-groups") or user.get("as-user-extra")) and not user.get("as"):
+    if not user.flag("as") and any(user.flag(key) for key in ("as-uid", "as-groups", "as-user-extra")):
         yield "impersonates groups or a uid, but does not specify a user in `as`", "Add `as`."
-    if user.get("exec") is not None:
-        yield from _check_exec_plugin(user["exec"], user)
-    if user.get("auth-provider") is not None:
-        yield from _check_auth_provider(user["auth-provider"])
+    yield from _check_login(user)
 
 
-def _check_exec_plugin(plugin: dict[str, Any], user: dict[str, Any]) -> Reasons:
-    if user.get("auth-provider") is not None:
+def _check_client_certificate(user: JsonView) -> Reasons:
+    yield from _one_source(user, "client-certificate")
+    yield from _one_source(user, "client-key")
+    if not has_data(user, "client-key"):
+        yield "has a client certificate without its key", CORRECT_ENTRY
+    yield from _check_readable(user, "client-certificate")
+    yield from _check_readable(user, "client-key")
+
+
+def _check_login(user: JsonView) -> Reasons:
+    has_plugin, has_provider = user.get("exec") is not None, user.get("auth-provider") is not None
+    if has_plugin and has_provider:
         yield "has both an exec plugin and an auth-provider", "Delete the auth-provider."
+    elif has_plugin:
+        yield from _check_exec_plugin(user.part("exec"))
+    elif has_provider:
+        yield from _check_auth_provider(user.part("auth-provider"))
+
+
+def _check_exec_plugin(plugin: JsonView) -> Reasons:
     for key in ("command", "apiVersion"):
-        if not plugin.get(key):
+        if not plugin.flag(key):
             yield f"logs in with an exec plugin that does not specify {key}", CORRECT_ENTRY
     version, command = plugin["apiVersion"], plugin["command"]
-    if any(not (variable or {}).get("name") for variable in plugin.get("env") or ()):
+    if not all(variable.flag("name") for variable in plugin.parts("env")):
         yield "logs in with an exec plugin that has an unnamed variable in `env`", CORRECT_ENTRY
     if version not in EXEC_VERSIONS:
         yield (
@@ -135,7 +147,7 @@ def _renewal_instructions(command: str) -> str:
     return f"Update {name}, and change its apiVersion to {EXEC_VERSIONS[1]}; or fetch the kubeconfig from the provider again."
 
 
-def _check_auth_provider(provider: dict[str, Any]) -> Reasons:
+def _check_auth_provider(provider: JsonView) -> Reasons:
     name = provider.get("name")
     if not name:
         yield "has an auth-provider without a name", CORRECT_ENTRY
@@ -143,13 +155,12 @@ def _check_auth_provider(provider: dict[str, Any]) -> Reasons:
         yield f"logs in with the auth-provider {name}, which kubectl and Helm no longer support", _REMOVED[str(name)]
     if name != "oidc":
         yield f"has the auth-provider {name!r}, which kubectl and Helm do not support", CORRECT_ENTRY
-    config = provider.get("config") or {}
     for key in ("idp-issuer-url", "client-id"):
-        if not config.get(key):
+        if not provider.flag("config", key):
             yield f"has an auth-provider without {key}", CORRECT_ENTRY
 
 
-def _check_hidden_values(body: dict[str, Any]) -> Reasons:
+def _check_hidden_values(body: JsonView) -> Reasons:
     for key, value in body.items():
         if value in _HIDDEN:
             yield (
@@ -158,12 +169,12 @@ def _check_hidden_values(body: dict[str, Any]) -> Reasons:
             )
 
 
-def _one_source(body: dict[str, Any], key: str) -> Reasons:
+def _one_source(body: JsonView, key: str) -> Reasons:
     if body.get(key) and body.get(f"{key}-data"):
         yield f"has both {key} and {key}-data", "Delete the outdated field."
 
 
-def _check_readable(body: dict[str, Any], key: str) -> Reasons:
+def _check_readable(body: JsonView, key: str) -> Reasons:
     path = body.get(key)
     if not path:
         return

@@ -55,7 +55,7 @@ def list_node_ports(network: Network, plan: Plan, cluster: str) -> list[int]:
     return sorted(ports | {80, 443, API_PORT})
 
 
-def build_kind_config(cluster: LocalCluster) -> dict[str, Any]:
+def build_kind_config(cluster: LocalCluster) -> dict[str, object]:
     """Return the configuration for `kind create cluster`."""
     mappings = [
         {"containerPort": port, "hostPort": published_port, "listenAddress": LOOPBACK}
@@ -80,7 +80,7 @@ def render_corefile(domains: Mapping[str, str]) -> str:
     return _CLUSTER_ZONE + "".join(_DOMAIN_ZONE % entry for entry in sorted(domains.items()))
 
 
-def merge_kubeconfigs(documents: Mapping[str, Mapping[str, Any]]) -> dict[str, Any]:
+def merge_kubeconfigs(documents: Mapping[str, Mapping[str, Any]]) -> dict[str, object]:
     """Return one kubeconfig. `documents` are those of kind, by the name that their context gets."""
     return {
         "apiVersion": "v1",

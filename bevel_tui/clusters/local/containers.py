@@ -60,37 +60,47 @@ async def start_clusters(network: Network, report: Report, emit: Emit | None = N
         local_networks.replace_file(local_networks.locate_preset(local.name), dump(network))
         if not await engine.has_network(local.container_network):
             await engine.create_network(local.container_network)
-        existing = await engine.list_containers()
-        complete = [name for name, cluster in local.clusters.items() if cluster.address and cluster.node in existing]
-        missing = [cluster.name for cluster in network.clusters if cluster.name not in complete]
-        if lost := [name for name in missing if local.clusters[name].address]:
-            report(
-                f"warning: {engine.name} no longer has {_name_clusters(lost)}. A new cluster has no keys and no ledger."
-            )
-        if missing and (warning := describe_tight_limits(len(network.clusters), inotify_limits)):
-            report(f"warning: {warning}")
+        await _bring_up(
+            engine, local, network, steps, report, describe_tight_limits(len(network.clusters), inotify_limits)
+        )
 
-        async def create(name: str, registry_address: str) -> None:
-            with steps.wait([name], "kind to create its node (the first time, kind pulls a large image)"):
-                await _create_cluster(engine, local, name, registry_address)
 
-        async def prepare(name: str, *, is_started: bool) -> None:
-            with steps.wait([name], "its API server"):
-                has_changed = await configure_dns(local, name) or is_started
-            if has_changed:
-                with steps.wait([name], "CoreDNS and its other pods"):
-                    node = await engine.inspect(local.clusters[name].node, local.container_network)
-                    await wait_for_pods(local, name, node.started_at)
-            steps.finish(name, "ok" if has_changed else "unchanged")
+async def _bring_up(
+    engine: Engine, local: LocalNetwork, network: Network, steps: ClusterSteps, report: Report, limit_warning: str
+) -> None:
+    existing = await engine.list_containers()
+    complete = [name for name, cluster in local.clusters.items() if cluster.address and cluster.node in existing]
+    missing = [cluster.name for cluster in network.clusters if cluster.name not in complete]
+    if lost := [name for name in missing if local.clusters[name].address]:
+        report(f"warning: {engine.name} no longer has {_name_clusters(lost)}. A new cluster has no keys and no ledger.")
+    if missing and limit_warning:
+        report(f"warning: {limit_warning}")
 
-        with steps.run([*complete, *missing]):
-            # first, so that no new node takes the address of a stopped one
-            started = await _start_nodes(engine, local, complete, steps)
-            with steps.wait(missing, "the image registry to start"):
-                registry_address = await _start_registry(engine, local, exists=local.registry_container in existing)
-            await gather_all(create(name, registry_address) for name in missing)
-            await _write_kubeconfig(engine, local, [*complete, *missing])
-            await gather_all(prepare(name, is_started=name in (*started, *missing)) for name in (*complete, *missing))
+    async def create(name: str, registry_address: str) -> None:
+        with steps.wait([name], "kind to create its node (the first time, kind pulls a large image)"):
+            await _create_cluster(engine, local, name, registry_address)
+
+    names = [*complete, *missing]
+    with steps.run(names):
+        # first, so that no new node takes the address of a stopped one
+        started = [*await _start_nodes(engine, local, complete, steps), *missing]
+        with steps.wait(missing, "the image registry to start"):
+            registry_address = await _start_registry(engine, local, exists=local.registry_container in existing)
+        await gather_all(create(name, registry_address) for name in missing)
+        await _write_kubeconfig(engine, local, names)
+        await gather_all(_prepare_cluster(engine, local, name, steps, is_started=name in started) for name in names)
+
+
+async def _prepare_cluster(
+    engine: Engine, local: LocalNetwork, name: str, steps: ClusterSteps, *, is_started: bool
+) -> None:
+    with steps.wait([name], "its API server"):
+        has_changed = await configure_dns(local, name) or is_started
+    if has_changed:
+        with steps.wait([name], "CoreDNS and its other pods"):
+            node = await engine.inspect(local.clusters[name].node, local.container_network)
+            await wait_for_pods(local, name, node.started_at)
+    steps.finish(name, "ok" if has_changed else "unchanged")
 
 
 async def delete_clusters(local: LocalNetwork) -> None:

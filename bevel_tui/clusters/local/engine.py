@@ -14,11 +14,12 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from ipaddress import IPv4Network
 from pathlib import Path
-from typing import Any, NamedTuple, get_args
+from typing import NamedTuple, get_args
 
 from bevel_tui.clusters.helm.child_process import run_child
 from bevel_tui.clusters.local_networks import EngineName
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.objects import JsonView
 from bevel_tui.records.preset_problem import printable
 
 #: kind's own variable for the choice of an engine
@@ -49,7 +50,7 @@ class Engine:
         """Return the engine's standard output."""
         return await _run_program(self.name, *arguments)
 
-    async def run_kind(self, *arguments: str, network: str, config: Mapping[str, Any] | None = None) -> str:
+    async def run_kind(self, *arguments: str, network: str, config: Mapping[str, object] | None = None) -> str:
         """Return kind's standard output. `network` is the container network of new nodes."""
         with tempfile.TemporaryDirectory(prefix="bevel-tui-kind-") as folder:
             if config is not None:
@@ -73,10 +74,10 @@ class Engine:
 
     async def inspect(self, container: str, network: str) -> Container:
         """Return the state of a container that exists."""
-        facts = json.loads(await self.run("container", "inspect", container))[0]
-        connection = (facts["NetworkSettings"].get("Networks") or {}).get(network)
+        facts = JsonView(json.loads(await self.run("container", "inspect", container))[0])
+        connection = facts.value("NetworkSettings", "Networks", network)
         address = None if connection is None else connection.get("IPAddress", "")
-        return Container(facts["State"]["Running"], address, facts["State"]["StartedAt"])
+        return Container(facts.flag("State", "Running"), address, facts.text("State", "StartedAt"))
 
     async def create_network(self, name: str) -> None:
         """Create a network in which containers can have fixed addresses."""
@@ -90,8 +91,7 @@ class Engine:
         """Docker gives the MTU of its daemon only to the network ``bridge``. With a larger one, pulls hang behind a VPN."""
         if not await self.has_network("bridge"):
             return ()
-        facts = json.loads(await self.run("network", "inspect", "bridge"))[0]
-        mtu = (facts.get("Options") or {}).get(_MTU)
+        mtu = JsonView(json.loads(await self.run("network", "inspect", "bridge"))[0]).text("Options", _MTU)
         return ("--opt", f"{_MTU}={mtu}") if mtu else ()
 
     async def read_subnet(self, network: str) -> IPv4Network:

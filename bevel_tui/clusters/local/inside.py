@@ -10,12 +10,12 @@ from collections.abc import Sequence
 from contextlib import suppress
 from datetime import datetime
 
-from bevel_tui.clusters.kube.client import ApiError, KubeClient, ref_of
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.local.configuration import render_corefile
 from bevel_tui.clusters.local_networks import LocalNetwork, locate_kubeconfig, name_context
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.readiness import judge_readiness
-from bevel_tui.records.objects import Object, get_labels, get_metadata, get_spec, get_status
+from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.steps import ObjectRef
 
 _COREDNS = ObjectRef("v1", "ConfigMap", "coredns", "kube-system")
@@ -31,11 +31,11 @@ async def configure_dns(local: LocalNetwork, cluster: str) -> bool:
     async with await _connect(local, cluster) as client:
         while True:
             try:
-                if (await client.get(_COREDNS) or {}).get("data") == data:
+                if KubeObject(await client.get(_COREDNS)).data == data:
                     return False
                 await client.patch(_COREDNS, {"data": data})
-                for pod in await client.list("v1", "Pod", "kube-system", labels="k8s-app=kube-dns"):
-                    await client.delete(ref_of(pod))  # a running pod would get the file only after a minute
+                for pod in map(Pod, await client.list("v1", "Pod", "kube-system", labels="k8s-app=kube-dns")):
+                    await client.delete(pod.ref)  # a running pod would get the file only after a minute
                 return True
             except ApiError as error:
                 if asyncio.get_running_loop().time() > deadline:
@@ -54,25 +54,22 @@ async def wait_for_pods(local: LocalNetwork, cluster: str, node_start: str) -> N
                 while True:
                     await asyncio.sleep(_PAUSE)
                     with suppress(ApiError):
-                        if has_started(await client.list("v1", "Pod", None), since):
+                        if has_started([Pod(obj) for obj in await client.list("v1", "Pod", None)], since):
                             return
 
 
-def has_started(pods: Sequence[Object], node_start: datetime) -> bool:
+def has_started(pods: Sequence[Pod], node_start: datetime) -> bool:
     """Whether all lasting pods are ready. CoreDNS must be among them, because its controller creates it late."""
-    has_dns = any(
-        get_labels(pod).get("k8s-app") == "kube-dns" and not get_metadata(pod).get("deletionTimestamp") for pod in pods
-    )
+    has_dns = any(pod.labels.get("k8s-app") == "kube-dns" and not pod.is_being_deleted for pod in pods)
     return has_dns and not any(is_awaited(pod, node_start) for pod in pods)
 
 
-def is_awaited(pod: Object, node_start: datetime) -> bool:
+def is_awaited(pod: Pod, node_start: datetime) -> bool:
     """Whether a lasting pod is not ready yet. After a restart, a pod keeps its former status until the kubelet reports."""
-    if get_spec(pod).get("restartPolicy", "Always") != "Always" or get_metadata(pod).get("deletionTimestamp"):
+    if pod.spec.get("restartPolicy", "Always") != "Always" or pod.is_being_deleted:
         return False
-    states = [container.get("state") or {} for container in get_status(pod).get("containerStatuses") or ()]
-    starts = [(state.get("running") or {}).get("startedAt") for state in states]
-    is_current = all(start and datetime.fromisoformat(start) >= node_start for start in starts)
+    starts = [status.running.started_at for status in pod.statuses]
+    is_current = all(start is not None and start >= node_start.timestamp() for start in starts)
     return not is_current or judge_readiness("Pod", pod).state != "ready"
 
 

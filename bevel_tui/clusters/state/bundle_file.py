@@ -24,9 +24,11 @@ from pydantic import BaseModel, ConfigDict, Field, ValidationError
 
 from bevel_tui.plan.private_material_filter import Material, extract, looks_private
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.steps import HandoffStep, ObjectRef, ReleaseStep, Step
 from bevel_tui.records.text import text_files
-from bevel_tui.records.text.strict_yaml_parser import YamlSyntaxError, read
+from bevel_tui.records.text.strict_yaml_parser import YamlSyntaxError, read, scalar
+from bevel_tui.records.trees import map_leaves
 
 #: maximum bytes of a bundle; a ConfigMap holds 1 MiB, and so does a chart that includes the content
 MAX_BYTES = 700_000
@@ -103,10 +105,10 @@ class Item(_Model):
                 raise ValueError(f"{key} is no base64") from error
         return raw_values
 
-    def as_object(self) -> dict[str, Any]:
+    def as_object(self) -> MutableObject:
         """Return the source object as an API server would, reduced to the transferred data."""
         values = self.values()
-        obj: dict[str, Any] = {
+        obj: MutableObject = {
             "apiVersion": self.source.apiVersion,
             "kind": self.source.kind,
             "metadata": {"name": self.source.name, "namespace": self.source.namespace},
@@ -172,7 +174,7 @@ def _hash_json(value: object) -> str:
 class _BundleDumper(yaml.SafeDumper):
     """Writes multi-line texts as such, so that the bundle is readable."""
 
-    def ignore_aliases(self, data: Any) -> bool:
+    def ignore_aliases(self, data: object) -> bool:
         return True
 
     def increase_indent(self, flow: bool = False, indentless: bool = False) -> None:
@@ -188,8 +190,6 @@ def _represent_text(dumper: _BundleDumper, value: str) -> yaml.ScalarNode:
 
 def _choose_quote(value: str) -> str | None:
     plain = value.isascii() and value.replace("-", "").replace("/", "").replace(".", "").isalnum()
-    from bevel_tui.records.text.strict_yaml_parser import scalar
-
     return None if plain and isinstance(scalar(value), str) and value[0].isalpha() else '"'
 
 
@@ -237,16 +237,7 @@ def parse_bundle(content: bytes, source: str = "the bundle") -> Bundle:
     Raises BevelError(HANDOFF_REFUSED) with the reason. The message contains nothing of the bundle's content.
     """
     try:
-        text = text_files.decode(content)
-    except text_files.NotTextError as error:
-        raise bundle_error(f"{source} {error} (line {error.line})") from None
-    if len(text.encode(errors="replace")) > MAX_BYTES:
-        raise bundle_error(f"{source} is larger than {MAX_BYTES} bytes, the limit for bundles")
-    private_kind = looks_private(text.encode(errors="replace"))
-    if private_kind:
-        raise bundle_error(f"{source} contains data that looks like {private_kind}")
-    try:
-        tree = read(text)
+        tree = read(_decode_public_text(content, source))
     except YamlSyntaxError as error:
         line_note = f" (line {error.line})" if error.line else ""
         raise bundle_error(f"{source} is not a YAML document: {error.message}{line_note}") from None
@@ -257,7 +248,8 @@ def parse_bundle(content: bytes, source: str = "the bundle") -> Bundle:
     if not isinstance(tree.data, Mapping) or tree.data.get("kind") != "Handoff":
         raise bundle_error(f"{source} is not a bundle: its `kind` is not Handoff")
     try:
-        bundle = Bundle.model_validate(_convert_to_lists(tree.data))
+        # pydantic's strict JSON mode expects lists, and the parser gives tuples
+        bundle = Bundle.model_validate(map_leaves(tree.data, lambda leaf: leaf))
     except ValidationError as error:
         raise bundle_error(
             f"{source} is a bundle that this version of bevel-tui cannot read",
@@ -287,13 +279,17 @@ def check_bundle(bundle: Bundle, source: str = "the bundle") -> Bundle:
     return bundle
 
 
-def _convert_to_lists(tree: Any) -> Any:
-    """Return the tree with all sequences as lists, as pydantic's strict JSON mode expects."""
-    if isinstance(tree, Mapping):
-        return {key: _convert_to_lists(value) for key, value in tree.items()}
-    if isinstance(tree, list | tuple):
-        return [_convert_to_lists(value) for value in tree]
-    return tree
+def _decode_public_text(content: bytes, source: str) -> str:
+    try:
+        text = text_files.decode(content)
+    except text_files.NotTextError as error:
+        raise bundle_error(f"{source} {error} (line {error.line})") from None
+    encoded = text.encode(errors="replace")
+    if len(encoded) > MAX_BYTES:
+        raise bundle_error(f"{source} is larger than {MAX_BYTES} bytes, the limit for bundles")
+    if private_kind := looks_private(encoded):
+        raise bundle_error(f"{source} contains data that looks like {private_kind}")
+    return text
 
 
 def bundle_error(message: str, *details: str, remedy: str | None = None) -> BevelError:
@@ -313,7 +309,7 @@ def declared_private(steps: Iterable[Step], handoff: HandoffStep) -> tuple[str, 
     )
 
 
-def item_of(step: HandoffStep, source: Mapping[str, Any], private: Iterable[str] = ()) -> Item:
+def item_of(step: HandoffStep, source: Object, private: Iterable[str] = ()) -> Item:
     """Return the part of the source object that `step` may transfer, as an item.
 
     Raises BevelError(STEP_FAILED) in the same cases as a handoff, especially for private data.
@@ -338,14 +334,12 @@ def explain_misfit(step: HandoffStep, item: Item, private: Iterable[str] = ()) -
         repeated = item_of(step, item.as_object(), private)
     except (BevelError, ValueError) as error:
         return error.message if isinstance(error, BevelError) else str(error)
-    return (
-        None
-        if repeated.sha256 == item.sha256
-        else "it contains data that is not allowed in a bundle, or has the wrong format"
-    )
+    if repeated.sha256 != item.sha256:
+        return "it contains data that is not allowed in a bundle, or has the wrong format"
+    return None
 
 
-def _read_raw_values(step: HandoffStep, source: Mapping[str, Any], material: Material) -> dict[str, bytes]:
+def _read_raw_values(step: HandoffStep, source: Object, material: Material) -> dict[str, bytes]:
     """Return the raw values by data key, reduced in the same way as by `extract`."""
     secret, binary = source.get("kind") == "Secret", set(source.get("binaryData") or ())
     if step.key is None:

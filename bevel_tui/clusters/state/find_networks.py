@@ -24,7 +24,7 @@ from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.plan.running import cluster_identities
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME
-from bevel_tui.records.objects import get_metadata
+from bevel_tui.records.objects import KubeObject
 
 #: seconds for one context to respond
 _PATIENCE = 10.0
@@ -45,6 +45,11 @@ class RecordCopy:
     uid: str
     cluster: str
     history: StoredHistory
+
+    @property
+    def recorded_uids(self) -> Mapping[str, str]:
+        """The identities of the network's clusters, by their names."""
+        return recorded_state.recall_uids({"": self.history})
 
 
 @dataclass(slots=True)
@@ -93,19 +98,23 @@ class FoundNetwork:
 
     def includes(self, new: RecordCopy) -> bool:
         """Whether the records are of this network, and not of another one with the same name."""
-        recorded = set(recorded_state.recall_uids({"": new.history}).values())
         for known in self.copies:
-            if new.uid and new.uid == known.uid:
+            if not (new.uid and known.uid):
+                continue
+            if new.uid == known.uid:
                 return True
-            if new.uid and known.uid and new.cluster and new.cluster == known.cluster:
+            if new.cluster and new.cluster == known.cluster:
                 return False
-        known_uids = {uid for each in self.copies for uid in recorded_state.recall_uids({"": each.history}).values()}
-        if not recorded or not known_uids or not recorded.isdisjoint(known_uids):
-            return True
+        return not self._contradicts(new)
+
+    def _contradicts(self, new: RecordCopy) -> bool:
+        new_uids = set(new.recorded_uids.values())
+        known_uids = {uid for copy in self.copies for uid in copy.recorded_uids.values()}
+        if not new_uids or not known_uids or new_uids & known_uids:
+            return False
         # operators of one network record only their own clusters
-        return _read_managed_clusters(self.name, new).isdisjoint(
-            cluster for each in self.copies for cluster in _read_managed_clusters(self.name, each)
-        )
+        new_clusters = _read_managed_clusters(self.name, new)
+        return any(new_clusters & _read_managed_clusters(self.name, copy) for copy in self.copies)
 
 
 class NetworkSearch(NamedTuple):
@@ -128,40 +137,42 @@ async def find_networks(name: str | None, named_contexts: Sequence[str], kubecon
     merged = contexts.read(kubeconfig)
     if not merged.contexts:
         raise contexts.explain_missing_contexts(kubeconfig)
-    places = [ContextLocation(context.name) for context in merged.contexts]
-    places += dict.fromkeys(ContextLocation(hidden.name, str(hidden.file)) for hidden in merged.hidden)
+    places = _list_places(merged)
     chosen = [ContextLocation(merged.context(context).name) for context in named_contexts] or places
     with nullcontext() if named_contexts else logins.listing():
         copies, failures = await _read_places(chosen, name, kubeconfig)
-    networks: list[FoundNetwork] = []
-    for network_name, copy in copies:
-        if not _add_copy(networks, network_name, copy):
-            networks.append(FoundNetwork(network_name, [copy]))
-    if len(networks) == 1 and len(chosen) < len(places) and _lacks_clusters(networks[0]):
+    networks = _group_copies(copies)
+    if len(networks) == 1 and len(chosen) < len(places):
         await _add_other_clusters(networks[0], [place for place in places if place not in chosen], kubeconfig)
     reasons = {place.context: " ".join((error.message, *error.details)) for place, error in failures.items()}
     login_remedy = next((error.remedy for error in failures.values() if error.code is Code.ACCESS_DENIED), None)
     return NetworkSearch(tuple(networks), reasons, len(failures) == len(chosen), login_remedy)
 
 
+def _list_places(merged: contexts.Kubeconfig) -> list[ContextLocation]:
+    hidden_places = dict.fromkeys(ContextLocation(hidden.name, str(hidden.file)) for hidden in merged.hidden)
+    return [*(ContextLocation(context.name) for context in merged.contexts), *hidden_places]
+
+
+def _group_copies(copies: Iterable[tuple[str, RecordCopy]]) -> list[FoundNetwork]:
+    networks: list[FoundNetwork] = []
+    for name, copy in copies:
+        for network in networks:
+            if network.name == name and network.includes(copy):
+                network.copies.append(copy)
+                break
+        else:
+            networks.append(FoundNetwork(name, [copy]))
+    return networks
+
+
 async def _add_other_clusters(network: FoundNetwork, places: Sequence[ContextLocation], kubeconfig: str | None) -> None:
-    recorded_uids = recorded_state.recall_uids({"": network.copies[0].history}).values()
+    recorded_uids = network.copies[0].recorded_uids
+    if recorded_uids.keys() <= {copy.cluster for copy in network.copies}:
+        return
     with logins.listing():
         copies, _ = await _read_places(places, network.name, kubeconfig)
-    network.copies += [copy for _, copy in copies if copy.uid in recorded_uids]
-
-
-def _add_copy(networks: Iterable[FoundNetwork], name: str, copy: RecordCopy) -> bool:
-    for network in networks:
-        if network.name == name and network.includes(copy):
-            network.copies.append(copy)
-            return True
-    return False
-
-
-def _lacks_clusters(network: FoundNetwork) -> bool:
-    recorded_uids = recorded_state.recall_uids({"": network.copies[0].history})
-    return not recorded_uids.keys() <= {copy.cluster for copy in network.copies}
+    network.copies += [copy for _, copy in copies if copy.uid in recorded_uids.values()]
 
 
 def _list_names(network: Network) -> frozenset[str]:
@@ -219,6 +230,6 @@ async def _read_cluster(
 async def _read_uid(client: ClusterClient) -> str:
     """Return what tells this cluster from others: its identity, or its address if the user may not read that."""
     try:
-        return str(get_metadata(await client.get(cluster_identities.SYSTEM) or {}).get("uid") or client.server)
+        return KubeObject(await client.get(cluster_identities.SYSTEM)).uid or client.server
     except ApiError:
         return client.server

@@ -14,6 +14,7 @@ from contextlib import suppress
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.state import inventory
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.tasks import gather_all
 
 #: maximum number of attempts to change an annotation if other clients change the object too
@@ -29,22 +30,18 @@ async def add_marks(accesses: Iterable[ConnectedCluster], network: str, what: st
 async def remove_marks(accesses: Iterable[ConnectedCluster], network: str) -> None:
     """Remove the mark. Errors are ignored, because they only cause additional checks in the next run."""
 
-    async def one(access: ConnectedCluster) -> None:
+    async def remove(access: ConnectedCluster) -> None:
         with suppress(ApiError):
             await _set_mark(access, network, None)
 
-    await gather_all(one(access) for access in accesses)
-
-
-def _annotations_of(stored_object: dict[str, object] | None) -> dict[str, str]:
-    meta = (stored_object or {}).get("metadata")
-    return (meta.get("annotations") or {}) if isinstance(meta, dict) else {}
+    await gather_all(map(remove, accesses))
 
 
 async def _set_mark(access: ConnectedCluster, network: str, mark_text: str | None) -> None:
     for attempts_left in reversed(range(_TRIES)):
         stored_inventory = await access.client.get(inventory.ref(network))
-        if stored_inventory is None or (inventory.OWED in _annotations_of(stored_inventory)) is (mark_text is not None):
+        is_marked = inventory.OWED in KubeObject(stored_inventory).annotations
+        if stored_inventory is None or is_marked == (mark_text is not None):
             return
         annotations = stored_inventory["metadata"].setdefault("annotations", {}) or {}
         if mark_text is not None:

@@ -7,7 +7,6 @@ without the preset. It is written before any other change, and only if its conte
 from __future__ import annotations
 
 import asyncio
-from typing import Any
 
 import bevel_tui
 from bevel_tui.clusters.create_missing import create_missing
@@ -24,7 +23,7 @@ from bevel_tui.plan.running.stored_records import (
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.readiness import is_being_deleted
 from bevel_tui.records.labels import HOME, NETWORK, RESTORED, network_labels, object_name
-from bevel_tui.records.objects import Object, get_mutable
+from bevel_tui.records.objects import KubeObject, MutableObject, Object, get_mutable
 from bevel_tui.records.steps import ObjectRef
 
 #: maximum seconds to wait for the deletion of bevel-tui's namespace
@@ -34,12 +33,12 @@ ref = inventory_ref
 __all__ = ["MATRIX", "NETWORK_KEY", "OWED", "TRANSACTION", "read_backup_time", "ref"]
 
 
-def document(network: str, text: str, plan: str, cluster: str, *, owed: str | None = None) -> dict[str, Any]:
+def document(network: str, text: str, plan: str, cluster: str, *, owed: str | None = None) -> MutableObject:
     """Return the inventory as an object. `text` is the Network as YAML, `plan` the id of the plan.
 
     `owed` is the text of the mark for pending checks.
     """
-    meta: dict[str, Any] = {"name": object_name(network), "namespace": HOME, "labels": network_labels(network)}
+    meta: MutableObject = {"name": object_name(network), "namespace": HOME, "labels": network_labels(network)}
     if owed is not None:
         meta["annotations"] = {OWED: owed}
     return {
@@ -50,22 +49,22 @@ def document(network: str, text: str, plan: str, cluster: str, *, owed: str | No
     }
 
 
-async def write(client: ClusterClient, wanted: dict[str, Any]) -> bool:
-    """Store an inventory. Return False if it exists with the same content. Raises ApiError."""
+async def write(client: ClusterClient, wanted: MutableObject, *, replaces_labels: bool = False) -> bool:
+    """Store an inventory or another record. Return False if it exists with the same content. Raises ApiError."""
     record = await client.get(ObjectRef("v1", "ConfigMap", wanted["metadata"]["name"], HOME))
     if record is None:
         await ensure_home(client)
-        if not await create_missing(client, wanted):
-            return await write(client, wanted)
-        return True
+        return await create_missing(client, wanted) or await write(client, wanted, replaces_labels=replaces_labels)
     if is_current(record, wanted["data"]):
         return False
-    record["data"] = wanted["data"]
-    get_mutable(record, "metadata", "annotations").pop(RESTORED, None)
+    record["data"], metadata = wanted["data"], record["metadata"]
+    get_mutable(metadata, "annotations").pop(RESTORED, None)
+    if replaces_labels:
+        metadata["labels"] = {}
     for kind in ("labels", "annotations"):
         if kind in wanted["metadata"]:
-            record["metadata"][kind] = {**(record["metadata"].get(kind) or {}), **wanted["metadata"][kind]}
-    record["metadata"].pop("managedFields", None)
+            metadata[kind] = {**get_mutable(metadata, kind), **wanted["metadata"][kind]}
+    metadata.pop("managedFields", None)
     await client.replace(record)
     return True
 
@@ -78,17 +77,13 @@ def is_current(record: Object | None, data: dict[str, str]) -> bool:
 async def read(client: ClusterClient, network: str) -> dict[str, str] | None:
     """Return the data of an inventory, or None. Raises ApiError."""
     record = await client.get(ref(network))
-    return None if record is None else dict(record.get("data") or {})
+    return None if record is None else dict(KubeObject(record).data)
 
 
 async def networks(client: ClusterClient) -> dict[str, str]:
     """Return every network with an inventory in a cluster: name -> Network as YAML. Raises ApiError."""
-    records = await client.list("v1", "ConfigMap", HOME, labels=NETWORK)
-    return {
-        obj["metadata"]["labels"][NETWORK]: obj["data"][NETWORK_KEY]
-        for obj in records
-        if NETWORK_KEY in (obj.get("data") or {})
-    }
+    records = map(KubeObject, await client.list("v1", "ConfigMap", HOME, labels=NETWORK))
+    return {record.labels[NETWORK]: record.data[NETWORK_KEY] for record in records if NETWORK_KEY in record.data}
 
 
 async def remove(client: ClusterClient, network: str) -> bool:

@@ -22,15 +22,15 @@ import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Any
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.state.inventory import ensure_home
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, network_labels, object_name
-from bevel_tui.records.objects import Object, get_spec, parse_time
+from bevel_tui.records.objects import JsonField, JsonView, KubeObject, MutableObject
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.tasks import stop_tasks
 
 DURATION = 60
 RENEW = 15.0
@@ -42,6 +42,8 @@ AWAY = 2.0
 READ_EVERY = 5.0
 #: maximum difference in seconds between clocks that both work with a cluster; with more, tokens and certificates fail
 SKEW = 3600.0
+#: attempts to take or delete a Lease that changes between the read and the write
+_TRIES = 3
 
 
 def _read_clock() -> float:
@@ -87,19 +89,24 @@ def is_dead(holder: str) -> bool:
     return False
 
 
-def _is_unheld(spec: Object) -> bool:
-    """Whether the Lease has no holder that may still run."""
-    holder = str(spec.get("holderIdentity") or "")
-    return not holder or is_dead(holder)
+class _LeaseView(KubeObject):
+    """A Lease. It is empty, and has no holder, if it does not exist."""
 
+    holder = JsonField(JsonView.text, "spec", "holderIdentity")
+    since = JsonField(JsonView.text, "spec", "acquireTime")
 
-def _measure_age(spec: Object, now: float) -> float:
-    """Return the seconds since the last renewal. Negative if the holder's clock is ahead of this one."""
-    return now - (parse_time(spec.get("renewTime")) or parse_time(spec.get("acquireTime")) or 0.0)
+    @property
+    def is_unheld(self) -> bool:
+        """Whether it has no holder that may still run."""
+        return not self.holder or is_dead(self.holder)
 
+    @property
+    def duration(self) -> float:
+        return float(self.spec.number("leaseDurationSeconds") or DURATION)
 
-def _read_duration(spec: Object) -> float:
-    return float(spec.get("leaseDurationSeconds") or DURATION)
+    def measure_age(self, now: float) -> float:
+        """Return the seconds since the last renewal. Negative if the holder's clock is ahead of this one."""
+        return now - (self.spec.time("renewTime") or self.spec.time("acquireTime") or 0.0)
 
 
 def lease_ref(network: str) -> ObjectRef:
@@ -112,27 +119,26 @@ async def delete_dead_lease(client: ClusterClient, network: str, now: Callable[[
 
     This function does not wait, so it only deletes a Lease that is expired with any possible clock difference.
     """
-    lease = await client.get(lease_ref(network))
-    if lease is None:
-        return
-    spec = get_spec(lease)
-    if _is_unheld(spec) or _measure_age(spec, now()) > SKEW:
+    lease = _LeaseView(await client.get(lease_ref(network)))
+    if lease and (lease.is_unheld or lease.measure_age(now()) > SKEW):
         await _delete_unchanged(client, network, lease)
 
 
-async def _delete_unchanged(client: ClusterClient, network: str, lease: Object) -> None:
-    """Delete a Lease unless it has changed since it was read. A takeover keeps the uid. Raises ApiError."""
+async def _delete_unchanged(client: ClusterClient, network: str, lease: _LeaseView) -> bool:
+    """Delete a Lease. Return False if it has changed since it was read. A takeover keeps the uid. Raises ApiError."""
     try:
-        await client.delete(lease_ref(network), version=lease["metadata"]["resourceVersion"])
+        await client.delete(lease_ref(network), version=lease.resource_version)
     except ApiError as error:
         if error.status != 409:
             raise
+        return False
+    return True
 
 
 async def is_held(client: ClusterClient, network: str) -> bool:
     """Whether a run that may still be alive holds a network's Lease. Raises ApiError."""
-    spec = get_spec(await client.get(lease_ref(network)) or {})
-    return not _is_unheld(spec) and _measure_age(spec, time.time()) <= _read_duration(spec)
+    lease = _LeaseView(await client.get(lease_ref(network)))
+    return not lease.is_unheld and lease.measure_age(time.time()) <= lease.duration
 
 
 class Lease:
@@ -161,12 +167,9 @@ class Lease:
         self._me = build_identity(run)
         self._lost = lost
         self._now = now
-        self._held: dict[str, Any] | None = None
+        self._ref = lease_ref(network)
+        self._held: MutableObject | None = None
         self._renewing: asyncio.Task[None] | None = None
-
-    @property
-    def _ref(self) -> ObjectRef:
-        return lease_ref(self._network)
 
     @property
     def held(self) -> bool:
@@ -180,9 +183,9 @@ class Lease:
         """
         await ensure_home(self._client)
         last_holder: str | None = None
-        for _ in range(3):
+        for _ in range(_TRIES):
             lease = await self._client.get(self._ref)
-            last_holder = await self._find_dead_holder(lease) if lease is not None else last_holder
+            last_holder = await self._find_dead_holder(_LeaseView(lease)) if lease is not None else last_holder
             if turn is not None and not await turn():
                 return None
             try:
@@ -201,38 +204,35 @@ class Lease:
 
     async def ours(self) -> bool:
         """Read the Lease and return whether this run still holds it. Raises ApiError."""
-        lease = await self._client.get(self._ref)
-        return get_spec(lease or {}).get("holderIdentity") == self._me
+        return (await self._read()).holder == self._me
 
     async def release(self, within: float = RELEASE) -> None:
         """Delete the Lease if this run still holds it. Raises no errors.
 
         If the cluster does not respond within `within` seconds, the Lease expires by itself.
         """
-        if self._renewing is not None:
-            self._renewing.cancel()
-            await asyncio.gather(self._renewing, return_exceptions=True)
-            self._renewing = None
-        if self._held is not None:
-            self._held = None
-            with contextlib.suppress(ApiError, TimeoutError):
-                async with asyncio.timeout(within):
-                    lease = await self._client.get(self._ref)
-                    if lease is not None and get_spec(lease).get("holderIdentity") == self._me:
-                        await _delete_unchanged(self._client, self._network, lease)
+        await stop_tasks(self._renewing)
+        self._renewing = None
+        if self._held is None:
+            return
+        self._held = None
+        with contextlib.suppress(ApiError, TimeoutError):
+            async with asyncio.timeout(within):
+                for _ in range(_TRIES):  # the server may still carry out a renewal that was cancelled
+                    lease = await self._read()
+                    if lease.holder != self._me or await _delete_unchanged(self._client, self._network, lease):
+                        return
 
-    async def _find_dead_holder(self, lease: dict[str, Any]) -> str | None:
-        """Return the previous holder if its run has ended.
+    async def _read(self) -> _LeaseView:
+        return _LeaseView(await self._client.get(self._ref))
 
-        Raises BevelError(LEASE_HELD) if it is still running, or ApiError.
-        """
-        spec = get_spec(lease)
-        holder = str(spec.get("holderIdentity") or "")
-        if _is_unheld(spec):
+    async def _find_dead_holder(self, lease: _LeaseView) -> str | None:
+        """Return the previous holder if its run has ended. Raises BevelError(LEASE_HELD) if it still runs, or ApiError."""
+        holder, lasts = lease.holder, lease.duration
+        if lease.is_unheld:
             return holder or None
-        age, lasts = _measure_age(spec, self._now()), _read_duration(spec)
-        if 0 <= age <= lasts:
-            raise self._refused(holder, str(spec.get("acquireTime") or ""))
+        if 0 <= lease.measure_age(self._now()) <= lasts:
+            raise self._refused(holder, lease.since)
         self._tell(
             f"The Lease held by {holder.partition(':')[0]} in cluster {self._cluster} has expired, but the clocks "
             f"may be out of sync. bevel-tui will watch the Lease for {lasts:g} s before taking it over."
@@ -241,14 +241,11 @@ class Lease:
         end = loop.time() + lasts
         while (seconds_left := end - loop.time()) > 0:
             await asyncio.sleep(min(READ_EVERY, seconds_left))
-            current_lease = await self._client.get(self._ref)
-            if current_lease is None:
+            current_lease = await self._read()
+            if not current_lease:
                 return holder
-            if get_spec(current_lease) != spec:
-                raise self._refused(
-                    str(current_lease["spec"].get("holderIdentity") or ""),
-                    str(current_lease["spec"].get("acquireTime") or ""),
-                )
+            if current_lease.spec != lease.spec:
+                raise self._refused(current_lease.holder, current_lease.since)
         return holder
 
     def _refused(self, holder: str, since: str | None) -> BevelError:
@@ -260,7 +257,7 @@ class Lease:
             details=(f"Lease {HOME}/{object_name(self._network)}, holder {holder}",),
         )
 
-    def _build_spec(self, *, transitions: int = 0) -> dict[str, Any]:
+    def _build_spec(self, *, transitions: int = 0) -> MutableObject:
         current_time = datetime.fromtimestamp(self._now(), UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
         return {
             "holderIdentity": self._me,
@@ -270,17 +267,9 @@ class Lease:
             "leaseTransitions": transitions,
         }
 
-    def _build_lease(self) -> dict[str, Any]:
-        return {
-            "apiVersion": "coordination.k8s.io/v1",
-            "kind": "Lease",
-            "metadata": {
-                "name": object_name(self._network),
-                "namespace": HOME,
-                "labels": network_labels(self._network),
-            },
-            "spec": self._build_spec(),
-        }
+    def _build_lease(self) -> MutableObject:
+        metadata = {"name": self._ref.name, "namespace": HOME, "labels": network_labels(self._network)}
+        return {"apiVersion": self._ref.api_version, "kind": "Lease", "metadata": metadata, "spec": self._build_spec()}
 
     async def _renew(self) -> None:
         renewed = asyncio.get_running_loop().time()
@@ -290,10 +279,10 @@ class Lease:
             pause = RENEW
             try:
                 lease = await self._client.get(self._ref)
-                if lease is None or get_spec(lease).get("holderIdentity") != self._me:
-                    holder = get_spec(lease or {}).get("holderIdentity") or "nobody"
+                holder = _LeaseView(lease).holder
+                if lease is None or holder != self._me:
                     self._held = None
-                    self._lost(f"The Lease in cluster {self._cluster} now belongs to {holder}.")
+                    self._lost(f"The Lease in cluster {self._cluster} now belongs to {holder or 'nobody'}.")
                     return
                 lease["spec"]["renewTime"] = self._build_spec()["renewTime"]
                 self._held = await self._client.replace(lease)

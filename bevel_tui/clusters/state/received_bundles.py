@@ -9,17 +9,17 @@ from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import Iterable, Mapping
+from collections.abc import ItemsView, Iterable
+from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any
-
-from pydantic import ValidationError
 
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.state.bundle_file import Bundle, Item, bundle_error
 from bevel_tui.clusters.state.inventory import ensure_home
 from bevel_tui.records.labels import HOME, network_labels, object_name
+from bevel_tui.records.objects import KubeObject, MutableObject, Object
 from bevel_tui.records.steps import ClusterFact, HandoffStep, ObjectRef
 
 #: maximum bytes of all imported content of a network: a ConfigMap holds 1 MiB
@@ -43,15 +43,13 @@ class ReceivedContent:
     addresses: dict[str, tuple[str, str]] = field(default_factory=dict)
     memory: tuple[str, dict[str, str]] = ("", {})
 
-    def source(self, step: HandoffStep) -> dict[str, Any] | None:
+    def source(self, step: HandoffStep) -> MutableObject | None:
         """Return the imported part of a handoff's source object; None if no bundle contains it."""
-        received_item = self.items.get(step.id)
+        if step.id not in self.items:
+            return None
+        _, item = self.items[step.id]
         # after a change of the preset, an old id may have another meaning
-        return (
-            received_item[1].as_object()
-            if received_item is not None and received_item[1].source.ref == step.source
-            else None
-        )
+        return item.as_object() if item.source.ref == step.source else None
 
     def when(self, handoff: str) -> str:
         """Return the creation time of the bundle with this handoff."""
@@ -87,7 +85,7 @@ class ReceivedContent:
             self.addresses[cluster] = max(other_address, self.addresses.get(cluster, ("", "")))
         self.memory = max(self.memory, other.memory, key=lambda one: one[0])
 
-    def document(self, network: str) -> dict[str, Any]:
+    def document(self, network: str) -> MutableObject:
         """Return the ConfigMap. Raises BevelError(HANDOFF_REFUSED) if it would be too large."""
         data = {
             "items.json": _dump_json(
@@ -115,23 +113,26 @@ def _dump_json(value: object) -> str:
     return json.dumps(value, indent=1, sort_keys=True)
 
 
-def parse_config_map(obj: Mapping[str, Any] | None) -> ReceivedContent:
+def parse_config_map(obj: Object | None) -> ReceivedContent:
     """Read the ConfigMap. Missing or damaged content counts as not received."""
-    data = (obj or {}).get("data") or {}
+    data = KubeObject(obj).data
     received = ReceivedContent()
-    try:
-        for handoff, entry in json.loads(data.get("items.json") or "{}").items():
+
+    def read_entries(key: str) -> ItemsView[str, Any]:
+        entries: dict[str, Any] = json.loads(data.get(key) or "{}")
+        return entries.items()
+
+    with suppress(ValueError, KeyError, TypeError, AttributeError):
+        for handoff, entry in read_entries("items.json"):
             item = Item.model_validate(entry["item"])
             if item.handoff == handoff and item.digest == item.sha256:
                 received.items[handoff] = (str(entry["created"]), item)
-        received.done = {str(step): str(stamp) for step, stamp in json.loads(data.get("done.json") or "{}").items()}
-        for cluster, entry in json.loads(data.get("addresses.json") or "{}").items():
+        received.done = {step: str(stamp) for step, stamp in read_entries("done.json")}
+        for cluster, entry in read_entries("addresses.json"):
             received.addresses[cluster] = (str(entry["created"]), str(entry["address"]))
         if "memory.json" in data:
             entry = json.loads(data["memory.json"])
-            received.memory = (str(entry["created"]), {str(key): str(text) for key, text in entry["memory"].items()})
-    except (ValueError, KeyError, TypeError, AttributeError, ValidationError):
-        return received
+            received.memory = (str(entry["created"]), {key: str(text) for key, text in entry["memory"].items()})
     return received
 
 
@@ -157,18 +158,12 @@ async def write(client: ClusterClient, network: str, bundle: Bundle) -> bool:
         await client.replace(config_map)
         return True
     await ensure_home(client)
-    if not await create_missing(client, new_config_map):
-        return await write(client, network, bundle)
-    return True
+    return await create_missing(client, new_config_map) or await write(client, network, bundle)
 
 
 async def forget(client: ClusterClient, network: str) -> bool:
     """Delete the imported content. Return False if there was none. Raises ApiError."""
     return await client.delete(ref(network))
-
-
-#: seconds after which the content is read again even if no watch reported a change
-_PATIENCE = 10.0
 
 
 class Inbox:

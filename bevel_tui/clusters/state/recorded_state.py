@@ -12,11 +12,9 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
-from typing import Any
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.state import inventory
@@ -35,10 +33,9 @@ from bevel_tui.plan.running.stored_records import (
     recall_uids,
     select_inventory,
 )
-from bevel_tui.records.labels import HOME, MANAGED_BY, PART_OF, RESTORED, US
+from bevel_tui.records.labels import HOME, MANAGED_BY, PART_OF, US
 from bevel_tui.records.network_record import CREATED
-from bevel_tui.records.objects import get_mutable
-from bevel_tui.records.steps import ObjectRef
+from bevel_tui.records.objects import MutableObject
 from bevel_tui.tasks import gather_all
 
 ref = founding_ref
@@ -78,7 +75,7 @@ def document(
     network: str,
     keys: Mapping[str, fingerprints.Fingerprint] | None = None,
     uids: Mapping[str, str] | None = None,
-) -> dict[str, Any]:
+) -> MutableObject:
     """Return the ConfigMap for a past. It has no network label, so that `inventory.networks` does not include it.
 
     A label for each organization with keys tells diagnosis about them, which reads no values of ConfigMaps. `keys` are
@@ -95,23 +92,9 @@ def document(
     }
 
 
-async def write_config_map(client: ClusterClient, wanted: dict[str, Any]) -> bool:
-    """Store a ConfigMap. Return False if it exists with the same content. Raises ApiError."""
-    target = ObjectRef("v1", "ConfigMap", wanted["metadata"]["name"], HOME)
-    config_map = await client.get(target)
-    if config_map is None:
-        await inventory.ensure_home(client)
-        if not await create_missing(client, wanted):
-            return await write_config_map(client, wanted)
-        return True
-    if inventory.is_current(config_map, wanted["data"]):
-        return False
-    config_map["data"] = wanted["data"]
-    config_map["metadata"]["labels"] = wanted["metadata"]["labels"]
-    get_mutable(config_map, "metadata", "annotations").pop(RESTORED, None)
-    config_map["metadata"].pop("managedFields", None)
-    await client.replace(config_map)
-    return True
+async def write_config_map(client: ClusterClient, wanted: MutableObject) -> bool:
+    """Like `inventory.write`. The labels are replaced, because they name the organizations that have keys."""
+    return await inventory.write(client, wanted, replaces_labels=True)
 
 
 async def keep_inventory(access: ConnectedCluster, network: str, data: Mapping[str, str]) -> None:

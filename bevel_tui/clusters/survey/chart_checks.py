@@ -6,13 +6,14 @@ compared with Bevel's release. A source that the user names may have other conte
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from functools import partial
 from typing import TYPE_CHECKING
 
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.survey import Answer
+from bevel_tui.tasks import gather_all
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.helm.chart_sources import ChartLocator
@@ -99,30 +100,33 @@ async def _check_source(
             if need.name in release.charts and chart.digest != release.charts[need.name].digest:
                 changed.add(need.name)
 
-    await asyncio.gather(*map(check, needs))
+    await gather_all(map(check, needs))
     names = {need.name for need in needs}
+    answer = partial(Answer, topic="charts", subject=origin)
     answers = []
     if good := sorted(names - changed - errors.keys()):
         listed = ", ".join(good) if are_required else f"{len(good)} of {len(names)} charts"
         summary = f"as in Bevel {release.tag}: {listed}" if origin == "ledger" else f"available: {listed}"
-        answers.append(Answer(topic="charts", subject=origin, status="ok", summary=summary))
+        answers.append(answer(status="ok", summary=summary))
     if changed := changed - errors.keys():
-        answers.append(
-            Answer(
-                topic="charts",
-                subject=origin,
-                status="warning",
-                summary=f"the content differs from Bevel {release.tag}: {', '.join(sorted(changed))}",
-                remedy="Unless you changed these charts on purpose, remove --charts or charts.ledger to use the default source.",
-            )
+        summary = f"the content differs from Bevel {release.tag}: {', '.join(sorted(changed))}"
+        remedy = (
+            "Unless you changed these charts on purpose, remove --charts or charts.ledger to use the default source."
         )
+        answers.append(answer(status="warning", summary=summary, remedy=remedy))
     is_useless = source is not None and errors.keys() == names
+    return answers + _describe_errors(origin, errors, len(names), is_fatal=are_required or is_useless)
+
+
+def _describe_errors(origin: str, errors: dict[str, BevelError], charts: int, *, is_fatal: bool) -> list[Answer]:
+    """Return one answer for each reason. `errors` are by chart, and `charts` is the number of the checked ones."""
     names_by_reason: dict[str, list[str]] = {}
     for name, error in sorted(errors.items()):
         names_by_reason.setdefault("; ".join(error.details) or error.message, []).append(name)
-    for reason, failed_names in names_by_reason.items():
-        error = errors[failed_names[0]]
-        status: CheckStatus = "failed" if are_required or is_useless or error.code is Code.CHART_DIFFERS else "warning"
-        summary = reason if len(failed_names) == len(names) > 1 else f"{', '.join(failed_names)}: {reason}"
+    answers = []
+    for reason, names in names_by_reason.items():
+        error = errors[names[0]]
+        status: CheckStatus = "failed" if is_fatal or error.code is Code.CHART_DIFFERS else "warning"
+        summary = reason if len(names) == charts > 1 else f"{', '.join(names)}: {reason}"
         answers.append(Answer(topic="charts", subject=origin, status=status, summary=summary, remedy=error.remedy))
     return answers

@@ -13,6 +13,7 @@ from contextlib import nullcontext
 from dataclasses import replace
 from typing import Any, Protocol
 
+from bevel_tui.clusters.connect_clusters import LOG_IN_AGAIN
 from bevel_tui.clusters.kube import logins
 from bevel_tui.clusters.kube.api_errors import AccessError
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
@@ -24,18 +25,18 @@ from bevel_tui.plan.running.rights import Permission, describe_needs
 from bevel_tui.records.errors import REMEDY, BevelError, Code
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_GROUP
 from bevel_tui.records.network_record import HOME
-from bevel_tui.records.objects import get_metadata
+from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
 from bevel_tui.records.simulation import CONFIGMAP_NAME, CONFIGMAP_NAMESPACE
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.survey import SurveyRow
 from bevel_tui.records.text.shell import quoted
+from bevel_tui.tasks import run_tasks
 
 #: timeouts in seconds for the version of a cluster, and then for all other data
 BUDGET = 3.0
 REST = 6.0
 #: maximum number of contexts queried in parallel; more would slow each other down
 AT_ONCE = 24
-_LOG_IN = "Log in again, then run the same command again."
 #: name prefix of bevel-tui's inventories
 _INVENTORY = "bevel-tui-"
 
@@ -62,13 +63,11 @@ class SurveyClient(Protocol):
 
     server: str
 
-    async def version(self) -> dict[str, Any]: ...
+    async def version(self) -> MutableObject: ...
     async def request(self, method: str, path: str) -> Any: ...
-    async def get(self, ref: ObjectRef) -> dict[str, Any] | None: ...
-    async def list(
-        self, api_version: str, kind: str, namespace: str | None = None, *, labels: str | None = None
-    ) -> list[dict[str, Any]]: ...
-    async def create(self, obj: Any) -> dict[str, Any]: ...
+    async def get(self, ref: ObjectRef) -> MutableObject | None: ...
+    async def list(self, api_version: str, kind: str, namespace: str | None = None) -> list[MutableObject]: ...
+    async def create(self, obj: Object) -> MutableObject: ...
     async def close(self) -> None: ...
 
 
@@ -108,26 +107,22 @@ async def survey_contexts(
     queue: asyncio.Queue[SurveyRow] = asyncio.Queue()
     gate = asyncio.Semaphore(AT_ONCE)
 
-    async def one(row: SurveyRow) -> None:
+    async def survey(row: SurveyRow) -> None:
         async with gate:
             await _survey_context(kubeconfig, row, queue.put_nowait, connect or _connect_client, budget)
 
     rows.sort(key=lambda row: not row.current)
     with logins.listing() if contexts is None else nullcontext():
-        tasks = [asyncio.create_task(one(row), name=f"survey of {row.context}") for row in rows]
+        tasks = [asyncio.create_task(survey(row), name=f"survey of {row.context}") for row in rows]
     rows_by_context: dict[str, SurveyRow] = {}
     open_rows = {row.context for row in rows}
-    try:
+    async with run_tasks(*tasks):
         while open_rows:
             row = await queue.get()
             if row.complete:
                 open_rows.discard(row.context)
             for changed_row in _merge_row(rows_by_context, row):
                 yield changed_row
-    finally:
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
 
 
 def _import_client() -> None:
@@ -160,8 +155,8 @@ async def _connect_client(kubeconfig: Kubeconfig, context: str) -> SurveyClient:
 async def _survey_context(
     kubeconfig: Kubeconfig, row: SurveyRow, tell: Callable[[SurveyRow], None], connect: Connect, budget: float
 ) -> None:
-    user = kubeconfig.entries.get(("users", row.user))
-    row = replace(row, state="asking", has_plugin=user is not None and uses_plugin(user["user"]))
+    user = JsonView(kubeconfig.entries.get(("users", row.user))).part("user")
+    row = replace(row, state="asking", has_plugin=uses_plugin(user))
     tell(row)
     client: SurveyClient | None = None
     try:
@@ -175,10 +170,7 @@ async def _survey_context(
     except TimeoutError:
         tell(_mark_dead(row, f"no response within {budget:g} s", REMEDY[Code.CLUSTER_UNREACHABLE]))
     except ApiError as error:
-        denied = error.status in {401, 403}
-        message = f"access denied: {error.message}" if denied else error.message
-        remedy = REMEDY[Code.ACCESS_DENIED if denied else Code.CLUSTER_UNREACHABLE]
-        tell(_mark_dead(replace(row, is_denied=denied), message, _LOG_IN if error.status == 401 else remedy))
+        tell(_mark_refused(row, error))
     except BevelError as error:
         tell(_mark_unusable(row, error))
     except Exception as error:  # an error in one entry must not affect the others
@@ -186,6 +178,13 @@ async def _survey_context(
     finally:
         if client is not None:
             await client.close()
+
+
+def _mark_refused(row: SurveyRow, error: ApiError) -> SurveyRow:
+    if error.status not in {401, 403}:
+        return _mark_dead(row, error.message, REMEDY[Code.CLUSTER_UNREACHABLE])
+    remedy = LOG_IN_AGAIN if error.status == 401 else REMEDY[Code.ACCESS_DENIED]
+    return _mark_dead(replace(row, is_denied=True), f"access denied: {error.message}", remedy)
 
 
 def _mark_unusable(row: SurveyRow, error: BevelError) -> SurveyRow:
@@ -229,36 +228,44 @@ async def _read_details(client: SurveyClient, row: SurveyRow) -> SurveyRow:
         asked("sandbox", client.get(ObjectRef("v1", "ConfigMap", CONFIGMAP_NAME, CONFIGMAP_NAMESPACE))),
         asked("networks", client.list("v1", "ConfigMap", HOME)),
     )
-    groups = [str(group.get("name")) for group in (apis or {}).get("groups") or ()]
+    groups = [group.text("name") for group in JsonView(apis).parts("groups")]
     gateways = await asked("Gateways", client.list(GATEWAY_API, "Gateway")) if GATEWAY_GROUP in groups else None
-    kind = providers.detect_provider(row.version, client.server, nodes or (), groups)
+    provider = providers.detect_provider(row.version, client.server, nodes or (), groups)
     simulated = description is not None
-    balancer, balancer_reason = providers.load_balancer(kind, services, groups, simulated=simulated)
-    cpu, memory = providers.sum_capacity(nodes) if nodes is not None else (None, None)
+    balancer, balancer_reason = providers.load_balancer(provider, services, groups, simulated=simulated)
     return replace(
-        row,
+        _add_storage(_add_nodes(row, nodes), classes),
         complete=True,
-        provider=kind,
-        uid=str(get_metadata(system or {}).get("uid") or ""),
-        nodes=None if nodes is None else len(nodes),
-        ready_nodes=None if nodes is None else sum(map(providers.is_ready, nodes)),
-        cpu=cpu,
-        memory=memory,
-        storage_class=providers.default_class(classes or ()),
-        storage_classes=None if classes is None else tuple(c["metadata"]["name"] for c in classes),
+        provider=provider,
+        uid=KubeObject(system).uid,
         load_balancer=balancer,
         load_balancer_why=balancer_reason,
         missing_rights=None if rights is None else describe_needs(rights),
         gateways=None if services is None else providers.find_gateways(services, gateways or ()),
         external_dns=None if deployments is None else any(map(providers.is_external_dns, deployments)),
-        networks=tuple(sorted(_list_networks(inventories or ()))),
+        networks=tuple(sorted(_list_networks(inventories))),
         simulated=simulated,
         unread=tuple(note for note in unread if not note.startswith(("sandbox", "networks"))),
     )
 
 
-def _list_networks(inventories: Iterable[dict[str, Any]]) -> Iterable[str]:
-    for inventory in inventories:
-        name = str(inventory["metadata"]["name"])
-        if name.startswith(_INVENTORY) and "network.yaml" in (inventory.get("data") or {}):
-            yield name.removeprefix(_INVENTORY)
+def _add_nodes(row: SurveyRow, objects: list[Object] | None) -> SurveyRow:
+    if objects is None:
+        return row
+    nodes = [KubeObject(obj) for obj in objects]
+    cpu, memory = providers.sum_capacity(nodes)
+    return replace(row, nodes=len(nodes), ready_nodes=sum(node.is_ready for node in nodes), cpu=cpu, memory=memory)
+
+
+def _add_storage(row: SurveyRow, classes: list[Object] | None) -> SurveyRow:
+    if classes is None:
+        return row
+    default_class = providers.find_default_class(classes)
+    names = tuple(storage_class.name for storage_class in map(KubeObject, classes))
+    return replace(row, storage_class=default_class.name if default_class else None, storage_classes=names)
+
+
+def _list_networks(config_maps: list[Object] | None) -> Iterable[str]:
+    for config_map in map(KubeObject, config_maps or ()):
+        if config_map.name.startswith(_INVENTORY) and "network.yaml" in config_map.data:
+            yield config_map.name.removeprefix(_INVENTORY)

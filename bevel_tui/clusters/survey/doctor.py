@@ -26,6 +26,7 @@ from bevel_tui.clusters.kube.credentials import uses_plugin
 from bevel_tui.clusters.survey.chart_checks import check_charts
 from bevel_tui.platforms.common.versions.version_facts import list_unreviewed_defaults
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.objects import JsonView
 from bevel_tui.records.survey import Answer
 from bevel_tui.records.text.shell import quoted
 
@@ -69,16 +70,11 @@ async def examine_machine(
 
 def list_versions() -> Iterator[Answer]:
     """Yield the versions of bevel-tui, Python, the operating system and important packages."""
-    yield Answer(topic="program", subject="bevel-tui", status="ok", summary=__version__)
-    yield Answer(
-        topic="program",
-        subject="python",
-        status="ok",
-        summary=f"{platform.python_version()} on {platform.system()} {platform.machine()}",
-    )
+    yield _ok("program", "bevel-tui", __version__)
+    yield _ok("program", "python", f"{platform.python_version()} on {platform.system()} {platform.machine()}")
     for name in PACKAGES:
         try:
-            yield Answer(topic="program", subject=name, status="ok", summary=metadata.version(name))
+            yield _ok("program", name, metadata.version(name))
         except metadata.PackageNotFoundError:
             yield Answer(topic="program", subject=name, status="skipped", summary="not installed")
 
@@ -87,14 +83,10 @@ def check_defaults(today: date) -> Answer:
     """Tell whether the versions that a new network gets were reviewed within six months."""
     unreviewed = list_unreviewed_defaults(today)
     if not unreviewed:
-        return Answer(topic="program", subject="default versions", status="ok", summary="reviewed within six months")
-    return Answer(
-        topic="program",
-        subject="default versions",
-        status="warning",
-        summary=f"not reviewed since {max(unreviewed.values())}: {', '.join(unreviewed)}",
-        remedy="Upgrade bevel-tui, or read the advisories of these programs and set platform.version.",
-    )
+        return _ok("program", "default versions", "reviewed within six months")
+    summary = f"not reviewed since {max(unreviewed.values())}: {', '.join(unreviewed)}"
+    remedy = "Upgrade bevel-tui, or read the advisories of these programs and set platform.version."
+    return _warn("program", "default versions", summary, remedy)
 
 
 async def check_helm(environ: Mapping[str, str]) -> list[Answer]:
@@ -104,8 +96,8 @@ async def check_helm(environ: Mapping[str, str]) -> list[Answer]:
     try:
         driver = await choose(environ=environ)
     except BevelError as error:
-        return [_failed_answer("helm", "driver", error)]
-    return [Answer(topic="helm", subject="driver", status="ok", summary=driver.name)]
+        return [_fail("helm", "driver", error.message, error.remedy)]
+    return [_ok("helm", "driver", driver.name)]
 
 
 def check_kubeconfigs(explicit: str | None, environ: Mapping[str, str]) -> Iterator[Answer]:
@@ -113,68 +105,54 @@ def check_kubeconfigs(explicit: str | None, environ: Mapping[str, str]) -> Itera
     try:
         kubeconfig = read(explicit)
     except BevelError as error:
-        yield _failed_answer("kubeconfig", explicit or "files", error)
+        yield _fail("kubeconfig", explicit or "files", error.message, error.remedy)
         return
     if not kubeconfig.contexts:
-        yield Answer(
-            topic="kubeconfig",
-            subject="contexts",
-            status="warning",
-            summary="no context was found",
-            remedy="Specify a kubeconfig with --kubeconfig or $KUBECONFIG, or try simulated clusters: "
-            "bevel-tui deploy --preset besu-haproxy --sandbox",
+        remedy = (
+            "Specify a kubeconfig with --kubeconfig or $KUBECONFIG, or try simulated clusters: "
+            "bevel-tui deploy --preset besu-haproxy --sandbox"
         )
+        yield _warn("kubeconfig", "contexts", "no context was found", remedy)
         return
     for file in kubeconfig.files:
         yield _check_file(file)
     count = len(kubeconfig.contexts)
-    yield Answer(topic="kubeconfig", subject="contexts", status="ok", summary=f"{count} context{'s'[: count != 1]}")
-    refused = {
-        context.name: reason for context in kubeconfig.contexts if (reason := _find_refusal(kubeconfig, context.name))
-    }
-    for name, (summary, remedy) in refused.items():
-        yield Answer(
-            topic="kubeconfig",
-            subject=name,
-            status="failed" if len(refused) == count else "warning",
-            summary=summary,
-            remedy=remedy,
-        )
+    yield _ok("kubeconfig", "contexts", "1 context" if count == 1 else f"{count} contexts")
+    yield from _find_refused_contexts(kubeconfig)
     yield from _find_hidden_contexts(kubeconfig)
     for context in kubeconfig.contexts:
         if context.insecure:
-            yield Answer(
-                topic="kubeconfig",
-                subject=context.name,
-                status="warning",
-                summary="insecure-skip-tls-verify: the identity of the API server is not verified",
-                remedy="Set certificate-authority-data in the kubeconfig instead.",
+            summary = "insecure-skip-tls-verify: the identity of the API server is not verified"
+            yield _warn(
+                "kubeconfig", context.name, summary, "Set certificate-authority-data in the kubeconfig instead."
             )
     yield from _check_certificates(kubeconfig)
     yield from _check_plugins(kubeconfig, environ)
     yield from _check_load_balancers(kubeconfig, environ)
 
 
-def _find_refusal(kubeconfig: Kubeconfig, context: str) -> tuple[str, str] | None:
-    """Return the reason why kubectl and Helm cannot use a context, and the remedy. Only the files are checked."""
-    try:
-        validate_context.find_usable_entry(kubeconfig, context)
-    except BevelError as refusal:
-        return refusal.message.rstrip(".").removeprefix(f"The context {context!r} "), refusal.remedy
-    return None
+def _find_refused_contexts(kubeconfig: Kubeconfig) -> Iterator[Answer]:
+    """Yield the contexts that kubectl and Helm cannot use. Only the files are checked."""
+    refusals: dict[str, BevelError] = {}
+    for context in kubeconfig.contexts:
+        try:
+            validate_context.find_usable_entry(kubeconfig, context.name)
+        except BevelError as refusal:
+            refusals[context.name] = refusal
+    answer = _fail if len(refusals) == len(kubeconfig.contexts) else _warn
+    for name, error in refusals.items():
+        yield answer("kubeconfig", name, error.message.rstrip(".").removeprefix(f"The context {name!r} "), error.remedy)
 
 
 def _find_hidden_contexts(kubeconfig: Kubeconfig) -> Iterator[Answer]:
     """Yield the contexts that change because an earlier file of $KUBECONFIG has entries with the same names."""
     for context in kubeconfig.hidden:
         kind = context.section.removesuffix("s")
-        yield Answer(
-            topic="kubeconfig",
-            subject=context.name,
-            status="warning",
-            summary=f"the entry in {context.file} is not used, because {context.winner} also has a {kind} {context.entry!r}",
-            remedy=f"Specify the file in the preset (clusters[].kubeconfig: {context.file}), or rename its entries.",
+        summary = (
+            f"the entry in {context.file} is not used, because {context.winner} also has a {kind} {context.entry!r}"
         )
+        remedy = f"Specify the file in the preset (clusters[].kubeconfig: {context.file}), or rename its entries."
+        yield _warn("kubeconfig", context.name, summary, remedy)
 
 
 def _check_certificates(kubeconfig: Kubeconfig) -> Iterator[Answer]:
@@ -186,42 +164,35 @@ def _check_certificates(kubeconfig: Kubeconfig) -> Iterator[Answer]:
 
     current_time = datetime.now(UTC)
     for entry in kubeconfig.document["users"]:
-        user = entry.get("user") or {}
+        user = entry["user"]
         try:
             inline = user.get("client-certificate-data")
             pem = base64.b64decode(inline) if inline else Path(user["client-certificate"]).read_bytes()
             ends = x509.load_pem_x509_certificate(pem).not_valid_after_utc
         except (KeyError, OSError, ValueError):
             continue  # there is no certificate, or the connection reports the error
-        days_left = (ends - current_time).days
-        if days_left < SOON:
-            yield Answer(
-                topic="kubeconfig",
-                subject=f"user {entry['name']}",
-                status="failed" if ends < current_time else "warning",
-                summary=f"the client certificate {'expired on' if ends < current_time else 'is valid until'} {ends:%Y-%m-%d %H:%M} UTC",
-                remedy="Download the kubeconfig again from its provider.",
-            )
+        subject, end = f"user {entry['name']}", f"{ends:%Y-%m-%d %H:%M} UTC"
+        remedy = "Download the kubeconfig again from its provider."
+        if ends < current_time:
+            yield _fail("kubeconfig", subject, f"the client certificate expired on {end}", remedy)
+        elif (ends - current_time).days < SOON:
+            yield _warn("kubeconfig", subject, f"the client certificate is valid until {end}", remedy)
 
 
 def _check_file(path: Path) -> Answer:
     open_to = stat.S_IRGRP | stat.S_IROTH | stat.S_IWGRP | stat.S_IWOTH
     if os.name == "posix" and path.stat().st_mode & open_to:
-        return Answer(
-            topic="kubeconfig",
-            subject=str(path),
-            status="warning",
-            summary="other users of this machine can read this file",
-            remedy=f"chmod 600 {quoted(path)}",
+        return _warn(
+            "kubeconfig", str(path), "other users of this machine can read this file", f"chmod 600 {quoted(path)}"
         )
-    return Answer(topic="kubeconfig", subject=str(path), status="ok", summary="readable only by you")
+    return _ok("kubeconfig", str(path), "readable only by you")
 
 
 def _check_plugins(kubeconfig: Kubeconfig, environ: Mapping[str, str]) -> Iterator[Answer]:
     """Check that the programs of the users' ``exec`` sections (client.authentication.k8s.io) are installed, each once."""
     checked_commands: set[str] = set()
     for user in kubeconfig.document.get("users", ()):
-        if not uses_plugin(user.get("user") or {}):
+        if not uses_plugin(JsonView(user["user"])):
             continue
         plugin = user["user"]["exec"]
         command = plugin.get("command")
@@ -231,89 +202,53 @@ def _check_plugins(kubeconfig: Kubeconfig, environ: Mapping[str, str]) -> Iterat
         program_path = shutil.which(command, path=environ.get("PATH"))
         if program_path is None:
             hint = " ".join(str(plugin.get("installHint") or f"Install {command} and put it on PATH.").split())
-            yield Answer(
-                topic="kubeconfig",
-                subject=f"exec {command}",
-                status="failed",
-                summary=f"user {user.get('name')} logs in with this plugin, which is not on PATH",
-                remedy=hint,
-            )
+            summary = f"user {user.get('name')} logs in with this plugin, which is not on PATH"
+            yield _fail("kubeconfig", f"exec {command}", summary, hint)
         else:
-            yield Answer(topic="kubeconfig", subject=f"exec {command}", status="ok", summary=program_path)
+            yield _ok("kubeconfig", f"exec {command}", program_path)
 
 
 def _check_load_balancers(kubeconfig: Kubeconfig, environ: Mapping[str, str]) -> Iterator[Answer]:
     """Check what local clusters need before a gateway gets an address. Networks within one cluster need no gateway."""
     names = [context.name for context in kubeconfig.contexts]
     if any(name.startswith("kind-") for name in names):
-        program_path = shutil.which("cloud-provider-kind", path=environ.get("PATH"))
-        yield Answer(
-            topic="kubeconfig",
-            subject="kind load balancer",
-            status="ok" if program_path else "warning",
-            summary=f"{program_path}, which must be running" if program_path else "cloud-provider-kind is not on PATH",
-            remedy=None
-            if program_path
-            else "For a multi-cluster network, use `bevel-tui deploy --local`, or run cloud-provider-kind. "
-            "A single cluster needs neither.",
-        )
+        if program_path := shutil.which("cloud-provider-kind", path=environ.get("PATH")):
+            yield _ok("kubeconfig", "kind load balancer", f"{program_path}, which must be running")
+        else:
+            remedy = "For a multi-cluster network, use `bevel-tui deploy --local`, or run cloud-provider-kind. A single cluster needs neither."
+            yield _warn("kubeconfig", "kind load balancer", "cloud-provider-kind is not on PATH", remedy)
     if "minikube" in names:
-        yield Answer(
-            topic="kubeconfig",
-            subject="minikube load balancer",
-            status="ok",
-            summary="for a multi-cluster network, enable the metallb addon",
-        )
+        yield _ok("kubeconfig", "minikube load balancer", "for a multi-cluster network, enable the metallb addon")
 
 
 def check_terminal(environ: Mapping[str, str]) -> Iterator[Answer]:
     """Check size, type and character encoding of the terminal."""
     size = shutil.get_terminal_size((COLUMNS, LINES))
-    small = size.columns < COLUMNS or size.lines < LINES
-    yield Answer(
-        topic="terminal",
-        subject="size",
-        status="warning" if small else "ok",
-        summary=f"{size.columns}x{size.lines}",
-        remedy=f"The full-screen interface needs at least {COLUMNS}x{LINES}. In a smaller terminal, use `bevel-tui setup --plain`."
-        if small
-        else None,
-    )
+    remedy = f"The full-screen interface needs at least {COLUMNS}x{LINES}. In a smaller terminal, use `bevel-tui setup --plain`."
+    is_large = size.columns >= COLUMNS and size.lines >= LINES
+    yield _judge_terminal("size", f"{size.columns}x{size.lines}", remedy, is_fit=is_large)
     term = environ.get("TERM", "")
-    dumb = term.lower() in ("", "dumb", "unknown") and sys.platform != "win32"
-    yield Answer(
-        topic="terminal",
-        subject="TERM",
-        status="warning" if dumb else "ok",
-        summary=term or "not set",
-        remedy="The full-screen interface needs a terminal that supports cursor movement. In this terminal, use `bevel-tui setup --plain`."
-        if dumb
-        else None,
-    )
+    remedy = "The full-screen interface needs a terminal that supports cursor movement. In this terminal, use `bevel-tui setup --plain`."
+    moves_cursor = term.lower() not in ("", "dumb", "unknown") or sys.platform == "win32"
+    yield _judge_terminal("TERM", term or "not set", remedy, is_fit=moves_cursor)
     encoding = (sys.stdout.encoding or "").lower().replace("-", "")
-    yield Answer(
-        topic="terminal",
-        subject="characters",
-        status="ok" if encoding == "utf8" else "warning",
-        summary=encoding or "unknown",
-        remedy=None
-        if encoding == "utf8"
-        else "Set a UTF-8 locale, such as LANG=C.UTF-8. Until then, letters are shown instead of symbols.",
-    )
+    remedy = "Set a UTF-8 locale, such as LANG=C.UTF-8. Until then, letters are shown instead of symbols."
+    yield _judge_terminal("characters", encoding or "unknown", remedy, is_fit=encoding == "utf8")
+
+
+def _judge_terminal(subject: str, summary: str, remedy: str, *, is_fit: bool) -> Answer:
+    return _ok("terminal", subject, summary) if is_fit else _warn("terminal", subject, summary, remedy)
 
 
 def check_folders() -> Iterator[Answer]:
     """Check that the folders for journals of runs and for charts are writable."""
     for name, folder in (("runs", locations.runs()), ("charts", locations.charts())):
         existing_parent = next(parent for parent in (folder, *folder.parents) if parent.exists())
-        writable = os.access(existing_parent, os.W_OK | os.X_OK)
-        yield Answer(
-            topic="folders",
-            subject=name,
-            status="ok" if writable else "warning",
-            summary=str(folder) if writable else f"{existing_parent} cannot be written",
-            remedy=None if writable else "Set XDG_STATE_HOME and XDG_CACHE_HOME to folders that you can write to.",
-        )
+        if os.access(existing_parent, os.W_OK | os.X_OK):
+            yield _ok("folders", name, str(folder))
+        else:
+            remedy = "Set XDG_STATE_HOME and XDG_CACHE_HOME to folders that you can write to."
+            yield _warn("folders", name, f"{existing_parent} cannot be written", remedy)
 
 
 async def check_resolvers(online: bool) -> list[Answer]:
@@ -326,15 +261,8 @@ async def check_resolvers(online: bool) -> list[Answer]:
     try:
         servers = [str(server) for server in dns.resolver.Resolver().nameservers]
     except dns.exception.DNSException as error:
-        return [
-            Answer(
-                topic="dns",
-                subject="resolvers",
-                status="warning",
-                summary=f"no resolvers are configured on this system: {error}",
-                remedy="Set resolvers in the preset (dns.resolvers).",
-            )
-        ]
+        summary = f"no resolvers are configured on this system: {error}"
+        return [_warn("dns", "resolvers", summary, "Set resolvers in the preset (dns.resolvers).")]
 
     async def ask(server: str) -> Answer:
         if not online:
@@ -343,17 +271,20 @@ async def check_resolvers(online: bool) -> list[Answer]:
             query = dns.message.make_query(".", "NS")
             await dns.asyncquery.udp_with_fallback(query, server, timeout=PATIENCE)
         except (dns.exception.DNSException, OSError, ValueError) as error:
-            return Answer(
-                topic="dns",
-                subject=server,
-                status="warning",
-                summary=f"not responding ({type(error).__name__})",
-                remedy="Check the network or VPN. In the meantime, bevel-tui checks names only against their authoritative servers.",
-            )
-        return Answer(topic="dns", subject=server, status="ok", summary="responding")
+            remedy = "Check the network or VPN. In the meantime, bevel-tui checks names only against their authoritative servers."
+            return _warn("dns", server, f"not responding ({type(error).__name__})", remedy)
+        return _ok("dns", server, "responding")
 
     return list(await asyncio.gather(*map(ask, servers)))
 
 
-def _failed_answer(topic: str, subject: str, error: BevelError) -> Answer:
-    return Answer(topic=topic, subject=subject, status="failed", summary=error.message, remedy=error.remedy)
+def _ok(topic: str, subject: str, summary: str) -> Answer:
+    return Answer(topic=topic, subject=subject, status="ok", summary=summary)
+
+
+def _warn(topic: str, subject: str, summary: str, remedy: str) -> Answer:
+    return Answer(topic=topic, subject=subject, status="warning", summary=summary, remedy=remedy)
+
+
+def _fail(topic: str, subject: str, summary: str, remedy: str) -> Answer:
+    return Answer(topic=topic, subject=subject, status="failed", summary=summary, remedy=remedy)

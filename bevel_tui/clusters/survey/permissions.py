@@ -8,10 +8,10 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterable
-from typing import Any, Protocol
+from typing import Protocol
 
 from bevel_tui.plan.running.rights import Permission
-from bevel_tui.records.objects import Object, get_status
+from bevel_tui.records.objects import KubeObject, MutableObject, Object
 
 #: number of parallel reviews per cluster
 _AT_ONCE = 8
@@ -20,7 +20,7 @@ _AT_ONCE = 8
 class ReviewClient(Protocol):
     """Interface of the client that the check uses."""
 
-    async def create(self, obj: Object) -> dict[str, Any]: ...
+    async def create(self, obj: Object) -> MutableObject: ...
 
 
 async def find_missing_rights(client: ReviewClient, needs: Iterable[Permission]) -> tuple[Permission, ...]:
@@ -31,41 +31,27 @@ async def find_missing_rights(client: ReviewClient, needs: Iterable[Permission])
     sorted_needs = sorted(set(needs), key=lambda n: (n.namespace or "", n.group, n.resource, n.verb))
     if not sorted_needs or await _is_allowed(client, Permission(None, "*", "*", "*")):
         return ()
+    namespaces = sorted({need.namespace for need in sorted_needs if need.namespace})
+    limited = await _select_denied(client, [Permission(namespace, "*", "*", "*") for namespace in namespaces])
+    owned_namespaces = set(namespaces).difference(need.namespace for need in limited)
+    return await _select_denied(client, [need for need in sorted_needs if need.namespace not in owned_namespaces])
+
+
+async def _select_denied(client: ReviewClient, needs: list[Permission]) -> tuple[Permission, ...]:
     limit = asyncio.Semaphore(_AT_ONCE)
 
     async def ask(need: Permission) -> bool:
         async with limit:
             return await _is_allowed(client, need)
 
-    scopes = sorted({need.namespace or "" for need in sorted_needs})
-    full_access = dict(
-        zip(
-            scopes,
-            await asyncio.gather(
-                *(ask(Permission(scope, "*", "*", "*")) if scope else _answer_no() for scope in scopes)
-            ),
-            strict=True,
-        )
-    )
-    open_needs = [need for need in sorted_needs if not full_access[need.namespace or ""]]
-    answers = await asyncio.gather(*(ask(need) for need in open_needs))
-    return tuple(need for need, allowed in zip(open_needs, answers, strict=True) if not allowed)
-
-
-async def _answer_no() -> bool:
-    return False
+    answers = await asyncio.gather(*map(ask, needs))
+    return tuple(need for need, is_allowed in zip(needs, answers, strict=True) if not is_allowed)
 
 
 async def _is_allowed(client: ReviewClient, need: Permission) -> bool:
     attributes = {"verb": need.verb, "group": need.group, "resource": need.resource}
     if need.namespace is not None:
         attributes["namespace"] = need.namespace
-    answer = await client.create(
-        {
-            "apiVersion": "authorization.k8s.io/v1",
-            "kind": "SelfSubjectAccessReview",
-            "metadata": {},
-            "spec": {"resourceAttributes": attributes},
-        }
-    )
-    return bool(get_status(answer).get("allowed"))
+    review = {"apiVersion": "authorization.k8s.io/v1", "kind": "SelfSubjectAccessReview", "metadata": {}}
+    answer = await client.create({**review, "spec": {"resourceAttributes": attributes}})
+    return KubeObject(answer).status.flag("allowed")

@@ -7,13 +7,15 @@ themselves. The providerID of nodes is only used if these are missing, because i
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
+from typing import Literal
 from urllib.parse import urlsplit
 
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
-from bevel_tui.records.objects import Object, get_annotations, get_labels, get_spec, get_status
+from bevel_tui.records.objects import KubeObject, KubeService, Object
 from bevel_tui.records.survey import FoundGateway, Provider
 from bevel_tui.records.text.quantities import number
 
+DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class"
 _LABELS: tuple[tuple[str, Provider], ...] = (
     ("node.openshift.io/os_id", "OpenShift"),
     ("eks.amazonaws.com/nodegroup", "EKS"),
@@ -45,13 +47,14 @@ _WITHOUT: Mapping[Provider, str] = {
     "kind": "kind has no load balancer: install cloud-provider-kind or MetalLB",
     "minikube": "in minikube, Services only have an address while `minikube tunnel` is running",
 }
-_GATEWAY_NAMES: Mapping[str, str] = {
+_GATEWAY_NAMES: Mapping[str, Literal["haproxy", "ambassador", "istio"]] = {
     "haproxy-ingress": "haproxy",
     "kubernetes-ingress": "haproxy",
     "emissary-ingress": "ambassador",
     "edge-stack": "ambassador",
     "ambassador": "ambassador",
     "istio-ingressgateway": "istio",
+    "ingressgateway": "istio",
     "istio-gateway": "istio",
 }
 
@@ -65,38 +68,41 @@ def detect_provider(version: str, server: str, nodes: Sequence[Object], groups: 
     """Return the provider of the cluster; `plain` if none is detected. `version` and `server` also tell it without nodes."""
     if "config.openshift.io" in set(groups):
         return "OpenShift"
-    labels = {key for node in nodes for key in get_labels(node)}
-    ids = [str(get_spec(node).get("providerID") or "") for node in nodes]
-    versions = " ".join([version, *(str(get_status(node).get("nodeInfo", {}).get("kubeletVersion")) for node in nodes)])
-    host = urlsplit(server).hostname or ""
-    detected = (
-        next((name for label, name in _LABELS if label in labels), None)
-        or next((name for part, name in _VERSIONS if part in versions), None)
-        or next((name for end, name in _HOSTS if host.endswith(end)), None)
-        or next((name for start, name in _PROVIDER_IDS if any(i.startswith(start) for i in ids)), None)
-    )
-    return detected or "plain"
+    views = [KubeObject(node) for node in nodes]
+    for label, provider in _LABELS:
+        if any(label in node.labels for node in views):
+            return provider
+    versions = " ".join([version, *(node.status.text("nodeInfo", "kubeletVersion") for node in views)])
+    for part, provider in _VERSIONS:
+        if part in versions:
+            return provider
+    for ending, provider in _HOSTS:
+        if (urlsplit(server).hostname or "").endswith(ending):
+            return provider
+    for start, provider in _PROVIDER_IDS:
+        if any(node.spec.text("providerID").startswith(start) for node in views):
+            return provider
+    return "plain"
 
 
 def load_balancer(
     kind: Provider | None, services: Sequence[Object] | None, groups: Iterable[str], *, simulated: bool = False
 ) -> tuple[bool | None, str]:
     """Return whether a Service of type LoadBalancer gets an address in this cluster (None: unknown), and the reason."""
-    wanting = [s for s in services or () if get_spec(s).get("type") == "LoadBalancer"]
-    for service in wanting:
-        if service_address(service):
-            return True, f"Service {_service_name(service)} has {service_address(service)}"
-    api_groups = set(groups)
+    balancers = [service for service in map(KubeService, services or ()) if service.type == "LoadBalancer"]
+    for service in balancers:
+        if address := service_address(service):
+            return True, f"Service {service.namespace}/{service.name} has {address}"
     if simulated:
         return True, "Services get an address on this machine"
-    if "metallb.io" in api_groups:
+    if "metallb.io" in groups:
         return True, "MetalLB is installed"
     if kind is not None and kind in _CLOUDS:
         return True, _CLOUDS[kind]
     if kind is not None and kind in _WITHOUT:
         return False, _WITHOUT[kind]
-    if wanting:
-        return False, f"Service {_service_name(wanting[0])} is waiting for an address"
+    if balancers:
+        return False, f"Service {balancers[0].namespace}/{balancers[0].name} is waiting for an address"
     return None, "the cluster has no Service of type LoadBalancer yet"
 
 
@@ -105,22 +111,23 @@ def find_gateways(services: Sequence[Object], gateways: Sequence[Object] = ()) -
 
     Services that are not reachable from outside are ignored.
     """
-    installed_gateways = []
-    for gateway in gateways:
-        meta, addresses = gateway["metadata"], get_status(gateway).get("addresses") or [{"value": ""}]
-        installed_gateways.append(FoundGateway("gateway-api", meta["namespace"], meta["name"], addresses[0]["value"]))
-    for service in services:
-        meta, spec = service["metadata"], get_spec(service)
-        labels = meta.get("labels") or {}
-        if spec.get("type") not in ("LoadBalancer", "NodePort") and not spec.get("externalIPs"):
-            continue
-        names = (labels.get("app.kubernetes.io/name"), labels.get("istio"), labels.get("app"), meta["name"])
-        label_names = ["istio-ingressgateway" if n == "ingressgateway" else str(n) for n in names]
-        kind = next((_GATEWAY_NAMES[n] for n in label_names if n in _GATEWAY_NAMES), None)
-        if kind and not str(meta["name"]).endswith(("-admin", "-agent", "-stats", "-metrics")):
-            namespace, address = meta.get("namespace", ""), service_address(service)
-            installed_gateways.append(FoundGateway(kind, namespace, meta["name"], address))  # type: ignore[arg-type]
-    return tuple(sorted(installed_gateways, key=lambda g: (not g.address, g.namespace, g.service)))
+    installed = []
+    for gateway in map(KubeObject, gateways):
+        addresses = gateway.status.parts("addresses")
+        address = addresses[0].text("value") if addresses else ""
+        installed.append(FoundGateway("gateway-api", gateway.meta.text("namespace"), gateway.name, address))
+    for service in map(KubeService, services):
+        if kind := _detect_gateway(service):
+            installed.append(FoundGateway(kind, service.meta.text("namespace"), service.name, service_address(service)))
+    return tuple(sorted(installed, key=lambda gateway: (not gateway.address, gateway.namespace, gateway.service)))
+
+
+def _detect_gateway(service: KubeService) -> Literal["haproxy", "ambassador", "istio"] | None:
+    is_reachable = service.type in ("LoadBalancer", "NodePort") or service.spec.flag("externalIPs")
+    if not is_reachable or service.name.endswith(("-admin", "-agent", "-stats", "-metrics")):
+        return None
+    names = [*(service.labels.get(key, "") for key in ("app.kubernetes.io/name", "istio", "app")), service.name]
+    return next((_GATEWAY_NAMES[name] for name in names if name in _GATEWAY_NAMES), None)
 
 
 def service_address(service: Object) -> str:
@@ -128,32 +135,19 @@ def service_address(service: Object) -> str:
     return next(iter(balancer_addresses(service)), "")
 
 
-def default_class(classes: Sequence[Object]) -> str | None:
-    """Return the default StorageClass. If there are several, Kubernetes uses the newest."""
-    key = "storageclass.kubernetes.io/is-default-class"
-    default = [c for c in classes if get_annotations(c).get(key) == "true"]
-    newest = max(default, key=lambda c: str(c["metadata"].get("creationTimestamp") or ""), default=None)
-    return str(newest["metadata"]["name"]) if newest else None
+def find_default_class(classes: Sequence[Object]) -> KubeObject | None:
+    """Return the default StorageClass. If there are several, Kubernetes uses the newest ("Storage Classes", default)."""
+    defaults = [entry for entry in map(KubeObject, classes) if entry.annotations.get(DEFAULT_CLASS) == "true"]
+    return max(defaults, key=lambda candidate: candidate.meta.text("creationTimestamp"), default=None)
 
 
 def is_external_dns(deployment: Object) -> bool:
     """Whether a Deployment is external-dns, by the label of its chart or by its name."""
-    meta = deployment["metadata"]
-    names = {(meta.get("labels") or {}).get("app.kubernetes.io/name"), meta["name"]}
-    return "external-dns" in names
+    deployment = KubeObject(deployment)
+    return "external-dns" in (deployment.labels.get("app.kubernetes.io/name"), deployment.name)
 
 
 def sum_capacity(nodes: Sequence[Object]) -> tuple[float, int]:
     """Return the allocatable capacity of all nodes: cores and bytes."""
-    offers = [get_status(node).get("allocatable") or {} for node in nodes]
+    offers = [node.status.mapping("allocatable") for node in map(KubeObject, nodes)]
     return sum(number(o.get("cpu")) or 0.0 for o in offers), int(sum(number(o.get("memory")) or 0 for o in offers))
-
-
-def is_ready(node: Object) -> bool:
-    """Whether a node is ready."""
-    conditions = get_status(node).get("conditions") or ()
-    return any(c.get("type") == "Ready" and c.get("status") == "True" for c in conditions)
-
-
-def _service_name(service: Object) -> str:
-    return f"{service['metadata'].get('namespace', '')}/{service['metadata']['name']}"

@@ -7,7 +7,8 @@ from aiohttp import web
 from aiohttp.test_utils import TestServer as LoopbackServer
 
 from bevel_tui.clusters.helm.error_messages import reason_of
-from bevel_tui.clusters.kube.client import ApiError, KubeClient, ref_of
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.records.objects import KubeObject
 
 OBJECT = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a", "namespace": "n"}, "data": {"k": "ours"}}
 ETCD = (500, "etcdserver: request timed out")
@@ -86,14 +87,14 @@ async def test_uncertain_removal_of_a_field_takes_effect_once(store, has_effect)
 
 async def test_uncertain_deletion_that_took_effect_counts(store):
     store.stored, store.faults = OBJECT, [(*ETCD, True)]
-    assert await store.client.delete(ref_of(OBJECT))
+    assert await store.client.delete(KubeObject(OBJECT).ref)
     assert store.methods == ["DELETE", "GET"]
 
 
 async def test_uncertain_json_patch_is_not_repeated(store):
     store.faults = [(*ETCD, False)]
     with pytest.raises(ApiError):
-        await store.client.patch(ref_of(OBJECT), [{"op": "add", "path": "/a/-", "value": 1}], kind="json")
+        await store.client.patch(KubeObject(OBJECT).ref, [{"op": "add", "path": "/a/-", "value": 1}], kind="json")
     assert store.methods == ["PATCH"]
 
 
@@ -118,6 +119,6 @@ async def test_login_page_is_neither_an_object_nor_its_absence(store, status, mo
     monkeypatch.setattr("bevel_tui.clusters.kube.transport.retry_after", lambda *_: 0)
     store.page = status
     with pytest.raises(ApiError) as caught:
-        await store.client.get(ref_of(OBJECT))
+        await store.client.get(KubeObject(OBJECT).ref)
     assert caught.value.reason == "NotKubernetes"
     assert "Sign in" in caught.value.message and "<" not in caught.value.message

@@ -11,11 +11,11 @@ import bevel_tui
 from bevel_tui.clusters.connect_clusters import connect_client
 from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.clusters.helm.guarded_driver import require_permits
-from bevel_tui.clusters.kube.client import ref_of
 from bevel_tui.operations.watch.decide_repair import describe_helm_rollback
 from bevel_tui.plan.decide.loss_gate import issue_permit
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.kubernetes.permit import Permit
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 
@@ -38,13 +38,13 @@ async def test_keys_need_a_permit_for_their_place(tmp_path: Path) -> None:
                     await client.create(obj)
                 for place in (("kept", "east", "default"), ("node", "west", "default"), ("node", "east", "other")):
                     with PERMIT.use(*place), pytest.raises(BevelError):
-                        await client.delete(ref_of(obj))
+                        await client.delete(KubeObject(obj).ref)
                 with PERMIT.use("node", "east", "default"):
-                    assert await client.delete(ref_of(obj))
+                    assert await client.delete(KubeObject(obj).ref)
             for ref in (ObjectRef("v1", "Namespace", "shop"), ObjectRef("v1", "PersistentVolumeClaim", "data", "shop")):
                 with pytest.raises(BevelError):
                     await client.delete(ref)
-            assert await client.delete(ref_of(await client.create(make("ConfigMap", "probe"))))
+            assert await client.delete(KubeObject(await client.create(make("ConfigMap", "probe"))).ref)
             assert not await client.delete(ObjectRef("batch/v1", "Job", "probe", "default"))
         finally:
             await client.close()

@@ -20,7 +20,7 @@ from bevel_tui import api, locations
 from bevel_tui.clusters.connect_clusters import close_connections, connect_all
 from bevel_tui.clusters.gateway_access import make_dialer, make_resolver
 from bevel_tui.clusters.kube import contexts
-from bevel_tui.clusters.kube.client import KubeClient, ref_of
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.local import inside
 from bevel_tui.clusters.local.containers import start_clusters
 from bevel_tui.clusters.local.engine import find_engine
@@ -29,6 +29,7 @@ from bevel_tui.clusters.local_networks import LocalNetwork, locate_kubeconfig, r
 from bevel_tui.operations.deploy.dns.gateway_step import assign_local_address
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.text.shell import in_context, kubectl, quoted
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
 from tests.cli.conftest import Run, bevel  # noqa: F401 - a fixture
@@ -118,7 +119,7 @@ async def test_new_clusters_are_reached_through_loopback_only(machine: Machine) 
         ).addresses
         published = next(port["hostPort"] for port in west["ports"] if port["containerPort"] == 443)
         assert (address, dialer.route(address, 443)) == (west["address"], ("127.0.0.1", published))
-        corefile = (await east.client.get(ref_of(COREDNS)))["data"]["Corefile"]
+        corefile = (await east.client.get(KubeObject(COREDNS).ref))["data"]["Corefile"]
         assert f"IN A {address}" in corefile.partition("west.example.test:53")[2]
 
         spec = {"type": "LoadBalancer", "ports": [{"port": 443}]}
@@ -126,7 +127,7 @@ async def test_new_clusters_are_reached_through_loopback_only(machine: Machine) 
             {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "edge", "namespace": "default"}, "spec": spec}
         )
         await assign_local_address(east, service)
-        assert balancer_addresses(await east.client.get(ref_of(service))) == (local.clusters["east"].address,)
+        assert balancer_addresses(await east.client.get(KubeObject(service).ref)) == (local.clusters["east"].address,)
     finally:
         await close_connections(clusters.values())
 

@@ -17,6 +17,7 @@ from bevel_tui.network import load, shipped
 from bevel_tui.network.save import dump
 from bevel_tui.plan import policy_chart
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.objects import Pod
 
 PRODUCTION = """
 apiVersion: bevel-tui/v1
@@ -82,14 +83,14 @@ def test_a_status_from_before_the_restart_does_not_count(policy: str, minute: in
     containers = [{"state": {"running": {"startedAt": f"2026-01-01T10:{minute}:00Z"}}}]
     status = {"containerStatuses": containers, "conditions": [{"type": "Ready", "status": ready}]}
     pod = {"spec": {"restartPolicy": policy}, "status": status}
-    assert is_awaited(pod, datetime(2026, 1, 1, 10, 30, tzinfo=UTC)) is expected
+    assert is_awaited(Pod(pod), datetime(2026, 1, 1, 10, 30, tzinfo=UTC)) is expected
 
 
 def test_the_wait_for_pods_includes_coredns() -> None:
     start = datetime(2026, 1, 1, tzinfo=UTC)
     ready = {"metadata": {}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}}
-    assert not has_started([ready], start)
-    assert has_started([ready, {**ready, "metadata": {"labels": {"k8s-app": "kube-dns"}}}], start)
+    assert not has_started([Pod(ready)], start)
+    assert has_started([Pod(ready), Pod({**ready, "metadata": {"labels": {"k8s-app": "kube-dns"}}})], start)
 
 
 def test_wsl_gets_its_own_remedy_for_memory() -> None:

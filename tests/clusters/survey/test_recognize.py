@@ -94,8 +94,8 @@ def test_the_newest_of_several_default_classes_counts() -> None:
         return {"metadata": {"name": name, "creationTimestamp": when, "annotations": {key: default}}}
 
     classes = [made("old", "2024"), made("new", "2025"), made("other", "2026", "false")]
-    assert recognize.default_class(classes) == "new"
-    assert recognize.default_class(classes[2:]) is None
+    assert recognize.find_default_class(classes).name == "new"
+    assert recognize.find_default_class(classes[2:]) is None
 
 
 def test_capacity_is_what_nodes_offer() -> None:
