@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import Literal
 
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
@@ -42,19 +42,20 @@ def announce_decisions(run: Run, proposal: Proposal) -> None:
         _add_further_steps(run, proposal)
     if run.progress.results:  # the gateways are installed, and the charts were named before that
         return
-    steps = [
-        step
-        for name, decision in proposal.decisions.items()
-        if decision.located
-        and decision.located.is_placeholder
-        and isinstance(step := run.progress.steps[name], ReleaseStep)
-    ]
-    if not steps:
+    placeholders = _list_placeholder_releases(run, proposal)
+    if not placeholders:
         return
-    text = f"bevel-tui uses placeholder charts for: {', '.join(sorted({step.chart for step in steps}))}."
-    if any(step.origin == "ledger" for step in steps):
+    text = f"bevel-tui uses placeholder charts for: {', '.join(sorted({step.chart for step in placeholders}))}."
+    if any(step.origin == "ledger" for step in placeholders):
         text += " New rehearsals use Bevel's charts after `bevel-tui doctor` has downloaded them."
     run.emit(Notice(text=text))
+
+
+def _list_placeholder_releases(run: Run, proposal: Proposal) -> Iterator[ReleaseStep]:
+    for name, decision in proposal.decisions.items():
+        step = run.progress.steps.get(name)
+        if isinstance(step, ReleaseStep) and decision.located and decision.located.is_placeholder:
+            yield step
 
 
 def emit_effects(run: Run, effects: Iterable[Effect]) -> None:

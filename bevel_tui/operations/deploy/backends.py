@@ -46,10 +46,6 @@ async def _choose_driver(options: RunOptions, environ: Mapping[str, str]) -> Hel
     return GuardedDriver(await choose(options.helm, environ=environ))
 
 
-def _make_charts(network: Network, options: RunOptions, clusters: Mapping[str, ConnectedCluster]) -> ChartProvider:
-    return choose_charts(network, options, clusters)
-
-
 def _make_reach(network: Network, options: RunOptions) -> Reachability:
     from bevel_tui.operations.deploy.probe.reachability import LiveReachability
 
@@ -73,6 +69,8 @@ class Backends:
 
     connect: Connect = connect_client
     driver: Callable[[RunOptions, Mapping[str, str]], Awaitable[HelmDriver]] = field(default=_choose_driver)
-    charts: Callable[[Network, RunOptions, Mapping[str, ConnectedCluster]], ChartProvider] = field(default=_make_charts)
+    charts: Callable[[Network, RunOptions, Mapping[str, ConnectedCluster]], ChartProvider] = field(
+        default=choose_charts
+    )
     reach: Callable[[Network, RunOptions], Reachability] = field(default=_make_reach)
     members: MemberSource = field(default=_read_members)

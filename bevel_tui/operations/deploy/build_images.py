@@ -32,7 +32,7 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice, StepFinished, StepOutcome, StepStarted, StepWaiting
 from bevel_tui.records.kubernetes.readiness import judge_readiness
-from bevel_tui.records.objects import get_labels, get_pod_spec
+from bevel_tui.records.objects import KubeObject, Workload
 from bevel_tui.records.preset_problem import printable
 
 BUILDERS = ("docker", "podman", "buildah")
@@ -113,16 +113,18 @@ def _is_running(build: ImageBuild, running: Running) -> bool:
         deployment = running.get(name, ref)
         if deployment is None or judge_readiness("Deployment", deployment).state != "ready":
             continue
-        if any(each.get("image", "").endswith(build.image) for each in get_pod_spec(deployment)["containers"]):
+        if any(container.image.endswith(build.image) for container in Workload(deployment).pod_spec.containers):
             return True
     return False
 
 
 def _find_architecture(build: ImageBuild, running: Running) -> str:
     """Return the architecture of most nodes. It is amd64 for users who may not list nodes."""
-    nodes = [node for name in dict(build.deployments) for node in running.list_if_allowed(name, "v1", "Node")]
-    counts = Counter(get_labels(node).get("kubernetes.io/arch", "amd64") for node in nodes)
-    return str(counts.most_common(1)[0][0]) if counts else "amd64"
+    nodes = [
+        KubeObject(node) for name in dict(build.deployments) for node in running.list_if_allowed(name, "v1", "Node")
+    ]
+    counts = Counter(node.labels.get("kubernetes.io/arch", "amd64") for node in nodes)
+    return counts.most_common(1)[0][0] if counts else "amd64"
 
 
 async def choose_builder(build: ImageBuild, environment: Mapping[str, str]) -> str:

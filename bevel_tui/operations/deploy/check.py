@@ -5,9 +5,8 @@ A cluster that cannot be read does not prevent the checks of the others.
 
 from __future__ import annotations
 
-from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.probe.check_step import CheckSettings, ask_elsewhere, run_checks
 from bevel_tui.operations.deploy.probe.ledger_verdict import judge_ledger
 from bevel_tui.operations.deploy.propose import list_failed_checks, make_partial_proposal
@@ -19,7 +18,6 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import CheckDone
-from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import CheckStep
 from bevel_tui.records.text.shell import kubectl
 
@@ -51,17 +49,15 @@ async def check_network(run: Run) -> bool:
 
     async def perform(task: Task, hold: TaskHold) -> Result:
         step = by_id[task.id]
-        try:
-            if step.managed and step.cluster in run.clusters:
-                result = await run_checks(asking, run.clusters[step.cluster], step)
-                return _report_refusals(run, step, refusals) or result
-            managed_access = next(iter(run.clusters.values()))
+        own_access = run.clusters.get(step.cluster)
+        access = own_access or next(iter(run.clusters.values()))
+        with explain_api_errors(access.client):
             if not step.managed:
-                return await ask_elsewhere(reach, managed_access, step, run.emit)
-            return await _check_unreadable_cluster(run, reach, managed_access, step, cluster_errors[step.cluster])
-        except ApiError as error:
-            asked_access = run.clusters.get(step.cluster) or next(iter(run.clusters.values()))
-            raise cluster_error(asked_access.client, error) from None
+                return await ask_elsewhere(reach, next(iter(run.clusters.values())), step, run.emit)
+            if own_access is None:
+                return await _check_unreadable_cluster(run, reach, access, step, cluster_errors[step.cluster])
+            result = await run_checks(asking, access, step)
+            return _report_refusals(run, step, refusals) or result
 
     tasks = [Task(step.id, budget=run.options.budget("check")) for step in steps]
     await execute(tasks, perform, cancel=run.cancel, observe=run.report_step)
@@ -73,7 +69,7 @@ def _report_refusals(run: Run, step: CheckStep, refusals: list[CheckResult]) -> 
     results = [result for result in refusals if result.cluster == step.cluster]
     for result in results:
         run.emit(CheckDone(step=step.id, result=result))
-    return Result("failed", problem=Problem(results[0].summary, results[0].remedy or "")) if results else None
+    return Result.failed(results[0].summary, results[0].remedy or "") if results else None
 
 
 async def _check_unreadable_cluster(
@@ -94,7 +90,7 @@ async def _check_unreadable_cluster(
     )
     run.emit(CheckDone(step=step.id, result=result))
     await ask_elsewhere(reach, managed_access, step, run.emit)
-    return Result("failed", problem=Problem(error.message, error.remedy))
+    return Result.failed(error.message, error.remedy)
 
 
 async def _open_clusters(run: Run) -> tuple[list[CheckStep], dict[str, BevelError]]:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 from functools import partial
-from typing import Any
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.options import RunOptions
@@ -30,7 +29,7 @@ def list_deployment_readers(
     """Return the readers for one observation. `open_tools` gets the proposal with its plan, at most once."""
     readers = dict(list_readers(clusters, options, backends))
 
-    async def open_and_locate(question: PlannedCharts) -> Any:
+    async def open_and_locate(question: PlannedCharts) -> object:
         tools = await open_tools(question.proposal)
         readers.update({**list_step_readers(tools), AdmissionTrial: partial(_try_admission, tools)})
         return await readers[PlannedCharts](question)

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import observe
 from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
 from bevel_tui.clusters.state import recorded_state
+from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.announce import emit_effects
 from bevel_tui.operations.deploy.confirm import confirm_proposal
 from bevel_tui.operations.deploy.plan_readers import list_readers
@@ -19,6 +18,7 @@ from bevel_tui.operations.deploy.remove.destroy import Removal, delete_records
 from bevel_tui.operations.deploy.remove.local_clusters import purge_local_clusters
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.operations.deploy.run.task_scheduler import DONE
 from bevel_tui.operations.deploy.running.founding_record import settle_before_removal
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.consent import require_consent
@@ -26,11 +26,7 @@ from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removals import records_id
 from bevel_tui.plan.decide.steps.staying_releases import list_installed_releases
-from bevel_tui.plan.removal_order import (
-    cluster_of,
-    removal_needs,
-    removal_order,
-)
+from bevel_tui.plan.removal_order import cluster_of, removal_needs, removal_order
 from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import DnsStep
 from bevel_tui.tasks import gather_all
@@ -87,7 +83,7 @@ async def execute(run: Run, proposal: Proposal) -> None:
         order = removal_order(steps)
         removal = Removal(run, driver, list_installed_releases(proposal.running, order), run.proposal.permit)
         await removal.carry_out(order, removal_needs(steps))
-        if all(result.outcome in {"ok", "unchanged"} for result in run.progress.results.values()):
+        if all(result.outcome in DONE for result in run.progress.results.values()):
             emptied = changing.intersection(_list_emptied_clusters(run.proposal))
             last_inventory = recorded_state.select_inventory(
                 [proposal.running.records_in(name) for name in run.clusters]
@@ -109,10 +105,8 @@ def _list_emptied_clusters(proposal: Proposal) -> list[str]:
 
 async def _delete_network_records(run: Run, access: ConnectedCluster, last_inventory: Mapping[str, str]) -> None:
     name, proposal = run.plan.network_name, run.proposal
-    try:
+    with explain_api_errors(access.client):
         has_founding = bool((await recorded_state.read_history(access.client, name)).founding)
         if not has_founding and proposal.former_record is not None and not run.options.purge_data:
             await recorded_state.write_config_map(access.client, recorded_state.document(proposal.former_record, name))
         await delete_records(access, name, proposal.permit, last_inventory)
-    except ApiError as error:
-        raise cluster_error(access.client, error) from None

@@ -71,7 +71,7 @@ def _fields_table(fields: dict[str, FieldInfo]) -> str:
     return "\n".join(lines) + "\n"
 
 
-def _format_default(value: Any) -> str:
+def _format_default(value: object) -> str:
     if value is None:
         return "null"
     if isinstance(value, bool):

@@ -29,15 +29,8 @@ async def examine_clusters(network: Network, options: RunOptions) -> list[Answer
         summary = " ".join((error.message, *error.details))
         if error.code is Code.ACCESS_DENIED:
             return [Answer(topic=_TOPIC, subject="permissions", status="failed", summary=summary, remedy=error.remedy)]
-        return [
-            Answer(
-                topic=_TOPIC,
-                subject="admission",
-                status="warning",
-                summary=f"not tried: {summary}",
-                remedy=error.remedy,
-            )
-        ]
+        summary = f"not tried: {summary}"
+        return [Answer(topic=_TOPIC, subject="admission", status="warning", summary=summary, remedy=error.remedy)]
 
 
 async def _examine_proposal(proposal: Proposal, tools: StepTools) -> list[Answer]:

@@ -6,14 +6,14 @@ If there is nothing to change and the records are current, no Lease is taken and
 from __future__ import annotations
 
 import contextlib
-from typing import Any
+from collections.abc import Iterable
 
-from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.state import interrupted_checks
 from bevel_tui.clusters.state.lease import delete_dead_lease
+from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy import gateways_first
 from bevel_tui.operations.deploy.announce import announce_network_changes
 from bevel_tui.operations.deploy.confirm import confirm_proposal, confirm_steps, decide_steps_again
@@ -40,7 +40,8 @@ from bevel_tui.plan.decide.steps.step_effects import list_changed_releases
 from bevel_tui.plan.removal_order import cluster_of
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
-from bevel_tui.records.steps import CheckStep, HandoffStep
+from bevel_tui.records.objects import MutableObject
+from bevel_tui.records.steps import CheckStep, HandoffStep, Step
 from bevel_tui.tasks import gather_all
 
 
@@ -71,16 +72,12 @@ async def execute(run: Run, proposal: Proposal) -> None:
             ctx.emit(Notice(text=interrupted_checks.AGAIN))
         await execute_plan(run, ctx, proposal.plan.steps)
         await _clear_marks(run, ctx, ctx.checks.pending_clusters)
-    if _has_succeeded(run, checks=False) and not run.cancel.stopping.is_set():
+    if _is_complete(run):
         await update_expiry_alerts(run.network, run.clusters)
 
 
 async def _change_clusters(
-    run: Run,
-    ctx: RunContext,
-    names: set[str],
-    record: FoundingRecord,
-    outdated_records: dict[str, list[dict[str, Any]]],
+    run: Run, ctx: RunContext, names: set[str], record: FoundingRecord, outdated_records: dict[str, list[MutableObject]]
 ) -> None:
     """Hold the Leases of these clusters, record the network, carry out the plan, and check the result.
 
@@ -106,7 +103,7 @@ async def _change_clusters(
             await _apply_changes(run, ctx)
             if _has_succeeded(run, checks=False):
                 await _finish_revocations(run)
-            is_complete = _has_succeeded(run, checks=False) and not run.cancel.stopping.is_set()
+            is_complete = _is_complete(run)
         finally:
             with contextlib.suppress(BevelError):  # the volumes then keep the cautious marks from before the run
                 await volumes.mark_after_changes(run, changing_steps)
@@ -117,6 +114,11 @@ async def _change_clusters(
             await roll_back(run, ctx, former_inventories)
             newly_marked = marked_clusters - ctx.checks.pending_clusters
             await interrupted_checks.remove_marks((ctx.clusters[name] for name in newly_marked), network)
+
+
+def _is_complete(run: Run) -> bool:
+    """Whether all changes have succeeded, and nobody has stopped the run."""
+    return _has_succeeded(run, checks=False) and not run.cancel.stopping.is_set()
 
 
 def _leaves_unfinished(proposal: Proposal) -> bool:
@@ -151,29 +153,21 @@ async def _delete_dead_lease(access: ConnectedCluster, network: str) -> None:
 
 
 async def _mark_pending(run: Run, ctx: RunContext, names: set[str]) -> frozenset[str]:
-    """Mark the checks from inside as pending in the clusters that will change.
-
-    Return these clusters. Raises BevelError.
-    """
+    """Mark the checks from inside as pending in the clusters that will change, and return these. Raises BevelError."""
     mark = ctx.checks.pending_mark
     if mark is None:
         return frozenset()
     for name in sorted(names):
-        try:
+        with explain_api_errors(ctx.clusters[name].client):
             await interrupted_checks.add_marks([ctx.clusters[name]], run.plan.network_name, mark)
-        except ApiError as error:
-            raise cluster_error(ctx.clusters[name].client, error) from None
     return frozenset(names)
 
 
 async def _clear_marks(run: Run, ctx: RunContext, marked: frozenset[str]) -> None:
     """Remove the marks for pending checks if the final check of every cluster has ended, with any result."""
     final_results = [run.progress.results.get(step.id) for step in ctx.checks.final_steps]
-    if (
-        marked
-        and final_results
-        and all(end is not None and end.outcome in {"ok", "unchanged", "failed"} for end in final_results)
-    ):
+    have_ended = all(end is not None and end.outcome in {"ok", "unchanged", "failed"} for end in final_results)
+    if marked and final_results and have_ended:
         await interrupted_checks.remove_marks((ctx.clusters[name] for name in sorted(marked)), run.plan.network_name)
 
 
@@ -183,33 +177,31 @@ async def _apply_changes(run: Run, ctx: RunContext) -> None:
     if not removal_ids:
         await execute_plan(run, ctx, gateways_first.list_remaining_steps(ctx))
         return
-    installed_releases = await found_releases(run, run.proposal.removals.steps)
-    removal = Removal(run, ctx.tools.driver, installed_releases, run.proposal.permit, kept=run.proposal.removals.kept)
-    needs = {step.id: tuple(need for need in step.needs if need in removal_ids) for step in run.proposal.removals.steps}
-    early_steps = tuple(step for step in run.proposal.removals.early if step.id in removal_ids)
+    removals = run.proposal.removals
+    installed_releases = await found_releases(run, removals.steps)
+    removal = Removal(run, ctx.tools.driver, installed_releases, run.proposal.permit, kept=removals.kept)
+    early_steps = tuple(step for step in removals.early if step.id in removal_ids)
+    late_steps = tuple(step for step in removals.late if step.id in removal_ids)
     if early_steps:
-        await removal.carry_out(early_steps, needs)
+        await removal.carry_out(early_steps, _select_needs(removals.steps, removal_ids))
         if not _has_succeeded(run):
             return
         await decide_steps_again(ctx)
     await execute_plan(run, ctx, ctx.plan.steps)
-    late_steps = tuple(step for step in run.proposal.removals.late if step.id in removal_ids)
     if not _has_succeeded(run, checks=False):
         return
     await wait_for_removals(ctx)
-    removed_ids = {step.id for step in early_steps}
-    await removal.carry_out(
-        late_steps, {name: tuple(n for n in needed_ids if n not in removed_ids) for name, needed_ids in needs.items()}
-    )
+    await removal.carry_out(late_steps, _select_needs(removals.steps, removal_ids - {step.id for step in early_steps}))
     if _has_succeeded(run, checks=False):
         await gather_all(write_final_inventory(run, access) for access in run.clusters.values())
 
 
-def _has_succeeded(run: Run, *, checks: bool = True) -> bool:
-    """Whether all steps so far succeeded.
+def _select_needs(steps: Iterable[Step], step_ids: set[str]) -> dict[str, tuple[str, ...]]:
+    return {step.id: tuple(need for need in step.needs if need in step_ids) for step in steps}
 
-    With `checks=False`, failed checks are ignored: they do not prevent a removal.
-    """
+
+def _has_succeeded(run: Run, *, checks: bool = True) -> bool:
+    """Whether all steps so far succeeded. `checks=False` ignores failed checks: they do not prevent a removal."""
     return all(
         result.outcome in {"ok", "unchanged", "skipped"}
         or (not checks and isinstance(run.progress.steps[name], CheckStep))

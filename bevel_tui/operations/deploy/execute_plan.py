@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Hashable, Mapping
+from collections.abc import Hashable, Iterable, Mapping
 
 from bevel_tui.operations.deploy.install.node_turns import order_node_changes
 from bevel_tui.operations.deploy.probe.cross_cluster_checks import cancel_early_checks, plan_final_checks
@@ -89,11 +89,7 @@ async def _order_steps(ctx: RunContext, steps: tuple[Step, ...]) -> None:
         partial_needs[name] = {
             need: part for need, part in partial_needs.get(name, {}).items() if need not in earlier_ids
         }
-    ctx.schedule.parts = {need: set() for parts in partial_needs.values() for need in parts}
-    for parts in partial_needs.values():
-        for need, part in parts.items():
-            if isinstance(part, StepNeed):
-                ctx.schedule.parts[need].add(part)
+    ctx.schedule.parts = _collect_awaited_parts(partial_needs.values())
     ordered_needs = await order_node_changes(ctx, needs)
     ctx.progress.partial_needs = {
         name: {need: part for need, part in parts.items() if need in ordered_needs[name]}
@@ -102,23 +98,36 @@ async def _order_steps(ctx: RunContext, steps: tuple[Step, ...]) -> None:
     ctx.progress.needs = {**ordered_needs, **{step.id: step.needs for step in ctx.checks.final_steps}}
 
 
+def _collect_awaited_parts(partial_needs: Iterable[Mapping[str, Hashable]]) -> dict[str, set[StepNeed]]:
+    """Return by release the parts of it that other steps wait for."""
+    awaited: dict[str, set[StepNeed]] = {}
+    for parts in partial_needs:
+        for need, part in parts.items():
+            awaited.setdefault(need, set())
+            if isinstance(part, StepNeed):
+                awaited[need].add(part)
+    return awaited
+
+
 def needs_and_parts(steps: tuple[Step, ...]) -> tuple[dict[str, tuple[str, ...]], dict[str, dict[str, Hashable]]]:
     """Return the needs of every step in this run, and those for which a part of the other step is sufficient.
 
     Checks wait for each component separately, so they start with the last releases. For steps of other operators and
     for handoffs through bundles, only the end is known.
     """
-    ours = {step.id for step in steps if isinstance(step, ReleaseStep) and step.managed}
-    gateways = {step.id for step in steps if isinstance(step, ReleaseStep) and step.origin != "ledger"}
+    releases = [step for step in steps if isinstance(step, ReleaseStep)]
+    ours = {step.id for step in releases if step.managed}
+    gateways = {step.id for step in releases if step.origin != "ledger"}
     needs, parts = run_needs(steps), dict[str, dict[str, Hashable]]()
     checks = {step.id for step in steps if isinstance(step, CheckStep)}
     for name, table in collect_waits(steps).items():
         if not needs[name]:
             continue
         needs[name] = (*needs[name], *(need for need in table if need in ours and need not in needs[name]))
-        parts[name] = {need: wait for need, wait in table.items() if wait is not None and need in ours}
         if name in checks:
             parts[name] = {need: BEGUN for need in needs[name] if need in ours - gateways}
+        else:
+            parts[name] = {need: wait for need, wait in table.items() if wait is not None and need in ours}
     return needs, parts
 
 

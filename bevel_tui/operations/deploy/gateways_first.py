@@ -10,12 +10,11 @@ from collections.abc import Collection
 from dataclasses import replace
 from functools import partial
 
-from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.state import inventory
 from bevel_tui.network.save import dump_record
+from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.dns.gateway_step import advise_load_balancers
 from bevel_tui.operations.deploy.execute_plan import begin_execution, execute_plan
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
@@ -37,7 +36,7 @@ async def install_gateways(run: Run, proposal: Proposal) -> bool:
     decisions = {name: decision for name, decision in proposal.decisions.items() if name in step_ids}
     ctx = begin_execution(run, replace(proposal, plan=replace(proposal.plan, steps=steps), decisions=decisions))
     ctx.checks.final_steps = ()
-    changing_clusters = {ctx.progress.steps[name].cluster for name, d in ctx.decisions.items() if may_change(d)}
+    changing_clusters = {step.cluster for step in steps if step.id in decisions and may_change(decisions[step.id])}
     async with hold_leases(run, changing_clusters):
         await gather_all(_record_network(run, ctx.clusters[name]) for name in sorted(changing_clusters))
         advise = partial(advise_load_balancers, sorted(changing_clusters))
@@ -47,10 +46,9 @@ async def install_gateways(run: Run, proposal: Proposal) -> bool:
     if run.cancel.stopping.is_set():
         skip_rest(run, Result("cancelled", "stopped"))
         return False
-    failed = next((step.id for step in steps if run.progress.results[step.id].outcome not in DONE), None)
-    if failed is not None:
-        skip_rest(run, skip_for(failed))
-    return failed is None
+    if unfinished_ids := run.progress.find_unfinished([step.id for step in steps]):
+        skip_rest(run, skip_for(unfinished_ids[0]))
+    return not unfinished_ids
 
 
 def skip_rest(run: Run, result: Result) -> None:
@@ -81,11 +79,9 @@ def _without_needs(step: Step, finished_ids: Collection[str]) -> Step:
 async def _record_network(run: Run, access: ConnectedCluster) -> None:
     """Write the inventory, in which the undecided domains are ``auto``, unless the cluster has one. Raises BevelError."""
     name = run.plan.network_name
-    try:
+    with explain_api_errors(access.client):
         if await inventory.read(access.client, name) is None:
             record = inventory.document(
                 name, dump_record(run.network), run.plan.id, access.name, owed=inventory.TRANSACTION
             )
             await inventory.write(access.client, record)
-    except ApiError as error:
-        raise cluster_error(access.client, error) from None

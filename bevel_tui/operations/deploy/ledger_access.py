@@ -5,19 +5,19 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncGenerator, AsyncIterator, Iterator, Mapping, Sequence
 from contextlib import AsyncExitStack, aclosing, asynccontextmanager, contextmanager
-from typing import Any, cast
+from typing import cast
 
 from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
-from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_access import make_resolver, read_dialer
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.kube.client import ApiError, KubeClient, ref_of
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.port_forward import forward_port
 from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.clusters.pod_lines import follow_pod_lines
 from bevel_tui.clusters.secret_references import read_secret
 from bevel_tui.network.model import Network
+from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.dns.addresses import locate_endpoints
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.running.ledger_members import LedgerMembers
@@ -32,7 +32,7 @@ from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.labels import FOR_CONTRACTS, network_labels
-from bevel_tui.records.objects import Object, get_labels
+from bevel_tui.records.objects import KubeObject, MutableObject, Object
 from bevel_tui.records.steps import CheckStep, Endpoint, ObjectRef, SecretValue
 
 #: how many requests for the members may run into the preset's timeout, one after the other
@@ -128,7 +128,7 @@ class ClusterLedger(ClusterPods):
                 raise LedgerUnreadable(error.message, remedy) from None
             yield local_port
 
-    async def get_object(self, cluster: str, ref: ObjectRef) -> dict[str, Any] | None:
+    async def get_object(self, cluster: str, ref: ObjectRef) -> MutableObject | None:
         """An object, or None if it does not exist."""
         with self._use_client(cluster) as client:
             return await client.get(ref)
@@ -138,13 +138,13 @@ class ClusterLedger(ClusterPods):
         with self._use_client(cluster) as client:
             return await client.list("v1", kind, namespace, labels=labels)
 
-    async def create_object(self, cluster: str, obj: Object) -> dict[str, Any]:
+    async def create_object(self, cluster: str, obj: Object) -> MutableObject:
         """Create an object. If one of that name exists, return it unchanged."""
         with self._use_client(cluster) as client:
             try:
                 return await client.create(self._add_labels(obj))
             except ApiError as error:
-                existing = await client.get(ref_of(obj)) if error.status == 409 else None
+                existing = await client.get(KubeObject(obj).ref) if error.status == 409 else None
                 if existing is None:
                     raise
                 return existing
@@ -163,13 +163,11 @@ class ClusterLedger(ClusterPods):
     def _use_client(self, cluster: str) -> Iterator[ClusterClient]:
         """The client of a cluster. Raises BevelError for what the cluster refuses."""
         client = self._clusters[cluster].client
-        try:
+        with explain_api_errors(client):
             yield client
-        except ApiError as error:
-            raise cluster_error(client, error) from None
 
     def _add_labels(self, obj: Object) -> Object:
-        labels = {**network_labels(self._network.name), FOR_CONTRACTS: "true", **get_labels(obj)}
+        labels = {**network_labels(self._network.name), FOR_CONTRACTS: "true", **KubeObject(obj).labels}
         return {**obj, "metadata": {**obj["metadata"], "labels": labels}}
 
 

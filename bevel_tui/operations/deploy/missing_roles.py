@@ -2,20 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import product
-from typing import Any
 
 import yaml
 
 from bevel_tui.clusters import probe_pod
-from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.survey.permissions import find_missing_rights
 from bevel_tui.network.model import Network
+from bevel_tui.operations.connections import explain_api_errors, open_clusters
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.build_images import read_versions
 from bevel_tui.plan.build import build
@@ -24,6 +22,7 @@ from bevel_tui.plan.decide.steps.permissions import CREATE_NAMESPACES, needed_pe
 from bevel_tui.plan.running.rights import Permission, list_job_rights, render_roles
 from bevel_tui.plan.running.running import Forbidden
 from bevel_tui.records.labels import HOME
+from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import HandoffStep, NamespaceStep, Step
 
 _RBAC = "rbac.authorization.k8s.io"
@@ -66,29 +65,33 @@ async def find_missing_roles(
     ]
     decisions = {step.id: Decision("create", "") for step in steps if not isinstance(step, NamespaceStep)}
     permissions = needed_permissions(steps, decisions)
-    clusters = await connect_all(network, permissions, options.kubeconfig, backends.connect)
-    try:
-        manifests: dict[str, str] = {}
+    manifests: dict[str, str] = {}
+    async with open_clusters(network, permissions, options.kubeconfig, backends.connect) as clusters:
         for cluster, access in clusters.items():
             own_steps = [step for step in steps if step.cluster == cluster]
-            needs = permissions[cluster] | set(_list_operating_rights(own_steps))
-            place = probe_pod.place_in(network, cluster)
-            if place is not None and network.probe.pods:
-                needs |= list_job_rights(place.namespace)
-            try:
-                scopes = {need.namespace for need in await find_missing_rights(access.client, needs)}
-                # complete roles, because they replace those that the owner applied for an earlier preset
-                rights = sorted((need for need in needs if need.namespace in scopes), key=repr)
-                if objects := await _make_objects(access, rights, f"bevel-tui-{network.name}", own_steps):
-                    has_cluster_roles = Permission(None, _RBAC, "clusterroles", "create") in needs
-                    is_incomplete = has_cluster_roles and await find_missing_rights(access.client, _GRANT_ANY)
-                    note = _GATEWAY_NOTE if is_incomplete else ""
-                    manifests[cluster] = _INSTRUCTION + note + yaml.safe_dump_all(objects, sort_keys=False)
-            except ApiError as error:
-                raise cluster_error(access.client, error) from None
-        return manifests
-    finally:
-        await close_connections(clusters.values())
+            with explain_api_errors(access.client):
+                if manifest := await _write_manifest(network, access, own_steps, permissions[cluster]):
+                    manifests[cluster] = manifest
+    return manifests
+
+
+async def _write_manifest(
+    network: Network, access: ConnectedCluster, steps: Sequence[Step], deploying_rights: Iterable[Permission]
+) -> str:
+    """Return the YAML stream for one cluster. Empty if the user lacks nothing. Raises ApiError."""
+    needs = {*deploying_rights, *_list_operating_rights(steps)}
+    place = probe_pod.place_in(network, access.name)
+    if place is not None and network.probe.pods:
+        needs |= list_job_rights(place.namespace)
+    scopes = {need.namespace for need in await find_missing_rights(access.client, needs)}
+    # complete roles, because they replace those that the owner applied for an earlier preset
+    rights = sorted((need for need in needs if need.namespace in scopes), key=repr)
+    objects = await _make_objects(access, rights, f"bevel-tui-{network.name}", steps)
+    if not objects:
+        return ""
+    has_cluster_roles = Permission(None, _RBAC, "clusterroles", "create") in needs
+    is_incomplete = has_cluster_roles and await find_missing_rights(access.client, _GRANT_ANY)
+    return _INSTRUCTION + (_GATEWAY_NOTE if is_incomplete else "") + yaml.safe_dump_all(objects, sort_keys=False)
 
 
 def _list_operating_rights(steps: Iterable[Step]) -> Iterator[Permission]:
@@ -114,33 +117,32 @@ def _list_operating_rights(steps: Iterable[Step]) -> Iterator[Permission]:
 
 async def _make_objects(
     access: ConnectedCluster, rights: Iterable[Permission], name: str, steps: Iterable[Step]
-) -> list[Mapping[str, Any]]:
+) -> list[Object]:
     """Return the objects in the order in which they must be applied. Raises ApiError."""
-    roles: list[dict[str, Any]] = list(yaml.safe_load_all(render_roles(rights, name)))
+    roles = [KubeObject(role) for role in yaml.safe_load_all(render_roles(rights, name))]
     subject = await _read_subject(access) if roles else {}
-    namespaces = {role["metadata"]["namespace"] for role in roles if "namespace" in role["metadata"]}
+    namespaces = {role.namespace for role in roles if role.namespace}
     labels = {str(step.namespace): dict(step.labels) for step in steps if isinstance(step, NamespaceStep)}
     if await find_missing_rights(access.client, [CREATE_NAMESPACES]):
         namespaces |= {HOME, *labels}
-    objects: list[Mapping[str, Any]] = []
+    objects: list[Object] = []
     for namespace in sorted(namespaces):
         if not await _has_namespace(access, namespace):
-            metadata: dict[str, Any] = {"name": namespace}
+            metadata: dict[str, object] = {"name": namespace}
             if labels.get(namespace):
                 metadata["labels"] = labels[namespace]
             objects.append({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata})
-    objects += roles
-    for role in roles:
-        objects.append(
-            {
-                "apiVersion": f"{_RBAC}/v1",
-                "kind": f"{role['kind']}Binding",
-                "metadata": dict(role["metadata"]),
-                "roleRef": {"apiGroup": _RBAC, "kind": role["kind"], "name": name},
-                "subjects": [subject],
-            }
-        )
-    return objects
+    bindings = [
+        {
+            "apiVersion": f"{_RBAC}/v1",
+            "kind": f"{role.kind}Binding",
+            "metadata": dict(role.meta),
+            "roleRef": {"apiGroup": _RBAC, "kind": role.kind, "name": name},
+            "subjects": [subject],
+        }
+        for role in roles
+    ]
+    return [*objects, *(role.json for role in roles), *bindings]
 
 
 async def _has_namespace(access: ConnectedCluster, name: str) -> bool:

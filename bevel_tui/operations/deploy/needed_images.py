@@ -20,7 +20,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.pod_settings import list_job_rules
 from bevel_tui.platforms.common import pod_policy
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.objects import Object, get_pod_spec
+from bevel_tui.records.objects import Object, Workload
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.tasks import gather_all
 
@@ -50,15 +50,8 @@ async def list_images(
     network: Network, releases: Sequence[ReleaseStep], charts: ReleaseCharts, driver: HelmDriver
 ) -> tuple[NeededImage, ...]:
     """Return the images of the releases, and of the Jobs that bevel-tui starts later. Raises BevelError for a chart."""
-    # releases with equal keys have equal containers; chaincodes differ only in an image of their values
     samples = {
-        (
-            step.chart,
-            step.patches,
-            len(step.expects),
-            str(pod_policy.read_policy(step.values).get("rules")),
-            *_find_images(step.values),
-        ): step
+        _describe_containers(step): step
         for step in releases
         if any(item.ref.kind in pod_policy.WORKLOADS for item in step.expects)
     }
@@ -79,7 +72,13 @@ async def list_images(
     return tuple(sorted(images))
 
 
-def _find_images(values: Any, path: str = "") -> Iterator[str]:
+def _describe_containers(step: ReleaseStep) -> tuple[object, ...]:
+    """Releases with equal results have equal containers. Chaincodes differ only in an image of their values."""
+    rules = pod_policy.read_policy(step.values).get("rules")
+    return step.chart, step.patches, len(step.expects), str(rules), *_find_images(step.values)
+
+
+def _find_images(values: object, path: str = "") -> Iterator[str]:
     if isinstance(values, Mapping):
         for key, value in values.items():
             yield from _find_images(value, f"{path}.{key}")
@@ -91,9 +90,9 @@ def _read_images(manifest: Object, policy: Mapping[str, Any]) -> Iterator[Needed
     if manifest["kind"] not in pod_policy.WORKLOADS:
         return
     images = (pod_policy.find_rule(manifest, policy) or {}).get("images", {})
-    for container in pod_policy.list_containers(get_pod_spec(manifest)):
-        source = pod_policy.choose_image(container["image"], {"replacements": images.get("replacements", {})})
-        yield NeededImage(source, pod_policy.choose_image(container["image"], images, policy.get("keptImage", "")))
+    for container in Workload(manifest).pod_spec.all_containers:
+        source = pod_policy.choose_image(container.image, {"replacements": images.get("replacements", {})})
+        yield NeededImage(source, pod_policy.choose_image(container.image, images, policy.get("keptImage", "")))
 
 
 def list_charts(network: Network, releases: Sequence[ReleaseStep]) -> tuple[NeededChart, ...]:

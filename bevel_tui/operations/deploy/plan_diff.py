@@ -8,15 +8,15 @@ from __future__ import annotations
 
 import contextlib
 import json
-from collections.abc import AsyncIterator, Iterable, Iterator, Mapping
+from collections.abc import AsyncIterator, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any, Literal
+from typing import Literal
 
-from bevel_tui.clusters.connect_clusters import close_connections, connect_all
 from bevel_tui.clusters.observe import evaluate, observe
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.network.model import Network
+from bevel_tui.operations.connections import open_clusters
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.build_images import read_versions
 from bevel_tui.operations.deploy.deployment_readers import list_deployment_readers
@@ -42,13 +42,14 @@ from bevel_tui.platforms.common.step_ids import gateway_ready_id
 from bevel_tui.platforms.common.versions.version_facts import describe_maintenance
 from bevel_tui.records.effects import GENESIS, SETTING_KEPT, USER_STAYS, Effect, Fact, ShownEffects, make_effect
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.objects import get_metadata
+from bevel_tui.records.objects import JsonView
 from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, ReleaseStep, SecretValue, Step
 
 #: maximum number of values that are shown; others are only counted
 LIMIT = 20
 #: values of Emissary that its chart also lists in the pod specification [emissary-ingress/templates/deployment.yaml]
 _POD_PORTS = "service.ports"
+_EMPTY: tuple[object, ...] = (None, {}, [], ())
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,65 +77,66 @@ async def release_differences(
     ref = ObjectRef("v1", "Secret", decision.records[-1].secret, step.namespace)
     try:
         record = await evaluate(lambda running: running.get(step.cluster, ref), proposal.running, tools.clusters)
-        release_data = unpacked(record or {})
+        release_data = JsonView(unpacked(record or {}))
     except (BevelError, ValueError):
         return ()
     wanted_values = (decision.form or decision.uncorrected or step).values
-    differences = value_differences(release_data.get("config") or {}, wanted_values, tools.secrets)
+    differences = value_differences(release_data.part("config").json, wanted_values, tools.secrets)
     differing_values = [value for value in differences if STAMP_VARIABLE not in value.path]
-    chart = get_metadata(release_data.get("chart") or {}).get("version")
+    version = release_data.text("chart", "metadata", "version")
     wanted_version = decision.located.version if decision.located is not None else step.chart_version
-    if chart is not None and str(chart) != wanted_version:
-        differing_values.insert(0, Difference("(chart version)", str(chart), wanted_version))
+    if version and version != wanted_version:
+        differing_values.insert(0, Difference("(chart version)", version, wanted_version))
     return tuple(differing_values)
 
 
 def value_differences(
-    observed: Any, wanted: Any, secrets: Secrets | None = None, path: str = ""
+    observed: object, wanted: object, secrets: Secrets | None = None, path: str = ""
 ) -> Iterator[Difference]:
     """Yield the differences between two trees of values. Values that only the cluster knows count as equal."""
     if isinstance(wanted, ClusterFact | ObjectValue):
         return
-    key = path.rpartition(".")[2]
     if isinstance(wanted, SecretValue):
-        value = None if secrets is None else secrets.fill(wanted)
-        if observed is not None and (value is None or observed == value):
-            return
-        yield Difference(path, None if observed is None else MASK, masked(wanted))
+        if observed is None:
+            yield Difference(path, None, masked(wanted))
+        elif secrets is not None and secrets.fill(wanted) not in (None, observed):
+            yield Difference(path, MASK, masked(wanted))
         return
+    if children := _pair_children(observed, wanted, path):
+        for child_path, observed_child, wanted_child in children:
+            yield from value_differences(observed_child, wanted_child, secrets, child_path)
+    elif observed != wanted and not (observed in _EMPTY and wanted in _EMPTY):
+        key = path.rpartition(".")[2]
+        yield Difference(path, _masked_text(observed, key), _masked_text(wanted, key))
+
+
+def _pair_children(observed: object, wanted: object, path: str) -> list[tuple[str, object, object]]:
+    """Return the path, the observed and the wanted value of each child. Empty if the values are compared as a whole."""
     if isinstance(wanted, Mapping) and isinstance(observed, Mapping):
-        for name in dict.fromkeys((*wanted, *observed)):
-            child_path = f"{path}.{name}" if path else str(name)
-            yield from value_differences(observed.get(name), wanted.get(name), secrets, child_path)
-        return
-    observed_by_name, wanted_by_name = _by_name(observed), _by_name(wanted)
-    if (
-        observed_by_name and wanted_by_name and observed_by_name.keys() != wanted_by_name.keys()
-    ):  # if an entry was added or removed (port, variable), compare the lists by name
-        for name in dict.fromkeys((*wanted_by_name, *observed_by_name)):
-            yield from value_differences(
-                observed_by_name.get(name), wanted_by_name.get(name), secrets, f"{path}[{name}]"
-            )
-        return
-    if isinstance(wanted, list | tuple) and isinstance(observed, list | tuple) and len(wanted) == len(observed):
-        for index, (observed_item, wanted_item) in enumerate(zip(observed, wanted, strict=True)):
-            yield from value_differences(observed_item, wanted_item, secrets, f"{path}[{index}]")
-        return
-    if observed == wanted or (observed in (None, {}, [], ()) and wanted in (None, {}, [], ())):
-        return
-    yield Difference(path, _masked_text(observed, key), _masked_text(wanted, key))
+        prefix = f"{path}." if path else ""
+        return [(f"{prefix}{name}", observed.get(name), wanted.get(name)) for name in {**wanted, **observed}]
+    if not isinstance(wanted, list | tuple) or not isinstance(observed, list | tuple):
+        return []
+    old, new = _by_name(observed), _by_name(wanted)
+    if old and new and old.keys() != new.keys():  # an entry was added or removed (port, variable)
+        return [(f"{path}[{name}]", old.get(name), new.get(name)) for name in new | old]
+    if len(wanted) != len(observed):
+        return []
+    return [(f"{path}[{index}]", observed[index], item) for index, item in enumerate(wanted)]
 
 
-def _by_name(elements: Any) -> dict[str, Any]:
+def _by_name(elements: Sequence[object]) -> dict[str, object]:
     """Return the elements of a list by name. Empty unless each has a unique name without dots."""
-    if not isinstance(elements, list | tuple) or not all(isinstance(element, Mapping) for element in elements):
-        return {}
-    elements_by_name = {element.get("name"): element for element in elements}
-    plain = all(isinstance(name, str) and "." not in name for name in elements_by_name)
-    return elements_by_name if plain and len(elements_by_name) == len(elements) else {}
+    by_name: dict[str, object] = {}
+    for element in elements:
+        name = element.get("name") if isinstance(element, Mapping) else None
+        if not isinstance(name, str) or "." in name or name in by_name:
+            return {}
+        by_name[name] = element
+    return by_name
 
 
-def _masked_text(value: Any, key: str) -> str | None:
+def _masked_text(value: object, key: str) -> str | None:
     if value is None:
         return None
     if is_secret_key(key.partition("[")[0]):
@@ -198,9 +200,10 @@ async def compare_deployment(
     network, backends = network if plan else read_versions(network), parts or Backends()
     command = make_command("deploy", options, plan, "preview")
     names = list_used_clusters(plan or command.planner(network, None), command)
-    clusters = await connect_all(network, names, options.kubeconfig, backends.connect)
-    async with contextlib.AsyncExitStack() as stack:
-        stack.push_async_callback(close_connections, clusters.values())
+    async with (
+        open_clusters(network, names, options.kubeconfig, backends.connect) as clusters,
+        contextlib.AsyncExitStack() as stack,
+    ):
         opened: list[StepTools] = []
 
         async def open_step_tools(planned: Proposal) -> StepTools:
@@ -215,22 +218,14 @@ async def compare_deployment(
 
 
 async def find_changes(
-    network: Network,
-    plan: Plan | None = None,
-    options: RunOptions | None = None,
-    *,
-    parts: Backends | None = None,
+    network: Network, plan: Plan | None = None, options: RunOptions | None = None, *, parts: Backends | None = None
 ) -> list[Change]:
     """Return the changes of `preview_deployment`."""
     return list((await preview_deployment(network, plan, options, parts=parts)).changes)
 
 
 async def preview_deployment(
-    network: Network,
-    plan: Plan | None = None,
-    options: RunOptions | None = None,
-    *,
-    parts: Backends | None = None,
+    network: Network, plan: Plan | None = None, options: RunOptions | None = None, *, parts: Backends | None = None
 ) -> Preview:
     """Compare `plan` with the clusters. If it is None, the plan is made from the state that the clusters have recorded.
 
@@ -238,7 +233,12 @@ async def preview_deployment(
     permission. These are in the result.
     """
     async with compare_deployment(network, options or RunOptions(), parts, plan) as (proposal, tools):
-        changes, warnings = await _list_changes(proposal, tools)
+        changes = await _list_changes(proposal, tools)
+    warnings = [
+        make_effect(obstacle.code, obstacle.cluster, str(obstacle).rstrip("."), "warning")
+        for obstacle in proposal.obstacles
+        if not obstacle.is_certain
+    ]
     effects = tuple(effect for effect in (*proposal.effects, *warnings) if changes or effect.code == USER_STAYS)
     return Preview(
         effects,
@@ -265,48 +265,37 @@ async def preview_removal(network: Network, options: RunOptions) -> Preview:
         return Preview(proposal.effects, (*refused, *removals), shown=describe_shown(proposal))
 
 
-async def _list_changes(proposal: Proposal, tools: StepTools) -> tuple[list[Change], list[Effect]]:
-    """Return the changes, and the warnings about what the clusters may refuse."""
+async def _list_changes(proposal: Proposal, tools: StepTools) -> list[Change]:
     state_refusals = [refusal for refusal in proposal.refusals if refusal.is_about_state]
     loss_gate.enforce(v for v in state_refusals if v.effect.action in {"use-genesis", "use-unfinished", "change-part"})
-    all_changes = [*map(_describe_refusal, state_refusals), *_destructive_changes(proposal)]
-    all_changes += [
-        Change(missing.step, "refuse", f"{missing.cause}. {external_dns_credentials.advise([missing])}", "refuse")
-        for missing in external_dns_credentials.find(proposal)
-    ]
-    refused_names = {refusal.effect.organization for refusal in state_refusals}
-    remedies = {
-        step: v.remedy for v in proposal.refusals if v.effect.action == "replace-release" for step in v.effect.steps
-    }
+    changes = [*map(_describe_refusal, state_refusals), *_destructive_changes(proposal)]
+    for missing in external_dns_credentials.find(proposal):
+        cause = f"{missing.cause}. {external_dns_credentials.advise([missing])}"
+        changes.append(Change(missing.step, "refuse", cause, "refuse"))
+    changes += await _list_step_changes(proposal, tools, {refusal.effect.organization for refusal in state_refusals})
+    for name, organizations in list_forgotten_clusters(proposal).items():
+        cause = f"it no longer exists, and neither do its organizations ({', '.join(organizations)})"
+        changes.append(Change(name, "remove", cause, "remove"))
+    for name in proposal.revoking:
+        changes.append(Change(f"revocations/{name}", "update", "its channels get the revocation lists that they lack"))
+    return _add_obstacles(changes, proposal.obstacles) + [_removal_change(proposal, step) for step in proposal.removed]
+
+
+async def _list_step_changes(proposal: Proposal, tools: StepTools, refused_names: Collection[object]) -> list[Change]:
+    """Return the changes of the plan's steps, except those of the refused organizations."""
+    replacements = [refusal for refusal in proposal.refusals if refusal.effect.action == "replace-release"]
+    remedies = {step_id: refusal.remedy for refusal in replacements for step_id in refusal.effect.steps}
+    changes = []
     for step in proposal.plan.steps:
-        decision = proposal.decisions.get(step.id)
         if step.organization in refused_names:
             continue
         if step.id in proposal.repairs:
-            all_changes.append(Change(step.id, "repair", proposal.repairs[step.id]))
+            changes.append(Change(step.id, "repair", proposal.repairs[step.id]))
+        decision = proposal.decisions.get(step.id)
         if decision is not None and (may_change(decision) or decision.action == "refuse"):
             change = await _describe_change(proposal, tools, step, decision)
-            all_changes.append(replace(change, remedy=remedies.get(step.id, "")))
-    all_changes += [
-        Change(
-            name,
-            "remove",
-            f"it no longer exists, and neither do its organizations ({', '.join(organizations)})",
-            "remove",
-        )
-        for name, organizations in list_forgotten_clusters(proposal).items()
-    ]
-    all_changes += [
-        Change(f"revocations/{name}", "update", "its channels get the revocation lists that they lack")
-        for name in proposal.revoking
-    ]
-    warnings = [
-        make_effect(each.code, each.cluster, str(each).rstrip("."), "warning")
-        for each in proposal.obstacles
-        if not each.is_certain
-    ]
-    all_changes = _add_obstacles(all_changes, proposal.obstacles)
-    return all_changes + [_removal_change(proposal, step) for step in proposal.removed], warnings
+            changes.append(replace(change, remedy=remedies.get(step.id, "")))
+    return changes
 
 
 def _add_obstacles(changes: list[Change], obstacles: Iterable[Obstacle]) -> list[Change]:
@@ -321,20 +310,18 @@ def _add_obstacles(changes: list[Change], obstacles: Iterable[Obstacle]) -> list
 
 
 async def _describe_change(proposal: Proposal, tools: StepTools, step: Step, decision: Decision) -> Change:
-    may_change_later = decision.action == "none"
-    cause = "its source will change" if may_change_later else decision.cause
-    action = "upgrade" if may_change_later else decision.action
-    group: Group = "refuse" if action == "refuse" else "add" if action in {"create", "install"} else "change"
-    if isinstance(step, ReleaseStep) and step.about:
-        cause = f"{cause}; {step.about}"
-    differing_values: tuple[Difference, ...] = ()
-    if isinstance(step, ReleaseStep) and group == "change" and not may_change_later:
-        differing_values = await release_differences(proposal, tools, step, decision)
-    if step.id == gateway_ready_id(step.cluster) and any(_POD_PORTS in value.path for value in differing_values):
-        cause = (
-            f"{cause}; the changed ports replace the gateway's pods, which closes open connections (WebSockets, p2p)"
-        )
-    return Change(step.id, action, cause, group, differing_values)
+    about = f"; {step.about}" if isinstance(step, ReleaseStep) and step.about else ""
+    if decision.action == "none":
+        return Change(step.id, "upgrade", f"its source will change{about}")
+    cause = decision.cause + about
+    if decision.action == "refuse":
+        return Change(step.id, "refuse", cause, "refuse")
+    if decision.action in {"create", "install"}:
+        return Change(step.id, decision.action, cause, "add")
+    differences = await release_differences(proposal, tools, step, decision) if isinstance(step, ReleaseStep) else ()
+    if step.id == gateway_ready_id(step.cluster) and any(_POD_PORTS in value.path for value in differences):
+        cause += "; the changed ports replace the gateway's pods, which closes open connections (WebSockets, p2p)"
+    return Change(step.id, decision.action, cause, "change", differences)
 
 
 def _describe_refusal(refusal: Refusal) -> Change:

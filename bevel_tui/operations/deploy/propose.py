@@ -26,10 +26,7 @@ from bevel_tui.plan.ownership import acting_in
 from bevel_tui.plan.removal_order import cluster_of, removal_order
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.steps import (
-    CheckStep,
-    ReleaseStep,
-)
+from bevel_tui.records.steps import CheckStep, ReleaseStep
 from bevel_tui.tasks import gather_all
 
 

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import asyncio
 from contextlib import suppress
+from functools import partial
 
-from bevel_tui.clusters.connect_clusters import close_connections, connect_all, connect_client, connect_each
+from bevel_tui.clusters.connect_clusters import close_connections, connect_client, connect_each
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.kube.logins import time_limit, wait_for_logins
 from bevel_tui.clusters.observe import evaluate
@@ -18,12 +19,14 @@ from bevel_tui.network.defaults import is_resolved, resolve_defaults
 from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network
 from bevel_tui.network.recorded_domains import use_recorded_domains
+from bevel_tui.operations.connections import open_clusters
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide import auto_domains
 from bevel_tui.plan.running.past import recall_past
 from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError
+from bevel_tui.tasks import run_tasks
 
 #: seconds for an inventory that may replace example domains
 _PATIENCE = 10.0
@@ -49,13 +52,8 @@ async def read_decided_network(network: Network, kubeconfig: str | None = None) 
 
 async def read_past(network: Network, options: RunOptions) -> Past | None:
     """Connect to this operator's clusters and return the permanent facts of a network. Raises BevelError."""
-    clusters = await connect_all(network, _list_own_clusters(network), options.kubeconfig)
-    try:
-        return await evaluate(
-            lambda running: recall_past(network, running), begin_observation(network, clusters), clusters
-        )
-    finally:
-        await close_connections(clusters.values())
+    async with open_clusters(network, _list_own_clusters(network), options.kubeconfig) as clusters:
+        return await evaluate(partial(recall_past, network), begin_observation(network, clusters), clusters)
 
 
 def _list_own_clusters(network: Network) -> set[str]:
@@ -86,15 +84,12 @@ async def read_deployed_network(network: Network, kubeconfig: str | None = None)
 async def has_releases(network: Network, kubeconfig: str | None = None) -> bool:
     """Whether releases of this operator's organizations are installed. Raises BevelError and ApiError."""
     own = [organization for organization in network.organizations if organization.managed]
-    clusters = await connect_all(network, {organization.cluster for organization in own}, kubeconfig)
-    try:
+    async with open_clusters(network, _list_own_clusters(network), kubeconfig) as clusters:
         for organization in own:
             records = await release_records(clusters[organization.cluster].client, namespace_of(network, organization))
             if any(revisions[-1].network == network.name for revisions in records.values()):
                 return True
         return False
-    finally:
-        await close_connections(clusters.values())
 
 
 async def _read_first_inventory(network: Network, kubeconfig: str | None) -> Network | None:
@@ -102,26 +97,21 @@ async def _read_first_inventory(network: Network, kubeconfig: str | None) -> Net
 
     Without one, that of a stopped network counts, or that of a backup.
     """
-    used = {organization.cluster for organization in network.organizations if organization.managed}
+    used = _list_own_clusters(network)
     readings = [
-        asyncio.create_task(_read_history(network.name, cluster.context, cluster.kubeconfig or kubeconfig))
+        _read_history(network.name, cluster.context, cluster.kubeconfig or kubeconfig)
         for cluster in network.clusters
         if cluster.name in used
     ]
     histories = []
-    try:
-        async with time_limit(_PATIENCE):
-            for reading in asyncio.as_completed(readings):
-                histories.append(await reading)
-                if histories[-1].inventory and not histories[-1].inventory_backup:
-                    break
-        await wait_for_logins()
-    except TimeoutError:
-        pass  # the command reports the clusters that do not respond
-    finally:
-        for task in readings:
-            task.cancel()
-        await asyncio.gather(*readings, return_exceptions=True)
+    async with run_tasks(*readings) as tasks:
+        with suppress(TimeoutError):  # the command reports the clusters that do not respond
+            async with time_limit(_PATIENCE):
+                for reading in asyncio.as_completed(tasks):
+                    histories.append(await reading)
+                    if histories[-1].inventory and not histories[-1].inventory_backup:
+                        break
+            await wait_for_logins()
     with suppress(BevelError):  # of a newer version, which the command reports
         if recorded_state.select_inventory(histories):
             return recorded_state.recall_network(network.name, histories)

@@ -5,12 +5,7 @@ from __future__ import annotations
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.renewal import revocation
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, read_own_organizations, renewal_error
-from bevel_tui.operations.renewal.revocation_record import (
-    is_published,
-    publish_lists,
-    read_record,
-    write_record,
-)
+from bevel_tui.operations.renewal.revocation_record import is_published, publish_lists, read_record, write_record
 from bevel_tui.plan.decide.steps.revocations import list_strangers, select_subjects
 from bevel_tui.records.effects import USER, USER_STAYS
 from bevel_tui.records.events import Notice

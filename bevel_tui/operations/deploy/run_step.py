@@ -26,11 +26,7 @@ from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, TaskHol
 from bevel_tui.plan.ownership import acting_in
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
-from bevel_tui.records.problem import Problem
-from bevel_tui.records.steps import (
-    ReleaseStep,
-    Step,
-)
+from bevel_tui.records.steps import ReleaseStep, Step
 from bevel_tui.records.text.shell import in_context
 
 #: errors of this machine: no disk space, too many open files, no permissions for the temporary folder
@@ -75,32 +71,31 @@ async def carry_out(
     except BevelError as error:
         if error.code in {Code.CHART_MISSING, Code.CHART_RENDER, Code.ACCESS_DENIED}:
             ctx.progress.codes.add(error.code)
-        return Result(
-            "failed",
-            problem=Problem(
-                " ".join((error.message, *error.details)),
-                in_context(error.remedy, _context_of(ctx, step)),
-                code=str(error.code),
-            ),
-        )
+        remedy = in_context(error.remedy, _context_of(ctx, step))
+        return Result.failed(" ".join((error.message, *error.details)), remedy, code=error.code)
     except ApiError as error:
-        if ctx.cancel.aborting.is_set():
-            return Result("cancelled", "stopped")
-        if error.status == 401:
-            ctx.progress.codes.add(Code.ACCESS_DENIED)
-        later = "Run the same command again when the cluster responds. Completed steps are skipped."
-        return Result(
-            "failed", problem=Problem(describe_error(_context_of(ctx, step), error), remedy_for(error, later))
-        )
+        return _explain_api_error(ctx, step, error)
     except OSError as error:
         if error.errno not in _HERE:  # other errors, such as TimeoutError, are handled by the executor
             raise
         file_name = f"{error.filename}: " if error.filename else ""
-        return Result("failed", problem=Problem(f"This machine: {file_name}{error.strerror}", _ROOM))
+        return Result.failed(f"This machine: {file_name}{error.strerror}", _ROOM)
+    return _record_result(ctx, step, result)
+
+
+def _explain_api_error(ctx: RunContext, step: Step, error: ApiError) -> Result:
+    if ctx.cancel.aborting.is_set():
+        return Result("cancelled", "stopped")
+    if error.status == 401:
+        ctx.progress.codes.add(Code.ACCESS_DENIED)
+    later = "Run the same command again when the cluster responds. Completed steps are skipped."
+    return Result.failed(describe_error(_context_of(ctx, step), error), remedy_for(error, later))
+
+
+def _record_result(ctx: RunContext, step: Step, result: Result) -> Result:
+    """Note what the step has changed, and return the result that the run reports."""
     if result.outcome == "ok" and step.kind in {"namespace", "secret", "keys"}:
-        ctx.progress.changed.add(step.id)
-        if step.id in ctx.decisions and ctx.decisions[step.id].action == "create":
-            ctx.progress.created.add(step.id)
+        ctx.record_change(step)
     if result.outcome == "unchanged" and gateway_step.is_gateway_new(ctx, step):
         result = replace(result, outcome="ok")
     if step.managed and result.outcome in DONE:
@@ -114,10 +109,7 @@ def _context_of(ctx: RunContext, step: Step) -> str:
 
 
 def _report_ready_handoffs(ctx: RunContext, step: Step) -> None:
-    """Notify the user of handoffs that are now ready for other operators.
-
-    A run without changes need not repeat the notice.
-    """
+    """Notify the user of handoffs that are now ready for other operators. A run without changes need not repeat that."""
     for name in ctx.handoffs.notices.finished(step.id):
         if ctx.progress.changed:
             ctx.emit(Notice(text=f"Ready for {name}: bevel-tui handoff export --for {name}"))

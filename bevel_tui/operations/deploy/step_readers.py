@@ -36,7 +36,7 @@ from bevel_tui.plan.running.step_questions import (
 )
 from bevel_tui.reachability.dns.updates import UpdateError
 from bevel_tui.records.located_chart import LocatedChart
-from bevel_tui.records.objects import Object, get_metadata
+from bevel_tui.records.objects import JsonView, Object
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.tasks import gather_all
@@ -75,7 +75,7 @@ def _has_placeholder(running: Running, step: ReleaseStep) -> bool:
         release = RunningCluster(running, step.cluster).unpack(step, revisions[-1], unpacked) if revisions else {}
     except ValueError:
         return False
-    return PLACEHOLDER_ANNOTATION in (get_metadata(release.get("chart") or {}).get("annotations") or {})
+    return PLACEHOLDER_ANNOTATION in JsonView(release).mapping("chart", "metadata", "annotations")
 
 
 async def digest_patched_chart(charts: ChartProvider, step: ReleaseStep) -> str:

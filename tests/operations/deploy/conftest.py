@@ -14,6 +14,7 @@ import pickle
 import uuid
 from collections import Counter
 from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
+from contextlib import AbstractAsyncContextManager
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from pathlib import Path
@@ -166,6 +167,9 @@ class MemoryCluster:
             for inner in [k for k in self.objects if k[2] == ref.name]:
                 self._remove(inner)
         return True
+
+    def forward_port(self, namespace: str, pod: str, port: int) -> AbstractAsyncContextManager[int]:
+        raise ApiError(403, "Forbidden", "the pods of this cluster run no programs")
 
     async def logs(
         self, namespace: str, pod: str, container: str, *, previous: bool = False, tail: int = 50

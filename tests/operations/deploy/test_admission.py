@@ -15,6 +15,7 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.messages.admission_refusals import explain_refusal, find_least_level, find_refusal
 from bevel_tui.operations.deploy.admission.quotas import measure_pod
+from bevel_tui.records.objects import PodSpec
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.operations.deploy.test_volume_expansion import deploy, make_network
@@ -98,8 +99,8 @@ async def test_a_running_network_is_charged_only_for_its_growth(site: Site) -> N
 
 def test_a_pod_counts_with_its_largest_init_container() -> None:
     small, large = ({"resources": {"limits": {"cpu": cpu}}} for cpu in ("200m", "1"))
-    assert measure_pod({"containers": [small, small], "initContainers": [small]})["requests.cpu"] == 400
-    assert measure_pod({"containers": [small, small], "initContainers": [large, large]})["limits.cpu"] == 1000
+    assert measure_pod(PodSpec({"containers": [small, small], "initContainers": [small]}))["requests.cpu"] == 400
+    assert measure_pod(PodSpec({"containers": [small, small], "initContainers": [large, large]}))["limits.cpu"] == 1000
 
 
 @pytest.mark.parametrize(

@@ -8,12 +8,13 @@ from types import SimpleNamespace
 
 import pytest
 
-from bevel_tui.clusters.kube.client import KubeClient, ref_of
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.volume_expansion import PlannedClaim
 from bevel_tui.operations.deploy.admission.volumes import PatchTrial, _check_expansion
 from bevel_tui.operations.deploy.dns.gateway_step import _advise_ports
 from bevel_tui.plan.running.running import OneObject, Running
 from bevel_tui.records.gateways.external_dns_annotations import advise_credentials
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import AddressStep, ObjectRef
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
 from tests.tools import binaries
@@ -54,9 +55,9 @@ async def test_added_ports_keep_the_ports_of_the_service(client, paste):
     spec = {"type": "LoadBalancer", "selector": {"app": "front"}, "ports": ports}
     metadata = {"name": "front", "namespace": "default"}
     before = await client.create({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": spec})
-    step = AddressStep(id="east/address", cluster="east", service=ref_of(before))
+    step = AddressStep(id="east/address", cluster="east", service=KubeObject(before).ref)
     await paste(_advise_ports("east", step, (15010, 15011)))
-    after = (await client.get(ref_of(before)))["spec"]
+    after = (await client.get(KubeObject(before).ref))["spec"]
     assert [port["port"] for port in after["ports"]] == [443, 25, 15010, 15011]
     assert after | {"ports": after["ports"][:2]} == before["spec"]
 
@@ -73,12 +74,12 @@ async def test_allowed_expansion_keeps_the_rest_of_the_class(client, paste):
     claim = ObjectRef("v1", "PersistentVolumeClaim", "data", "default")
     planned = PlannedClaim(claim, ObjectRef("apps/v1", "StatefulSet", "node", "default"), large, small, small)
     answers = {
-        OneObject("east", ref_of(before)): before,
+        OneObject("east", KubeObject(before).ref): before,
         PatchTrial("east", claim, json.dumps(planned.size_patch)): "the storageclass must support resize",
     }
     _, remedy = _check_expansion(Running("trade", {"east": SimpleNamespace(context="east")}, answers), "east", planned)
     await paste(remedy)
-    after = await client.get(ref_of(before))
+    after = await client.get(KubeObject(before).ref)
     assert after.pop("metadata")["annotations"] == before.pop("metadata")["annotations"]
     assert after == before | {"allowVolumeExpansion": True}
 

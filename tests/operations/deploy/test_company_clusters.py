@@ -21,7 +21,7 @@ from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelea
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.running.running import ObjectList, Running
-from bevel_tui.records.objects import get_annotations, get_labels
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.process import ClusterSpec, serve
@@ -56,7 +56,7 @@ async def test_remedy_for_refused_namespaces_lets_the_run_succeed(site):
     client, kubeconfig, plugins = site
 
     def demand_label(kind, obj):
-        if kind.kind == "Namespace" and "cost-centre" not in get_labels(obj):
+        if kind.kind == "Namespace" and "cost-centre" not in KubeObject(obj).labels:
             raise ApiRefusal(
                 403, 'admission webhook "g" denied the request: [ns] you must provide labels: {"cost-centre"}'
             )
@@ -131,7 +131,7 @@ async def test_job_stays_in_a_mesh_with_native_sidecars(site):
 
     def inject(kind, pod):
         if kind.kind == "Pod":
-            is_native = native_by_default or "sidecar.istio.io/nativeSidecar" in get_annotations(pod)
+            is_native = native_by_default or "sidecar.istio.io/nativeSidecar" in KubeObject(pod).annotations
             proxy = {"name": "istio-proxy", "image": "proxy:1", **({"restartPolicy": "Always"} if is_native else {})}
             pod["spec"].setdefault("initContainers" if is_native else "containers", []).append(proxy)
 
@@ -151,7 +151,7 @@ async def test_every_job_of_every_ledger_leaves_the_mesh(site, make):
     marked = [await mesh_sidecars.let_release_finish(client, step) for step in steps]
     workloads = [obj for step in marked for obj in manifests(step) if "template" in obj.get("spec", {})]
     outside = [
-        obj for obj in workloads if get_labels(obj["spec"]["template"]).get("sidecar.istio.io/inject") == "false"
+        obj for obj in workloads if KubeObject(obj["spec"]["template"]).labels.get("sidecar.istio.io/inject") == "false"
     ]
     assert outside and outside == [obj for obj in workloads if obj["kind"] == "Job"]
 

@@ -6,8 +6,9 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.api.evidence import examine_clusters
-from bevel_tui.clusters.kube.client import KubeClient, ref_of
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.network.documents import BESU, FABRIC, change, network
 
@@ -32,9 +33,9 @@ async def cluster(tmp_path):
 
 async def change_nodes(client, labels, allocatable=None):
     for node in await client.list("v1", "Node"):
-        await client.patch(ref_of(node), {"metadata": {"labels": labels}})
+        await client.patch(KubeObject(node).ref, {"metadata": {"labels": labels}})
         if allocatable:
-            await client.patch(ref_of(node), {"status": {"allocatable": allocatable}}, subresource="status")
+            await client.patch(KubeObject(node).ref, {"status": {"allocatable": allocatable}}, subresource="status")
 
 
 async def examine(options, document, *changes):

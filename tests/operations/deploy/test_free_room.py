@@ -9,6 +9,7 @@ import pytest
 from bevel_tui.operations.deploy.admission.first_run import judge_free_room
 from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelease
 from bevel_tui.plan.running.running import ObjectList, ObservedCluster, OneObject, Running
+from bevel_tui.records.objects import Workload
 from bevel_tui.records.steps import ObjectRef
 
 NODE = {"metadata": {"name": "worker"}, "status": {"allocatable": {"cpu": "2", "memory": "4Gi"}}}
@@ -39,7 +40,9 @@ def make_pod(owner, cpu="0", memory="0", phase="Running"):
 def test_running_pods_count_against_the_room(pods, codes):
     expects = [SimpleNamespace(ref=ObjectRef("apps/v1", "StatefulSet", "peer", "org"))]
     workload = {"kind": "StatefulSet", "spec": {"template": {"spec": make_spec("1", "1Gi")}}}
-    release = PlannedRelease(SimpleNamespace(id="peer", cluster="east", expects=expects), True, "peer", (workload,))
+    release = PlannedRelease(
+        SimpleNamespace(id="peer", cluster="east", expects=expects), True, "peer", (Workload(workload),)
+    )
     answers = {
         ObjectList("east", "v1", "Node"): (NODE,),
         ObjectList("east", "v1", "Pod"): tuple(pods),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from dataclasses import replace
+from functools import partial
 from types import SimpleNamespace
 from typing import Any
 
@@ -14,6 +15,7 @@ from bevel_tui.clusters.object_watches import Watcher
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.dns import gateway_step
+from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.step_results import Progress
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.records.problem import Problem
@@ -68,7 +70,7 @@ async def test_wait_for_an_address_ends_with_a_failed_gateway(world: Any) -> Non
         access=lambda _: access,
         tools=SimpleNamespace(watcher=Watcher()),
         cancel=Cancellation(),
-        emit=lambda event: None,
+        report_wait=lambda *_: None,
         progress=Progress(world.plan.steps),
     )
     asyncio.get_running_loop().call_later(
@@ -97,6 +99,7 @@ async def test_load_balancer_that_ends_tls_is_reported(world: Any) -> None:
         progress=Progress(),
         emit=events.append,
     )
+    context.warn = partial(RunContext.warn, context)
     await gateway_step.perform(context, step)
     notice = events[0]
     assert (notice.type, notice.level) == ("notice", "warning")

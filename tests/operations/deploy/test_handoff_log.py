@@ -46,6 +46,8 @@ class Context:
     def access(self, step: HandoffStep) -> Any:
         return SimpleNamespace(client=self.east, context="c-east")
 
+    record_change = RunContext.record_change
+
     def producer(self, *_: Any) -> None:
         return None
 

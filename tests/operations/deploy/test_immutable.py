@@ -8,6 +8,7 @@ import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
 from bevel_tui.operations.deploy.install.immutable_fields import immutable_changes
+from bevel_tui.records.objects import Workload
 
 
 def claim(name: str, **spec: Any) -> dict[str, Any]:
@@ -15,7 +16,7 @@ def claim(name: str, **spec: Any) -> dict[str, Any]:
 
 
 def sets(name: str, **spec: Any) -> dict[str, Any]:
-    return {name: {"kind": "StatefulSet", "metadata": {"name": name}, "spec": spec}}
+    return {name: Workload({"kind": "StatefulSet", "metadata": {"name": name}, "spec": spec})}
 
 
 def test_changed_claim_fields_are_listed_with_both_values() -> None:

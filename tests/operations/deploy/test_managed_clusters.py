@@ -8,21 +8,24 @@ from bevel_tui.operations.deploy.admission.first_run import find_blocking_taints
 from bevel_tui.operations.deploy.admission.volumes import _check_class
 from bevel_tui.plan.running.capacity import is_in_cloud
 from bevel_tui.plan.running.running import ObjectList, Running
+from bevel_tui.records.objects import KubeObject, Workload
 
 SYSTEM = {"key": "CriticalAddonsOnly", "value": "true", "effect": "NoSchedule"}
 
 
 def make_node(*taints, labels=None, memory="8Gi", **spec):
-    return {
-        "metadata": {"labels": labels or {}},
-        "spec": {"taints": taints, **spec},
-        "status": {"allocatable": {"memory": memory}},
-    }
+    return KubeObject(
+        {
+            "metadata": {"labels": labels or {}},
+            "spec": {"taints": taints, **spec},
+            "status": {"allocatable": {"memory": memory}},
+        }
+    )
 
 
 def make_workload(**pod):
     containers = [{"resources": {"requests": {"memory": "4Gi"}}}]
-    return {"kind": "StatefulSet", "spec": {"template": {"spec": {"containers": containers, **pod}}}}
+    return Workload({"kind": "StatefulSet", "spec": {"template": {"spec": {"containers": containers, **pod}}}})
 
 
 @pytest.mark.parametrize(

@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from bevel_tui.operations.deploy.install.outdated_pods import find_outdated_pods, find_stuck_pods
+from bevel_tui.records.objects import Pod, Workload
 
 
 def stateful_set(**spec: Any) -> dict[str, Any]:
@@ -28,13 +29,14 @@ def pod(name: str, revision: str, *, ready: bool = False, **meta: Any) -> dict[s
     }
 
 
-PODS = [
+_PODS = [
     pod("db-0", "db-old", ready=True),
     pod("db-1", "db-old"),
     pod("db-2", "db-new"),
     pod("db-3", "db-old", deletionTimestamp="2026-01-01T00:00:00Z"),
     {**pod("db-9", "db-old"), "metadata": {**pod("db-9", "db-old")["metadata"], "ownerReferences": []}},
 ]
+PODS = [Pod(json) for json in _PODS]
 
 
 @pytest.mark.parametrize(
@@ -48,19 +50,19 @@ PODS = [
     ],
 )
 def test_only_unready_pods_of_a_former_template_are_stuck(spec: dict[str, Any], names: list[str]) -> None:
-    assert [found["metadata"]["name"] for found in find_stuck_pods(stateful_set(**spec), PODS)] == names
+    assert [stuck.name for stuck in find_stuck_pods(Workload(stateful_set(**spec)), PODS)] == names
 
 
 def test_nothing_is_stuck_before_the_controller_saw_the_template() -> None:
-    unseen = stateful_set()
+    unseen = Workload(stateful_set())
     unseen["metadata"]["generation"] = 5
     assert find_stuck_pods(unseen, PODS) == ()
-    assert "db-2-db-new" in find_outdated_pods({"StatefulSet": [unseen], "Pod": PODS})
+    assert "db-2-db-new" in find_outdated_pods([unseen], PODS)
 
 
 def test_pods_of_a_first_template_are_not_outdated() -> None:
     fresh = {**stateful_set(), "status": {}}
-    assert find_outdated_pods({"StatefulSet": [fresh], "Pod": PODS}) == frozenset()
+    assert find_outdated_pods([Workload(fresh)], PODS) == frozenset()
 
 
 def test_a_deployments_older_pods_are_outdated() -> None:
@@ -70,4 +72,4 @@ def test_a_deployments_older_pods_are_outdated() -> None:
         return {"metadata": {"name": name, "uid": name, **meta}}
 
     pods = [of("a", "1", "2026-01-01T00:00:00Z"), of("b", "2", "2026-01-01T00:01:00Z")]
-    assert find_outdated_pods({"Pod": pods}) == {"a"}
+    assert find_outdated_pods([], [Pod(json) for json in pods]) == {"a"}

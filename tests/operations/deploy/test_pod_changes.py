@@ -8,10 +8,11 @@ from typing import Any
 import pytest
 
 from bevel_tui import api
-from bevel_tui.clusters.kube.client import KubeClient, ref_of
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.records.events import Notice, ReleaseApplied, RunFinished
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.plan.test_pod_settings import make_network
@@ -62,9 +63,9 @@ async def test_one_small_node_gets_small_pods_and_no_strict_budget(tmp_path: Pat
     ):
         only_node, *other_nodes = await client.list("v1", "Node")
         for node in other_nodes:
-            await client.delete(ref_of(node))
+            await client.delete(KubeObject(node).ref)
         only_node["status"]["allocatable"]["cpu"] = "1"
-        await client.delete(ref_of(only_node))
+        await client.delete(KubeObject(only_node).ref)
         await client.create({**only_node, "metadata": {"name": "laptop"}})
         await deploy(make_fabric(3), running.kubeconfig)
         (lifted,) = await client.list("policy/v1", "PodDisruptionBudget", "one")

@@ -10,6 +10,7 @@ import pytest
 
 from bevel_tui.operations.deploy.install.release_milestones import ReleaseParts
 from bevel_tui.operations.deploy.run.task_scheduler import TaskHold
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import Expected, ObjectRef, StepNeed
 
 pytestmark = pytest.mark.looptime(start=0)
@@ -94,7 +95,7 @@ async def test_an_upgrade_is_waited_for_to_its_end(world: Any) -> None:
 
 async def test_objects_of_a_former_installation_are_no_parts() -> None:
     def found(uid: str) -> Any:
-        return lambda ref: {"metadata": {"uid": uid}, "data": {}}
+        return lambda ref: KubeObject({"metadata": {"uid": uid}, "data": {}})
 
     need = StepNeed(GENESIS, "made", (MAP,))
     told: list[Any] = []
@@ -111,7 +112,7 @@ async def test_a_part_has_the_data_keys_that_come_later() -> None:
     need = StepNeed(GENESIS, "made", (MAP,))
     told: list[Any] = []
     parts = replace(ReleaseParts((need,), TaskHold(lambda: None, told.append)), later={MAP: ("peers",)})
-    parts.report_existing(lambda ref: {"metadata": {}, "data": {}})
+    parts.report_existing(lambda ref: KubeObject({"metadata": {}, "data": {}}))
     assert told == []
-    parts.report_existing(lambda ref: {"metadata": {}, "data": {"peers": ""}})
+    parts.report_existing(lambda ref: KubeObject({"metadata": {}, "data": {"peers": ""}}))
     assert told == [need]

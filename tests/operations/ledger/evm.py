@@ -14,7 +14,6 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.clusters.kube.client import ref_of
 from bevel_tui.clusters.secret_references import read_secret
 from bevel_tui.network.load import load
 from bevel_tui.plan.build import build
@@ -23,6 +22,7 @@ from bevel_tui.platforms.ethereum.contracts import commands
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.contracts import ContractCall, ContractResult, ContractSource
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import SecretValue
 from tests.tools import edges
 
@@ -67,10 +67,10 @@ class Chain:
         return [obj for ref, obj in self.objects.items() if (ref.kind, ref.namespace) == (kind, namespace)]
 
     async def create_object(self, cluster: str, obj: Any) -> dict[str, Any]:
-        return self.objects.setdefault(ref_of(obj), obj)
+        return self.objects.setdefault(KubeObject(obj).ref, obj)
 
     async def apply_object(self, cluster: str, obj: Any) -> None:
-        self.objects[ref_of(obj)] = obj
+        self.objects[KubeObject(obj).ref] = obj
 
     async def deploy(self, name: str, *arguments: str, path: Path = COMPILED, **fields: Any) -> ContractResult:
         return await commands.deploy(NETWORK, self, ContractSource(path=path, name=name, arguments=arguments, **fields))

@@ -31,7 +31,7 @@ from bevel_tui.operations.deploy.admission.planned_workloads import (
 )
 from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
 from bevel_tui.plan.running.running import Question
-from bevel_tui.records.objects import MutableObject, Object, get_name, get_spec
+from bevel_tui.records.objects import Object, Pod, Workload
 from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import gather_all
 
@@ -95,7 +95,7 @@ class _Trials:
 
     access: ConnectedCluster
     namespace: str
-    admitted: dict[tuple[str, str], Object] = field(default_factory=dict)
+    admitted: dict[tuple[str, str], Pod] = field(default_factory=dict)
     denials: list[_Denial] = field(default_factory=list)
     _limit: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_AT_ONCE))
 
@@ -111,20 +111,20 @@ class _Trials:
             if is_created_now(obj, is_new=release.is_new)
         )
 
-    async def _try_workload(self, release: PlannedRelease, obj: MutableObject) -> None:
-        subject = f"{obj['kind']} {get_name(obj)}"
+    async def _try_workload(self, release: PlannedRelease, workload: Workload) -> None:
+        subject = f"{workload.kind} {workload.name}"
         if release.model != release.step.id:
-            subject = f"a {obj['kind']} of release {release.step.release}"
-        await self._try_object(release, subject, obj)
-        if obj["kind"] not in WORKLOADS:
+            subject = f"a {workload.kind} of release {release.step.release}"
+        await self._try_object(release, subject, workload.json)
+        if workload.kind not in WORKLOADS:
             return
-        if (pod := await self._try_object(release, subject, build_pod(obj))) is not None:
-            self.admitted[release.model, get_name(obj)] = pod
-        for claim in build_claims(obj) if release.is_new else ():
+        if (pod := await self._try_object(release, subject, build_pod(workload))) is not None:
+            self.admitted[release.model, workload.name] = Pod(pod)
+        for claim in build_claims(workload) if release.is_new else ():
             await self._try_object(release, subject, claim)
 
     async def _try_object(
-        self, release: PlannedRelease, subject: str, obj: MutableObject, *, missing_account: str = ""
+        self, release: PlannedRelease, subject: str, obj: Object, *, missing_account: str = ""
     ) -> Object | None:
         try:
             async with self._limit:
@@ -133,7 +133,7 @@ class _Trials:
             if error.status in (0, 401):
                 raise
             message, status = " ".join(error.message.split()), error.status
-        account = missing_account or str(get_spec(obj).get("serviceAccountName") or "default")
+        account = missing_account or Pod(obj).pod_spec.service_account or "default"
         if "error looking up service account" in message and not missing_account:
             # the first release of the namespace creates it
             spec = {key: value for key, value in obj["spec"].items() if not key.startswith("serviceAccount")}
@@ -142,11 +142,17 @@ class _Trials:
         if refusal is None and status != 422 and advise_limit_range(message, None) is None:
             return None  # it exists already, or the user may not create it
         if "exceeded quota" not in message:  # `quotas` adds up all pods, and subtracts those that they replace
-            depends_on_account = (refusal is not None and refusal.code == "POD-SCC") or "account" in message.lower()
-            is_passing = "failed calling webhook" in message or (refusal is None and status == 422)
-            is_certain = not is_passing and not (missing_account and depends_on_account)
+            is_certain = _is_certain(message, status, refusal, lacks_account=bool(missing_account))
             self.denials.append(_Denial(release.step.id, subject, message, refusal, is_certain, account))
         return None
+
+
+def _is_certain(message: str, status: int, refusal: AdmissionRefusal | None, *, lacks_account: bool) -> bool:
+    """Whether the real object would be refused too. `lacks_account`: the trial omitted the pod's ServiceAccount."""
+    if "failed calling webhook" in message or (refusal is None and status == 422):
+        return False
+    depends_on_account = (refusal is not None and refusal.code == "POD-SCC") or "account" in message.lower()
+    return not (lacks_account and depends_on_account)
 
 
 @dataclass(frozen=True, slots=True)
@@ -156,7 +162,7 @@ class DryRun:
     cluster: str
     context: str
     namespace: str
-    admitted: Mapping[tuple[str, str], Object]
+    admitted: Mapping[tuple[str, str], Pod]
     denials: tuple[_Denial, ...]
 
     def list_obstacles(self) -> list[Obstacle]:

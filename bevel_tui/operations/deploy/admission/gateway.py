@@ -21,15 +21,7 @@ from bevel_tui.records.gateways import listeners
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAYS
 from bevel_tui.records.gateways.route_needs import RouteNeed, choose_kind
 from bevel_tui.records.gateways.routes import HAPROXY_PREFIX, Route, read_routes
-from bevel_tui.records.objects import (
-    NAMESPACE_LABEL,
-    Object,
-    get_labels,
-    get_name,
-    get_namespace,
-    get_spec,
-    get_status,
-)
+from bevel_tui.records.objects import NAMESPACE_LABEL, JsonView, KubeObject, KubeService, Object
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import kubectl, quoted
@@ -58,9 +50,8 @@ def judge_gateway(
     with suppress(Forbidden):
         if existing.name is None:
             return list(_judge_controller(running, network, cluster, needs, namespaces))
-        if missing := [
-            kind for kind in sorted(set(map(choose_kind, needs))) if not _has_kind(running, cluster, kind, needs)
-        ]:
+        kinds = sorted({choose_kind(need) for need in needs})
+        if missing := [kind for kind in kinds if not _has_kind(running, cluster, kind, needs)]:
             remedy = (
                 "Ask the cluster's administrator for these definitions of the Gateway API; older versions have TLSRoute and "
                 "TCPRoute only in the experimental channel. Or set gateway.type to haproxy."
@@ -68,7 +59,7 @@ def judge_gateway(
             return [Problem(f"the cluster does not serve {' and '.join(missing)}", remedy, code=_CODE)]
         gateway = running.get(cluster.name, ObjectRef(GATEWAY_API, "Gateway", existing.name, existing.namespace))
         if gateway is not None:
-            return _SharedGateway(running, cluster, gateway, needs, namespaces).list_problems()
+            return _SharedGateway(running, cluster, KubeObject(gateway), needs, namespaces).list_problems()
         remedy = f"Name one of these in clusters[].existing_gateway: {kubectl(running.clusters[cluster.name].context)} get gateways -A"
         return [Problem(f"Gateway {existing.namespace}/{existing.name} does not exist", remedy, code=_CODE)]
     return []
@@ -104,21 +95,26 @@ def _judge_controller(
     """HAProxy Ingress and Emissary have no listeners, so a route takes a port or a host name by itself."""
     name = (cluster.existing_gateway and cluster.existing_gateway.ingress_class) or "haproxy"
     if network.gateway.type == "haproxy" and any(need.protocol == "tcp" for need in needs):
-        ingress_class = running.get(cluster.name, ObjectRef("networking.k8s.io/v1", "IngressClass", name))
-        controller = str(get_spec(ingress_class or {}).get("controller") or HAPROXY_PREFIX)
-        # another controller would take the Ingress of a TCP port for the default backend of all its hosts
-        if not controller.startswith(HAPROXY_PREFIX):
-            cause = f"IngressClass {name} belongs to {controller}, which does not forward the nodes' TCP ports"
-            remedy = "Name a gateway of HAProxy Ingress in clusters[].existing_gateway, or choose another gateway.type."
-            yield Problem(cause, remedy, code=_CODE)
-    routes = [
-        route
-        for route in _list_routes(running, cluster.name, network.gateway.type) or ()
-        if route.gateway in (None, name)
-    ]
+        yield from _judge_ingress_class(running, cluster.name, name)
+    all_routes = _list_routes(running, cluster.name, network.gateway.type) or ()
+    routes = [route for route in all_routes if route.gateway in (None, name)]
     for need in needs:
         rivals = [route for route in routes if route.port in (None, need.port) and _competes(route, need)]
         yield from _report_rival(rivals, need, namespaces)
+
+
+def _judge_ingress_class(running: Running, cluster: str, name: str) -> Iterator[Problem]:
+    """Another controller would take the Ingress of a TCP port for the default backend of all its hosts."""
+    ingress_class = KubeObject(running.get(cluster, ObjectRef("networking.k8s.io/v1", "IngressClass", name)))
+    controller = ingress_class.spec.text("controller")
+    if controller and not controller.startswith(HAPROXY_PREFIX):
+        cause = f"IngressClass {name} belongs to {controller}, which does not forward the nodes' TCP ports"
+        remedy = "Name a gateway of HAProxy Ingress in clusters[].existing_gateway, or choose another gateway.type."
+        yield Problem(cause, remedy, code=_CODE)
+
+
+def _get_route_namespace(route: Route) -> str | None:
+    return KubeObject(route.object).namespace
 
 
 def _competes(route: Route, need: RouteNeed) -> bool:
@@ -128,7 +124,7 @@ def _competes(route: Route, need: RouteNeed) -> bool:
 def _report_rival(rivals: Sequence[Route], need: RouteNeed, namespaces: frozenset[str]) -> Iterator[Problem]:
     """Controllers serve only the oldest of several routes for one port or host."""
     oldest = min(rivals, key=lambda route: str(route.object["metadata"].get("creationTimestamp")), default=None)
-    if oldest is not None and get_namespace(oldest.object) not in namespaces:
+    if oldest is not None and _get_route_namespace(oldest) not in namespaces:
         place = f"port {need.port}" if oldest.is_tcp else need.host
         cause = f"{oldest.words} already has {place} on the gateway, so {need.service} would get no connections"
         yield Problem(cause, _OTHER_PORTS if oldest.is_tcp else _OTHER_HOSTS, code=_CONFLICT)
@@ -138,7 +134,7 @@ def _report_rival(rivals: Sequence[Route], need: RouteNeed, namespaces: frozense
 class _SharedGateway:
     running: Running
     cluster: Cluster
-    gateway: Object
+    gateway: KubeObject
     needs: Sequence[RouteNeed]
     namespaces: frozenset[str]
 
@@ -148,7 +144,7 @@ class _SharedGateway:
 
     @property
     def _title(self) -> str:
-        return f"Gateway {get_namespace(self.gateway)}/{get_name(self.gateway)}"
+        return f"Gateway {self.gateway.namespace}/{self.gateway.name}"
 
     @property
     def _context(self) -> str:
@@ -157,19 +153,17 @@ class _SharedGateway:
     @cached_property
     def _routes(self) -> list[Route] | None:
         routes = _list_routes(self.running, self.cluster.name, "gateway-api")
-        full_name = f"{get_namespace(self.gateway)}/{get_name(self.gateway)}"
+        full_name = f"{self.gateway.namespace}/{self.gateway.name}"
         return None if routes is None else [route for route in routes if route.gateway == full_name]
 
     def _read_labels(self, namespace: str) -> listeners.NamespaceLabels:
-        return {namespace: get_labels(self.running.namespace(self.cluster.name, namespace).manifest or {})}
+        return {namespace: KubeObject(self.running.namespace(self.cluster.name, namespace).manifest).labels}
 
     def _judge_status(self) -> Iterator[Problem]:
-        for condition in get_status(self.gateway).get("conditions") or ():
-            if (condition["type"], condition["status"]) == ("Accepted", "False") and condition.get(
-                "reason"
-            ) != "ListenersNotValid":
-                cause = f"the controller does not accept {self._title} ({condition.get('reason')}: {condition.get('message')})"
-                yield Problem(cause, "Ask the Gateway's owner to correct it.", code=_CODE)
+        accepted = self.gateway.condition("Accepted")
+        if accepted.is_false and accepted.reason != "ListenersNotValid":
+            cause = f"the controller does not accept {self._title} ({accepted.reason}: {accepted.message})"
+            yield Problem(cause, "Ask the Gateway's owner to correct it.", code=_CODE)
         if refused := listeners.list_refused_listeners(self.gateway, self.needs):
             remedy = "Ask the Gateway's owner to correct these listeners. Traefik needs an entry point for each port."
             yield Problem(
@@ -177,13 +171,11 @@ class _SharedGateway:
             )
 
     def _judge_addresses(self) -> Iterator[Problem]:
-        addresses = [str(entry["value"]) for entry in get_status(self.gateway).get("addresses") or ()]
+        addresses = [entry.text("value") for entry in self.gateway.status.parts("addresses")]
         is_stated = self.cluster.existing_gateway is not None and self.cluster.existing_gateway.address is not None
-        if (
-            addresses
-            and not is_stated
-            and all(not is_publishable(each) or self._is_cluster_ip(each) for each in addresses)
-        ):
+        if is_stated or not addresses:
+            return
+        if all(not is_publishable(address) or self._is_cluster_ip(address) for address in addresses):
             cause = f"{self._title} has only {', '.join(addresses)}, which cannot be reached from outside its cluster"
             yield Problem(cause, UNPUBLISHABLE_REMEDY, code=_CODE)
 
@@ -191,8 +183,10 @@ class _SharedGateway:
         """A controller reports the cluster IP of a Service without a load balancer."""
         if not is_ip(address) or not is_private(address) or ipaddress.ip_address(address).is_loopback:
             return False
-        services = self.running.list_if_allowed(self.cluster.name, "v1", "Service")
-        return any(address in (spec.get("clusterIPs") or [spec.get("clusterIP")]) for spec in map(get_spec, services))
+        specs = [
+            KubeService(service).spec for service in self.running.list_if_allowed(self.cluster.name, "v1", "Service")
+        ]
+        return any(address in (spec.texts("clusterIPs") or [spec.text("clusterIP")]) for spec in specs)
 
     def _judge_rivals(self) -> Iterator[Problem]:
         for need in self.needs:
@@ -208,16 +202,15 @@ class _SharedGateway:
     def _is_attached(self, route: Route, listener: Object) -> bool:
         if listener not in listeners.list_parents(self.gateway, route):
             return False
-        namespace = str(get_namespace(route.object))
+        namespace = str(_get_route_namespace(route))
         with suppress(Forbidden):
             return listeners.is_admitted(self.gateway, listener, route.kind, namespace, self._read_labels(namespace))
         return True
 
     def _judge_count(self, listener: Object, need: RouteNeed) -> Iterator[Problem]:
         """Without the right to list others' routes, the listener's status still tells that it has some."""
-        if need.protocol != "tcp" or not listeners.find_listener_status(self.gateway, listener["name"]).get(
-            "attachedRoutes"
-        ):
+        status = listeners.find_listener_status(self.gateway, listener["name"])
+        if need.protocol != "tcp" or not status.get("attachedRoutes"):
             return
         if self.running.get(self.cluster.name, ObjectRef(GATEWAY_API, "TCPRoute", need.name, need.namespace)) is None:
             cause = f"listener {listener['name']} of {self._title} already has a route for port {need.port}"
@@ -225,29 +218,31 @@ class _SharedGateway:
 
     def _judge_listeners(self) -> Iterator[Problem]:
         """Yield the smallest remedy for each need: a label, a namespace in the listener's list, or a new listener."""
-        gateway = self.gateway
         own = apply_to_each(self._read_labels, sorted({need.namespace for need in self.needs}))
-        labels = {name: values for each in own for name, values in each.items()}
+        labels = {name: values for by_name in own for name, values in by_name.items()}
         remedies: dict[str, Problem] = {}
         open_needs = []
         for need in self.needs:
-            if listeners.is_served(gateway, need, labels):
-                open_needs.append(need)
-            elif remedy := self._advise_label(need, labels) or self._advise_namespace(need):
-                name = (listeners.find_carrier(gateway, need) or {})["name"]
+            is_served = listeners.is_served(self.gateway, need, labels)
+            if not is_served and (remedy := self._advise_label(need, labels) or self._advise_namespace(need)):
+                name = JsonView(listeners.find_carrier(self.gateway, need)).text("name")
                 cause = f"listener {name} of {self._title} does not admit namespace {need.namespace}"
                 remedies.setdefault(remedy, Problem(cause, remedy, code=_CODE))
             else:
                 open_needs.append(need)
         yield from remedies.values()
-        others = [route for route in self._routes or () if get_namespace(route.object) not in self.namespaces]
-        missing = listeners.list_missing_listeners(gateway, open_needs, self.cluster.domain, labels, others)
+        yield from self._judge_missing_listeners(open_needs, labels)
+
+    def _judge_missing_listeners(self, needs: list[RouteNeed], labels: listeners.NamespaceLabels) -> Iterator[Problem]:
+        """Yield the listeners to add, and the needs that the gateway would not serve even then."""
+        others = [route for route in self._routes or () if _get_route_namespace(route) not in self.namespaces]
+        missing = listeners.list_missing_listeners(self.gateway, needs, self.cluster.domain, labels, others)
         if missing:
             listed = ", ".join(f"{each['protocol']} {each.get('hostname', '*')}:{each['port']}" for each in missing)
             cause = f"{self._title} lacks listeners that admit this network's routes: {listed}"
             yield Problem(cause, self._advise_listeners(missing), code=_CODE)
-        completed = {**gateway, "spec": {"listeners": [*(get_spec(gateway).get("listeners") or ()), *missing]}}
-        blocked = {need.port: need for need in open_needs if not listeners.is_served(completed, need, labels)}
+        completed = {**self.gateway, "spec": {"listeners": [*(self.gateway.spec.value("listeners") or ()), *missing]}}
+        blocked = {need.port: need for need in needs if not listeners.is_served(completed, need, labels)}
         yield from map(self._describe_blocked, blocked.values())
 
     def _describe_blocked(self, need: RouteNeed) -> Problem:
@@ -274,18 +269,13 @@ class _SharedGateway:
 
     def _advise_namespace(self, need: RouteNeed) -> str:
         """For a listener that lists its namespaces by name, as those that bevel-tui proposes do."""
-        listener = listeners.find_carrier(self.gateway, need) or {}
-        allowed = listener.get("allowedRoutes") or {}
-        selector = (allowed.get("namespaces") or {}).get("selector") or {}
-        rules = [(rule["key"], rule["operator"]) for rule in selector.get("matchExpressions") or ()]
-        if (
-            rules != [(NAMESPACE_LABEL, "In")]
-            or selector.get("matchLabels")
-            or allowed.get("kinds")
-            or need.protocol == "tcp"
-        ):
+        listener = JsonView(listeners.find_carrier(self.gateway, need))
+        selector = listener.part("allowedRoutes", "namespaces", "selector")
+        rules = [(rule["key"], rule["operator"]) for rule in selector.parts("matchExpressions")]
+        is_by_name = rules == [(NAMESPACE_LABEL, "In")] and not selector.flag("matchLabels")
+        if not is_by_name or listener.flag("allowedRoutes", "kinds") or need.protocol == "tcp":
             return ""
-        path = f"/spec/listeners/{get_spec(self.gateway)['listeners'].index(listener)}"
+        path = f"/spec/listeners/{self.gateway.spec.parts('listeners').index(listener)}"
         patch = [
             {"op": "test", "path": f"{path}/name", "value": listener["name"]},
             {
@@ -308,6 +298,6 @@ class _SharedGateway:
         return f"{cautions}The Gateway's owner adds the listeners:\n{self._write_patch(patch)}\n"
 
     def _write_patch(self, patch: Sequence[Object]) -> str:
-        start = kubectl(self._context, get_namespace(self.gateway))
+        start = kubectl(self._context, self.gateway.namespace)
         text = quoted(json.dumps(patch, separators=(",", ":")))
-        return f"{start} patch gateways.gateway.networking.k8s.io {get_name(self.gateway)} --type json --patch {text}"
+        return f"{start} patch gateways.gateway.networking.k8s.io {self.gateway.name} --type json --patch {text}"

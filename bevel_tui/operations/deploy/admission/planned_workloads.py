@@ -7,7 +7,7 @@ stands for all whose placeholder charts have the same images, resources and labe
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
 from bevel_tui.operations.deploy.install.render_check import render_releases
@@ -16,16 +16,7 @@ from bevel_tui.plan.chart_manifests import find_behaviour, manifests
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running.release_records import objects
 from bevel_tui.platforms.common.volumes import list_claims
-from bevel_tui.records.objects import (
-    MutableObject,
-    Object,
-    get_annotations,
-    get_labels,
-    get_metadata,
-    get_name,
-    get_pod_spec,
-    get_spec,
-)
+from bevel_tui.records.objects import KubeObject, MutableObject, Object, Workload
 from bevel_tui.records.steps import ReleaseStep
 
 WORKLOADS = frozenset({"StatefulSet", "Deployment", "DaemonSet", "Job"})
@@ -39,7 +30,12 @@ class PlannedRelease:
     step: ReleaseStep
     is_new: bool
     model: str
-    objects: tuple[Object, ...]
+    objects: tuple[Workload, ...]
+
+    @property
+    def workloads(self) -> list[Workload]:
+        """The objects without the claims."""
+        return [obj for obj in self.objects if obj.kind in WORKLOADS]
 
 
 async def list_planned_releases(
@@ -47,10 +43,10 @@ async def list_planned_releases(
 ) -> list[PlannedRelease]:
     """Return the changing releases with pods. `rendered` has the results of earlier `render_releases`. Raises BevelError."""
     models: dict[str, ReleaseStep] = {}
-    by_model: dict[str, tuple[Object, ...]] = {}
+    by_model: dict[str, tuple[Workload, ...]] = {}
     pairs = []
     for step in _list_changing_steps(proposal):
-        workloads = tuple(obj for obj in manifests(step) if obj["kind"] in _KINDS)
+        workloads = _select_workloads_and_claims(manifests(step))
         model = models.setdefault(_describe_shape(step, workloads), step)
         by_model.setdefault(model.id, workloads)
         pairs.append((step, model.id))
@@ -58,10 +54,14 @@ async def list_planned_releases(
     texts = {**rendered, **await render_releases(tools, (step for step in real if step.id not in rendered))}
     for name in by_model:
         if text := texts.get(name):
-            by_model[name] = tuple(obj for obj in objects(text) if obj["kind"] in _KINDS)
+            by_model[name] = _select_workloads_and_claims(objects(text))
     return [
         PlannedRelease(step, not proposal.decisions[step.id].records, model, by_model[model]) for step, model in pairs
     ]
+
+
+def _select_workloads_and_claims(manifest: Iterable[Object]) -> tuple[Workload, ...]:
+    return tuple(Workload(obj) for obj in manifest if obj["kind"] in _KINDS)
 
 
 def _list_changing_steps(proposal: Proposal) -> Iterator[ReleaseStep]:
@@ -78,81 +78,64 @@ def _is_placeholder(proposal: Proposal, step: ReleaseStep) -> bool:
     return located is None or located.is_placeholder
 
 
-def _describe_shape(step: ReleaseStep, workloads: tuple[Object, ...]) -> str:
+def _describe_shape(step: ReleaseStep, workloads: tuple[Workload, ...]) -> str:
     """Return a text that is equal for releases whose pods differ only in names. Adopted ones have values of their own."""
     shape: list[object] = [step.cluster, step.chart, step.patches, step.id if step.decided is not None else ""]
     for obj in workloads:
-        pod = get_pod_spec(obj)
-        shape += [(each.get("image"), each.get("resources")) for each in list_containers(pod)]
-        shape += [pod.get("priorityClassName"), sorted(get_labels(get_spec(obj).get("template") or {}))]
+        shape += [(container.image, container.get("resources")) for container in obj.pod_spec.all_containers]
+        shape += [obj.pod_spec.get("priorityClassName"), sorted(obj.template.labels)]
         shape += [claim["spec"] for claim in list_claims(obj)]
     return json.dumps(shape, default=str)
 
 
-def list_containers(pod_spec: Object) -> list[Object]:
-    """Return the init containers and the containers of a pod."""
-    return [*(pod_spec.get("initContainers") or ()), *(pod_spec.get("containers") or ())]
-
-
-def is_created_now(obj: Object, *, is_new: bool) -> bool:
+def is_created_now(obj: KubeObject, *, is_new: bool) -> bool:
     """Whether Helm creates or changes an object in an installation or an upgrade. A complete Job stays as it is."""
-    hooks = get_annotations(obj).get("helm.sh/hook")
+    hooks = obj.annotations.get("helm.sh/hook")
     if hooks is None:
-        return is_new or obj["kind"] != "Job"
+        return is_new or obj.kind != "Job"
     return ("-install" if is_new else "-upgrade") in hooks
 
 
-def as_applied(obj: Object, namespace: str) -> MutableObject:
+def as_applied(obj: Workload, namespace: str) -> Workload:
     """Return a copy of an object as Helm sends it to a namespace."""
-    applied: MutableObject = json.loads(json.dumps(obj, default=str))
-    labels = {**get_labels(applied), "app.kubernetes.io/managed-by": "Helm"}
-    applied["metadata"] |= {"namespace": namespace, "labels": labels}
-    return applied
+    labels = {**obj.labels, "app.kubernetes.io/managed-by": "Helm"}
+    applied = {**obj, "metadata": {**obj.meta, "namespace": namespace, "labels": labels}}
+    return Workload(json.loads(json.dumps(applied, default=str)))
 
 
-def build_pod(workload: Object) -> MutableObject:
+def build_pod(workload: Workload) -> MutableObject:
     """Return the pod that the controller of an applied workload would create, under a name that is not in use."""
-    name = get_name(workload)
-    claims = [
-        {"name": get_name(claim), "persistentVolumeClaim": {"claimName": f"{get_name(claim)}-{name}-0"}}
-        for claim in list_claims(workload)
-    ]
-    volumes = {volume["name"]: volume for volume in (*(get_pod_spec(workload).get("volumes") or ()), *claims)}
+    name, template = workload.name, workload.template.meta
+    volumes = {volume["name"]: volume.json for volume in workload.pod_spec.volumes}
+    for claim in workload.claim_templates:
+        volumes[claim.name] = {"name": claim.name, "persistentVolumeClaim": {"claimName": f"{claim.name}-{name}-0"}}
     # policies may refuse a pod without a controller
-    owner = {
-        "apiVersion": workload["apiVersion"],
-        "kind": workload["kind"],
-        "name": name,
-        "uid": "0",
-        "controller": True,
-    }
-    template = get_metadata(get_spec(workload)["template"])
+    owner = {"apiVersion": workload.api_version, "kind": workload.kind, "name": name, "uid": "0", "controller": True}
     return {
         "apiVersion": "v1",
         "kind": "Pod",
         "metadata": {
-            **{key: template[key] for key in ("labels", "annotations") if template.get(key)},
+            **{key: template[key] for key in ("labels", "annotations") if template.flag(key)},
             "name": f"{name[:55].rstrip('-')}-dry-run",
-            "namespace": workload["metadata"]["namespace"],
+            "namespace": workload.namespace,
             "ownerReferences": [owner],
         },
-        "spec": {**get_pod_spec(workload), "volumes": list(volumes.values())},
+        "spec": {**workload.pod_spec, "volumes": list(volumes.values())},
     }
 
 
-def build_claims(workload: Object) -> list[MutableObject]:
+def build_claims(workload: Workload) -> list[MutableObject]:
     """Return the claims that the controller of an applied StatefulSet would create for its first pod."""
-    selector = (get_spec(workload).get("selector") or {}).get("matchLabels") or {}
     return [
         {
             "apiVersion": "v1",
             "kind": "PersistentVolumeClaim",
             "metadata": {
-                "name": f"{get_name(claim)}-{get_name(workload)}-0",
-                "namespace": workload["metadata"]["namespace"],
-                "labels": {**selector, **get_labels(claim)},
+                "name": f"{claim.name}-{workload.name}-0",
+                "namespace": workload.namespace,
+                "labels": {**workload.match_labels, **claim.labels},
             },
             "spec": claim["spec"],
         }
-        for claim in list_claims(workload)
+        for claim in workload.claim_templates
     ]

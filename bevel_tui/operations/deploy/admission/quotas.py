@@ -13,7 +13,13 @@ from bevel_tui.operations.deploy.admission.planned_workloads import WORKLOADS, P
 from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
 from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.volumes import get_size, list_claims
-from bevel_tui.records.objects import Object, find_owner, get_name, get_namespace, get_pod_spec, get_spec, get_status
+from bevel_tui.records.objects import (
+    ContainerSpec,
+    KubeObject,
+    Pod,
+    PodSpec,
+)
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.text.quantities import quantity
 
 #: amounts by their names in quotas, in thousandths
@@ -28,48 +34,37 @@ _REMEDIES = {
 
 
 def judge_quotas(
-    running: Running, releases: Sequence[PlannedRelease], admitted: Mapping[tuple[str, str], Object]
+    running: Running, releases: Sequence[PlannedRelease], admitted: Mapping[tuple[str, str], Pod]
 ) -> list[Obstacle]:
     """Return the quotas that the changing releases of one namespace exceed. `admitted` as in `DryRun`. Raises Forbidden."""
     first = releases[0].step
     namespace = running.namespace(first.cluster, first.namespace)
-    quotas = running.list(first.cluster, "v1", "ResourceQuota", namespace.name)
+    quotas = map(KubeObject, running.list(first.cluster, "v1", "ResourceQuota", namespace.name))
     # which pods a quota with scopes counts is known to the server only
-    unscoped = [quota for quota in quotas if not get_spec(quota).keys() & {"scopes", "scopeSelector"}]
+    unscoped = [quota for quota in quotas if not quota.spec.keys() & {"scopes", "scopeSelector"}]
     if not unscoped:
         return []
     lasting, job = _sum_planned(releases, admitted)
-    lasting.subtract(_sum_replaced(releases, namespace.pods, namespace.claims))
-    return [
-        Obstacle(
-            first.cluster,
-            first.id,
-            make_problem(
-                "QUOTA", f"ResourceQuota {namespace.name}/{get_name(quota)} {cause}", remedy, is_certain=is_certain
-            ),
-        )
-        for quota in unscoped
-        for cause, remedy, is_certain in _compare(quota, lasting, job)
-    ]
+    lasting.subtract(_sum_replaced(releases, map(Pod, namespace.pods), map(KubeObject, namespace.claims)))
+    problems = [problem for quota in unscoped for problem in _compare(namespace.name, quota, lasting, job)]
+    return [Obstacle(first.cluster, first.id, problem) for problem in problems]
 
 
-def _compare(quota: Object, lasting: Usage, job: Usage) -> Iterator[tuple[str, str, bool]]:
-    """Yield the cause, the remedy and the certainty for each amount that is too small."""
-    used = get_status(quota).get("used") or {}
-    for name, hard in (get_spec(quota).get("hard") or {}).items():
-        key, taken = _ALIASES.get(name, name), _to_thousandths(used.get(name, 0))
-        needed = taken + lasting[key] + job[key]
-        if lasting[key] + job[key] <= 0 or needed <= _to_thousandths(hard):
+def _compare(namespace: str, quota: KubeObject, lasting: Usage, job: Usage) -> Iterator[Problem]:
+    """Yield a problem for each amount that is too small."""
+    for name, hard in quota.spec.mapping("hard").items():
+        key, limit = _ALIASES.get(name, name), _to_thousandths(hard)
+        needed = _to_thousandths(quota.status.value("used", name)) + lasting[key] + job[key]
+        if lasting[key] + job[key] <= 0 or needed <= limit:
             continue
-        is_certain = (lasting[key] > 0 and needed - job[key] > _to_thousandths(hard)) or job[key] > _to_thousandths(
-            hard
-        )
+        is_certain = (lasting[key] > 0 and needed - job[key] > limit) or job[key] > limit
         when = " while a Job runs" if job[key] else ""
         cause = f"allows {hard} of {name}, but the namespace needs {_format_amount(name, needed)}{when}"
-        yield cause, _REMEDIES.get(name.rpartition(".")[2], "Raise the quota."), is_certain
+        remedy = _REMEDIES.get(name.rpartition(".")[2], "Raise the quota.")
+        yield make_problem("QUOTA", f"ResourceQuota {namespace}/{quota.name} {cause}", remedy, is_certain=is_certain)
 
 
-def _sum_planned(releases: Iterable[PlannedRelease], admitted: Mapping[tuple[str, str], Object]) -> tuple[Usage, Usage]:
+def _sum_planned(releases: Iterable[PlannedRelease], admitted: Mapping[tuple[str, str], Pod]) -> tuple[Usage, Usage]:
     """Return the usage of the lasting pods and the claims, and that of the largest Job."""
     lasting, job = Usage(), Usage()
     for release in releases:
@@ -77,49 +72,47 @@ def _sum_planned(releases: Iterable[PlannedRelease], admitted: Mapping[tuple[str
             if not is_created_now(obj, is_new=release.is_new):
                 continue
             usage = Usage()
-            if obj["kind"] in WORKLOADS:
-                pod = admitted.get((release.model, get_name(obj)))
-                usage = measure_pod(get_spec(pod) if pod is not None else get_pod_spec(obj))
-            if obj["kind"] == "Job":
+            if obj.kind in WORKLOADS:
+                usage = measure_pod(admitted.get((release.model, obj.name), obj).pod_spec)
+            if obj.kind == "Job":
                 job |= usage
                 continue
             for claim in list_claims(obj):
-                usage += _measure_claim(claim)
-            for _ in range(int(get_spec(obj).get("replicas", 1))):
+                usage += _measure_claim(KubeObject(claim))
+            for _ in range(obj.replicas):
                 lasting += usage
     return lasting, job
 
 
-def select_replaced_pods(releases: Iterable[PlannedRelease], pods: Iterable[Object]) -> list[Object]:
+def select_replaced_pods(releases: Iterable[PlannedRelease], pods: Iterable[Pod]) -> list[Pod]:
     """Return those of the pods that the workloads of these releases keep running."""
     refs = (item.ref for release in releases for item in release.step.expects if item.ref.kind != "Job")
     names = {(ref.namespace, ref.name) for ref in refs}
     selected = []
     for pod in pods:
-        kind, owner = find_owner(pod) or ("", "")
-        workload = owner.rpartition("-")[0] if kind == "ReplicaSet" else owner
-        if (get_namespace(pod), workload) in names and get_status(pod).get("phase") not in ("Succeeded", "Failed"):
+        workload = pod.owner.name.rpartition("-")[0] if pod.owner.kind == "ReplicaSet" else pod.owner.name
+        if (pod.namespace, workload) in names and pod.phase not in ("Succeeded", "Failed"):
             selected.append(pod)
     return selected
 
 
-def _sum_replaced(releases: Sequence[PlannedRelease], pods: Iterable[Object], claims: Iterable[Object]) -> Usage:
+def _sum_replaced(releases: Sequence[PlannedRelease], pods: Iterable[Pod], claims: Iterable[KubeObject]) -> Usage:
     """Return the usage of the existing pods and claims of these releases."""
     names = {item.ref.name for release in releases for item in release.step.expects if item.ref.kind != "Job"}
-    replaced = sum((measure_pod(get_spec(pod)) for pod in select_replaced_pods(releases, pods)), Usage())
+    replaced = sum((measure_pod(pod.pod_spec) for pod in select_replaced_pods(releases, pods)), Usage())
     for claim in claims:
-        without_ordinal = get_name(claim).rpartition("-")[0]
-        if get_name(claim) in names or any(without_ordinal.endswith(f"-{name}") for name in names):
+        without_ordinal = claim.name.rpartition("-")[0]
+        if claim.name in names or any(without_ordinal.endswith(f"-{name}") for name in names):
             replaced += _measure_claim(claim)
     return replaced
 
 
-def measure_pod(spec: Object) -> Usage:
+def measure_pod(spec: PodSpec) -> Usage:
     """Return the usage of a pod: the sum of its containers, or its largest init container if that is more."""
     usage, largest = Usage(pods=1000), Usage()
-    for container in spec.get("containers") or ():
+    for container in spec.containers:
         usage += _measure_container(container)
-    for container in spec.get("initContainers") or ():
+    for container in spec.init_containers:
         if container.get("restartPolicy") == "Always":
             usage += _measure_container(container)
         else:
@@ -127,18 +120,16 @@ def measure_pod(spec: Object) -> Usage:
     return usage | largest
 
 
-def _measure_container(container: Object) -> Usage:
-    resources = container.get("resources") or {}
-    limits = resources.get("limits") or {}
-    amounts = {"limits": limits, "requests": {**limits, **(resources.get("requests") or {})}}
+def _measure_container(container: ContainerSpec) -> Usage:
+    amounts = {"limits": container.limits, "requests": {**container.limits, **container.requests}}
     return Usage(
         {f"{part}.{name}": _to_thousandths(amount) for part in amounts for name, amount in amounts[part].items()}
     )
 
 
-def _measure_claim(claim: Object) -> Usage:
+def _measure_claim(claim: KubeObject) -> Usage:
     usage = Usage({"persistentvolumeclaims": 1000, "requests.storage": _to_thousandths(get_size(claim))})
-    if name := get_spec(claim).get("storageClassName"):
+    if name := claim.spec.text("storageClassName"):
         usage += Usage({f"{name}.storageclass.storage.k8s.io/{key}": amount for key, amount in usage.items()})
     return usage
 

@@ -26,7 +26,7 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.masked_json import MASK
 from bevel_tui.plan.route_chart import list_needs
 from bevel_tui.plan.running.running import Forbidden, Running, apply_to_each
-from bevel_tui.records.objects import get_labels
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ReleaseStep, Step
 
 
@@ -121,12 +121,15 @@ def _judge_new_namespaces(submission: Submission, running: Running, cluster: str
 def _judge_namespaces(submission: Submission, running: Running, cluster: str) -> list[Obstacle]:
     from bevel_tui.operations.deploy.admission.dry_run import TRIAL_NAMESPACE, DryRunsOf
 
-    releases = _list_releases(submission, cluster) if submission.network.probe.admission else []
+    if not submission.network.probe.admission:
+        return []
+    releases = _list_releases(submission, cluster)
     names = list(dict.fromkeys(str(release.step.namespace) for release in releases))
     manifests = apply_to_each(lambda name: running.namespace(cluster, name).manifest, names)
     missing = tuple(name for name, manifest in zip(names, manifests, strict=True) if manifest is None)
     questions = [DryRunsOf(cluster, name, (name,)) for name in names if name not in missing]
-    questions += [DryRunsOf(cluster, TRIAL_NAMESPACE, missing)] if missing else []
+    if missing:
+        questions.append(DryRunsOf(cluster, TRIAL_NAMESPACE, missing))
 
     def judge(question: DryRunsOf) -> list[Obstacle]:
         dry_run = running.answer(question)
@@ -143,26 +146,22 @@ def _judge_namespaces(submission: Submission, running: Running, cluster: str) ->
 
 def _has_own_level(running: Running, cluster: str, namespace: str) -> bool:
     with suppress(Forbidden):
-        return "pod-security.kubernetes.io/enforce" in get_labels(running.namespace(cluster, namespace).manifest or {})
+        return "pod-security.kubernetes.io/enforce" in KubeObject(running.namespace(cluster, namespace).manifest).labels
     return False
 
 
 def _judge_gateway(submission: Submission, running: Running, cluster: str) -> list[Obstacle]:
     """The gateway is judged if a release with routes changes, or if the gateway refuses its routes."""
-    releases = [
-        step for step in submission.steps if isinstance(step, ReleaseStep) and step.cluster == cluster and step.managed
-    ]
+    steps = [step for step in submission.steps if step.cluster == cluster]
+    releases = [step for step in steps if isinstance(step, ReleaseStep) and step.managed]
     nodes = [step for step in releases if exposed_endpoints(step.endpoints)]
     with_routes = [step for step in releases if list_needs(step)] or nodes
     unsettled = [step.id for step in with_routes if step.id in submission.unsettled]
     if not unsettled:
         return []
     network = submission.network
-    namespaces = frozenset(
-        str(step.namespace)
-        for step in (*submission.steps, *submission.former_steps)
-        if step.cluster == cluster and step.organization
-    )
+    steps += [step for step in submission.former_steps if step.cluster == cluster]
+    namespaces = frozenset(str(step.namespace) for step in steps if step.organization)
     problems = judge_gateway(running, network, network.cluster(cluster), nodes, namespaces)
     return [Obstacle(cluster, unsettled[0], problem) for problem in dict.fromkeys(problems)]
 
@@ -170,6 +169,7 @@ def _judge_gateway(submission: Submission, running: Running, cluster: str) -> li
 def _mask_secrets(obstacle: Obstacle, secrets: Sequence[str]) -> Obstacle:
     """Policies quote the fields that they refuse."""
     cause = obstacle.problem.cause
-    for secret in filter(None, secrets):
-        cause = cause.replace(secret, MASK)
+    for secret in secrets:
+        if secret:
+            cause = cause.replace(secret, MASK)
     return replace(obstacle, problem=replace(obstacle.problem, cause=cause))

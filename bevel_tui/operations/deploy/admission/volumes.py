@@ -21,8 +21,8 @@ from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
 from bevel_tui.plan.running.capacity import is_eks_auto_mode
 from bevel_tui.plan.running.running import Forbidden, Question, Running, apply_to_each
-from bevel_tui.platforms.common.volumes import CLUSTER_CLASS, get_size, list_claims
-from bevel_tui.records.objects import Object, get_annotations, get_name, get_spec
+from bevel_tui.platforms.common.volumes import CLUSTER_CLASS, get_size
+from bevel_tui.records.objects import KubeObject, Object, Workload
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 from bevel_tui.records.text.quantities import quantity
 from bevel_tui.records.text.shell import kubectl, quoted
@@ -70,7 +70,7 @@ def judge_volumes(
         problem = _check_template(step, planned, installed) or _check_expansion(running, cluster, planned)
         return Obstacle(cluster, step.id, make_problem("PVC-RESIZE", *problem)) if problem else None
 
-    obstacles = list(filter(None, apply_to_each(judge_claim, claims)))
+    obstacles = [obstacle for obstacle in apply_to_each(judge_claim, claims) if obstacle is not None]
     missing = [(step, planned) for step, planned in claims if planned.claim is None and CLUSTER_CLASS in step.patches]
     if missing and (problem := _check_class(running, cluster, missing[0][1].template)):
         obstacles.append(Obstacle(cluster, missing[0][0].id, make_problem("PVC-NOSC", *problem)))
@@ -80,9 +80,18 @@ def judge_volumes(
 def _find_former_template(former: ReleaseStep | None, planned: PlannedClaim) -> Object | None:
     if former is None or planned.claim is None:
         return None
-    stateful_sets = (each for each in manifests(former) if get_name(each) == planned.stateful_set.name)
-    templates = (template for each in stateful_sets for template in list_claims(each))
-    return next((template for template in templates if get_name(template) == get_name(planned.template)), None)
+    for obj in map(Workload, manifests(former)):
+        if obj.name != planned.stateful_set.name:
+            continue
+        for template in obj.claim_templates:
+            if template.name == KubeObject(planned.template).name:
+                return template
+    return None
+
+
+def _get_class_name(claim: Object) -> str | None:
+    """None asks for the default class, and an empty name for no class."""
+    return KubeObject(claim).spec.mapping().get("storageClassName")
 
 
 def _check_template(step: ReleaseStep, planned: PlannedClaim, installed: Object | None) -> tuple[str, str] | None:
@@ -90,9 +99,9 @@ def _check_template(step: ReleaseStep, planned: PlannedClaim, installed: Object 
     if installed is None or planned.claim is None:
         return None
     name = f"claim {step.namespace}/{planned.ref.name}"
-    old_class, new_class = (get_spec(each).get("storageClassName") for each in (installed, planned.template))
+    old_class, new_class = _get_class_name(installed), _get_class_name(planned.template)
     # a restore can give the claim another class, which the preset then follows
-    follows_claim = planned.installed is None and new_class in (None, get_spec(planned.claim).get("storageClassName"))
+    follows_claim = planned.installed is None and new_class in (None, _get_class_name(planned.claim))
     if CLUSTER_CLASS in step.patches and old_class != new_class and not follows_claim:
         return (
             f"{name} cannot change its StorageClass from {old_class or 'the default'} to {new_class or 'the default'}",
@@ -111,7 +120,7 @@ def _check_expansion(running: Running, cluster: str, planned: PlannedClaim) -> t
     """Return the cause and the remedy if the cluster would refuse the larger size of a claim."""
     if not planned.must_grow or planned.claim is None:
         return None
-    name = str(get_spec(planned.claim).get("storageClassName") or "")
+    name = _get_class_name(planned.claim) or ""
     class_ref, is_chart_class = ObjectRef("storage.k8s.io/v1", "StorageClass", name), False
     with suppress(Forbidden):
         is_chart_class = bool(name) and is_fixed_chart_class(running.get(cluster, class_ref) or {})
@@ -130,13 +139,15 @@ def _check_expansion(running: Running, cluster: str, planned: PlannedClaim) -> t
 def _check_class(running: Running, cluster: str, template: Object) -> tuple[str, str] | None:
     """Return the cause and the remedy if the cluster lacks a working class for new claims."""
     try:
-        classes = running.list(cluster, "storage.k8s.io/v1", "StorageClass")
+        classes = [KubeObject(obj) for obj in running.list(cluster, "storage.k8s.io/v1", "StorageClass")]
     except Forbidden:
         return None
     is_auto_mode = is_eks_auto_mode(running.list_if_allowed(cluster, "v1", "Node"))
-    usable = [each for each in classes if not (is_auto_mode and each.get("provisioner") in _NOT_IN_AUTO_MODE)]
-    wanted, names = get_spec(template).get("storageClassName"), sorted(map(get_name, usable))
-    if wanted in names or (not wanted and any(get_annotations(each).get(DEFAULT_CLASS) == "true" for each in usable)):
+    unusable_drivers = _NOT_IN_AUTO_MODE if is_auto_mode else ()
+    usable = {obj.name: obj for obj in classes if obj.text("provisioner") not in unusable_drivers}
+    wanted, names = _get_class_name(template), sorted(usable)
+    has_default = any(obj.annotations.get(DEFAULT_CLASS) == "true" for obj in usable.values())
+    if wanted in usable or (not wanted and has_default):
         return None
     cause = f"the cluster has no StorageClass {wanted}" if wanted else "the cluster has no default StorageClass"
     if len(usable) < len(classes):

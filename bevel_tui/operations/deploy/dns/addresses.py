@@ -8,9 +8,10 @@ from __future__ import annotations
 
 import ipaddress
 import json
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable
+from contextlib import suppress
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from bevel_tui.clusters.cluster_values import AddressOf
 from bevel_tui.clusters.gateway_service import read_gateway_service
@@ -20,7 +21,7 @@ from bevel_tui.plan.graph import Plan
 from bevel_tui.reachability.gateway_addresses import choose_addresses
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
-from bevel_tui.records.objects import get_status
+from bevel_tui.records.objects import JsonView, KubeObject
 from bevel_tui.records.steps import AddressStep, ClusterFact, DnsStep, Endpoint, ObjectRef, Recorded
 
 if TYPE_CHECKING:  # `status` reads addresses without a run
@@ -36,11 +37,7 @@ def find_gateway_step(plan: Plan, cluster: str) -> AddressStep | None:
 
 def gateway_of(plan: Plan, step: DnsStep) -> AddressStep:
     """Return the step with the address to which a domain must resolve."""
-    return next(
-        other_step
-        for other_step in plan.steps
-        if isinstance(other_step, AddressStep) and other_step.id == step.address_step
-    )
+    return next(other for other in plan.steps if isinstance(other, AddressStep) and other.id == step.address_step)
 
 
 def in_plan(ctx: RunContext, here: str) -> AddressOf:
@@ -53,11 +50,8 @@ def in_plan(ctx: RunContext, here: str) -> AddressOf:
         if received is not None:
             return received
         if access is None:
-            raise BevelError(
-                Code.STEP_FAILED,
-                f"this run needs the address of cluster {name}, but cannot read it",
-                remedy=_REMEDY,
-            )
+            message = f"this run needs the address of cluster {name}, but cannot read it"
+            raise BevelError(Code.STEP_FAILED, message, remedy=_REMEDY)
         return await find_address(fact, name, access.client, ctx.plan)
 
     return address_of
@@ -73,7 +67,7 @@ async def find_address(fact: ClusterFact, cluster: str, client: ClusterClient, p
     step = find_gateway_step(plan, cluster)
     service = await read_gateway_service(client.get, step) if step is not None else None
     gateway_addresses = balancer_addresses(service) if service is not None else ()
-    if ipv4_addresses := choose_addresses([address for address in gateway_addresses if _is_ipv4(address)]):
+    if ipv4_addresses := choose_addresses([address for address in gateway_addresses if is_ipv4(address)]):
         return ipv4_addresses[0]
     problem = f"has only {', '.join(gateway_addresses)}" if gateway_addresses else "has none"
     raise BevelError(
@@ -89,18 +83,17 @@ async def node_addresses(client: ClusterClient) -> tuple[str, ...]:
     The external address of a node takes precedence over the internal one.
     """
     ipv4_addresses = []
-    for node in sorted(await client.list("v1", "Node"), key=lambda n: str(n["metadata"]["name"])):
-        status_addresses = get_status(node).get("addresses") or ()
-        by_type = {
-            str(a.get("type")): str(a.get("address")) for a in status_addresses if _is_ipv4(str(a.get("address")))
-        }
+    for node in sorted(map(KubeObject, await client.list("v1", "Node")), key=lambda node: node.name):
+        entries = node.status.parts("addresses")
+        by_type = {entry.text("type"): entry.text("address") for entry in entries if is_ipv4(entry.text("address"))}
         node_address = by_type.get("ExternalIP") or by_type.get("InternalIP")
         if node_address is not None:
             ipv4_addresses.append(node_address)
     return tuple(ipv4_addresses)
 
 
-def _is_ipv4(text: str) -> bool:
+def is_ipv4(text: str) -> bool:
+    """Whether a text is an IPv4 address."""
     try:
         ipaddress.IPv4Address(text)
     except ValueError:
@@ -108,33 +101,25 @@ def _is_ipv4(text: str) -> bool:
     return True
 
 
-# ---------------------------------------------------------------- endpoints
-
-
 async def locate_endpoints(endpoints: Iterable[Endpoint], client: ClusterClient, plan: Plan) -> tuple[Endpoint, ...]:
     """Return the endpoints of one cluster with the address that the ledger has recorded, or else the current one.
 
     An unknown address keeps its description. Raises ApiError.
     """
-    objects: dict[ObjectRef, Mapping[str, Any]] = {}
-    facts: dict[ClusterFact, str | None] = {}
+    objects: dict[ObjectRef, KubeObject] = {}
+    current: dict[ClusterFact | None, str | None] = {None: None}
     located_endpoints = []
     for endpoint in endpoints:
-        recorded = endpoint.recorded
-        if recorded is not None and recorded.ref not in objects:
-            objects[recorded.ref] = (await client.get(recorded.ref) or {}).get("data") or {}
-        written = (
-            None
-            if recorded is None
-            else read_recorded_address(recorded, str(objects[recorded.ref].get(recorded.key, "")))
-        )
-        fact = endpoint.address
-        if fact is not None and fact not in facts:
-            try:
-                facts[fact] = await find_address(fact, endpoint.cluster, client, plan)
-            except BevelError:
-                facts[fact] = None
-        host = written or (facts[fact] if fact is not None else None) or endpoint.host
+        recorded, fact, written = endpoint.recorded, endpoint.address, None
+        if recorded is not None:
+            if recorded.ref not in objects:
+                objects[recorded.ref] = KubeObject(await client.get(recorded.ref))
+            written = read_recorded_address(recorded, objects[recorded.ref].data.get(recorded.key, ""))
+        if fact is not None and fact not in current:
+            current[fact] = None
+            with suppress(BevelError):
+                current[fact] = await find_address(fact, endpoint.cluster, client, plan)
+        host = written or current[fact] or endpoint.host
         if fact is None and host != endpoint.host:
             # The ledger has recorded another address than the preset. A check must show whether it still leads to this
             # cluster.
@@ -145,27 +130,14 @@ async def locate_endpoints(endpoints: Iterable[Endpoint], client: ClusterClient,
 
 def read_recorded_address(recorded: Recorded, text: str) -> str | None:
     """Return the address in the text that `recorded` refers to; None if there is none."""
-    for document in _parse_documents(text):
-        if _find_value(document, recorded.name_at) == recorded.name:
-            value = _find_value(document, recorded.address_at)
-            return str(value) if value else None
-    return None
-
-
-def _parse_documents(text: str) -> Iterator[Any]:
     for line in text.splitlines():
         try:
-            yield json.loads(line)
+            document = JsonView(json.loads(line))
         except ValueError:
             continue
-
-
-def _find_value(document: Any, path: str) -> Any:
-    for part in path.split("."):
-        if not isinstance(document, dict):
-            return None
-        document = document.get(part)
-    return document
+        if document.value(*recorded.name_at.split(".")) == recorded.name:
+            return document.text(*recorded.address_at.split(".")) or None
+    return None
 
 
 async def nodes_or_none(client: ClusterClient) -> tuple[str, ...]:

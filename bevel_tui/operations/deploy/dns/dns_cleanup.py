@@ -23,7 +23,6 @@ from bevel_tui.plan.decide.removals import find_gateway
 from bevel_tui.reachability.dns.updates import UpdateError
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
-from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import AddressStep, DnsStep, ObjectRef
 
 #: seconds to wait for external-dns, which reconciles every minute (``interval`` in its chart); some providers are slow
@@ -69,7 +68,7 @@ async def withdraw_records(run: Run, step: DnsStep, access: ConnectedCluster, ca
         dns_change = await reach.withdraw(access, step, gateway_addresses, secrets.value(step.update.key))
     except UpdateError as error:
         remedy = f"{error.problem.remedy} Otherwise, remove the records manually, set `dns` to `manual`, and run the same command again."
-        return Result("failed", problem=Problem(str(error), remedy))
+        return Result.failed(str(error), remedy)
     if dns_change.outcome == "removed":
         run.emit(Notice(cluster=step.cluster, step=step.id, text=f"DNS: {dns_change.words}"))
         return Result("ok")
@@ -86,14 +85,7 @@ async def _remove_by_external_dns(
 ) -> Result:
     """Remove the names from the Service, and wait until external-dns has deleted the records. Report remaining records."""
     reach = run.backends.reach(run.network, run.options)
-    has_changed, obstacle = False, None
-    try:
-        has_changed = ref is not None and await external_dns.unannounce(access, step, ref)
-        obstacle = await external_dns.find_obstacle(access, step.domain, ref)
-    except ApiError as error:
-        if error.status != 403 or ref is None:
-            raise
-        obstacle = f"its name remains on Service {ref.namespace}/{ref.name}, which you do not have permission to change"
+    has_changed, obstacle = await _remove_names(access, step, ref)
     loop = asyncio.get_running_loop()
     began = loop.time()
     waited = False
@@ -104,12 +96,8 @@ async def _remove_by_external_dns(
                 run.emit(Notice(cluster=step.cluster, step=step.id, text=f"DNS: *.{step.domain} is gone"))
             return Result("ok" if has_changed or waited else "unchanged")
         spent = loop.time() - began
-        if obstacle is None and spent >= (BLIND if still_resolves is None else PATIENCE):
-            obstacle = (
-                "this machine cannot reach an authoritative server to confirm its deletion"
-                if still_resolves is None
-                else f"external-dns did not remove it within {PATIENCE:.0f} s"
-            )
+        if obstacle is None:
+            obstacle = _explain_long_wait(spent, is_blind=still_resolves is None)
         if obstacle is not None:
             return _report_remaining(run, step, gateway_addresses, obstacle, changed=has_changed)
         if not waited:
@@ -118,6 +106,26 @@ async def _remove_by_external_dns(
             run.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=(awaited_change,)))
         if await cancel.pause(0.2 if access.simulation is not None else ROUND):
             return Result("cancelled", f"stopped while external-dns was removing the records for {step.domain}")
+
+
+async def _remove_names(access: ConnectedCluster, step: DnsStep, ref: ObjectRef | None) -> tuple[bool, str | None]:
+    """Return whether the Service has changed, and why the records will stay nevertheless. Raises ApiError."""
+    has_changed = False
+    try:
+        has_changed = ref is not None and await external_dns.unannounce(access, step, ref)
+        return has_changed, await external_dns.find_obstacle(access, step.domain, ref)
+    except ApiError as error:
+        if error.status != 403 or ref is None:
+            raise
+        service = f"{ref.namespace}/{ref.name}"
+        return has_changed, f"its name remains on Service {service}, which you do not have permission to change"
+
+
+def _explain_long_wait(seconds: float, *, is_blind: bool) -> str | None:
+    """Return why the wait ends now, or None if it goes on."""
+    if is_blind:
+        return "this machine cannot reach an authoritative server to confirm its deletion" if seconds >= BLIND else None
+    return f"external-dns did not remove it within {PATIENCE:.0f} s" if seconds >= PATIENCE else None
 
 
 def _report_remaining(

@@ -8,12 +8,15 @@ import re
 from collections.abc import AsyncIterator, Iterable
 from dataclasses import replace
 
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.operations.deploy.dns import external_dns, gateway_move
 from bevel_tui.operations.deploy.dns.addresses import gateway_of
-from bevel_tui.operations.deploy.dns.wait_cluster_dns import query_early
+from bevel_tui.operations.deploy.dns.wait_cluster_dns import has_address_names, query_early
+from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.run_context import RunContext
-from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result
+from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.running.running import Forbidden, NoAnswer
 from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id
 from bevel_tui.reachability.dns.checks import ONLY_INSIDE, ONLY_INSIDE_REMEDY
@@ -23,10 +26,11 @@ from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, choose_addresses, describe_unpublishable
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import Code
-from bevel_tui.records.events import DnsReady, DnsWaiting, Notice, StepWaiting
+from bevel_tui.records.events import DnsReady, DnsWaiting
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import AddressStep, DnsStep, Step
 from bevel_tui.records.text import address_names
+from bevel_tui.tasks import run_tasks
 
 #: seconds until an update is sent again to a server that did not accept it
 AGAIN = 5.0
@@ -45,22 +49,30 @@ async def perform(ctx: RunContext, step: DnsStep) -> Result:
         return await _check_address_names(ctx, step, addresses)
     if step.mode in ("rfc2136", "external-dns") and (reason := describe_unpublishable(addresses)):
         text = f"No DNS record can point to cluster {step.cluster}: {reason}."
-        return Result("failed", problem=Problem(text, UNPUBLISHABLE_REMEDY, code=str(Code.GATEWAY_ADDRESS)))
+        return Result.failed(text, UNPUBLISHABLE_REMEDY, code=Code.GATEWAY_ADDRESS)
     former = await gateway_move.find_former_gateway(ctx, step)
     if former is not None and (stopped := await gateway_move.wait_for_new_gateway(ctx, step, former)):
         return stopped
-    written = False
-    if step.update is not None:
-        refused = await _write_records(ctx, step, addresses)
-        if refused is not None and refused.outcome != "ok":
-            return refused
-        written = refused is not None
+    writing = await _write_records(ctx, step, addresses)
+    if writing.outcome not in DONE:
+        return writing
+    is_written = writing.outcome == "ok"
     if step.mode == "external-dns":
-        written = await _annotate_service(ctx, step)
+        is_written = await _annotate_service(ctx, step)
         if former is not None:
-            ctx.progress.created.discard(step.id)  # a rollback would delete the records
-        if former is not None and former.annotated_service != gateway_of(ctx.plan, step).annotated_service:
-            await external_dns.unannounce(ctx.access(step), replace(step, annotate=False), former.annotated_service)
+            await _take_names_from(ctx, step, former)
+    return await _wait_for_records(ctx, step, addresses, is_written=is_written, is_moving=former is not None)
+
+
+async def _take_names_from(ctx: RunContext, step: DnsStep, former: AddressStep) -> None:
+    ctx.progress.created.discard(step.id)  # a rollback would delete the records
+    if former.annotated_service != gateway_of(ctx.plan, step).annotated_service:
+        await external_dns.unannounce(ctx.access(step), replace(step, annotate=False), former.annotated_service)
+
+
+async def _wait_for_records(
+    ctx: RunContext, step: DnsStep, addresses: tuple[str, ...], *, is_written: bool, is_moving: bool
+) -> Result:
     wait = _RecordWait(ctx, step)
     try:
         state = await ctx.cancel.unless_stopped(wait.until_ready(addresses))
@@ -71,9 +83,9 @@ async def perform(ctx: RunContext, step: DnsStep) -> Result:
     if state is None:
         return wait.explain_stop()
     await _report_ready(ctx, step, state)
-    if former is not None:
+    if is_moving:
         return await gateway_move.wait_for_caches(ctx, step)
-    return Result("ok" if wait.waiting_for or written else "unchanged")
+    return Result("ok" if wait.waiting_for or is_written else "unchanged")
 
 
 class _RecordWait:
@@ -97,17 +109,13 @@ class _RecordWait:
         while not state.ready:
             self._report_records(state)
             await self._report_obstacle(state)
-            next_state = asyncio.ensure_future(anext(states))
-            try:
+            async with run_tasks(anext(states)) as (next_state,):
                 # the answers of the name servers stay the same when external-dns begins to fail
                 pause = FIRST_PAUSE
                 while not (await asyncio.wait({next_state}, timeout=pause))[0]:
                     await self._report_obstacle(state)
                     pause = min(pause * 1.5, LONGEST_PAUSE)
                 state = next_state.result()
-            finally:
-                next_state.cancel()
-                await asyncio.gather(next_state, return_exceptions=True)
         return state
 
     def explain_stop(self) -> Result:
@@ -142,15 +150,14 @@ class _RecordWait:
 
     async def _report_obstacle(self, state: GateState) -> None:
         ctx, step = self._ctx, self._step
-        obstacle = self._obstacle = await _find_obstacle(ctx, step)
+        obstacle = self._obstacle = await find_dns_obstacle(ctx.tools.reach, ctx.access(step), ctx.plan, step)
         if obstacle is not None and (warning := _NUMBERED_WORD.sub("", obstacle.summary)) not in self._warnings:
             self._warnings.add(warning)
-            text = f"DNS: {obstacle.summary}. {obstacle.remedy or ''}".strip()
-            ctx.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=text))
+            ctx.warn(step, f"DNS: {obstacle.summary}. {obstacle.remedy or ''}".strip())
         waiting_for = (state.waiting_for, *([obstacle.summary] if obstacle is not None else []))
         if waiting_for != self.waiting_for:
             self.waiting_for = waiting_for
-            ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=waiting_for))
+            ctx.report_wait(step, *waiting_for)
 
 
 async def _report_ready(ctx: RunContext, step: DnsStep, state: GateState) -> None:
@@ -166,39 +173,29 @@ async def _report_ready(ctx: RunContext, step: DnsStep, state: GateState) -> Non
     )
     if state.is_hidden:
         text = f"Correct {state.waiting_for}. Pods that use this zone do not reach the gateway either."
-        ctx.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=text, code="dns-split-horizon"))
+        ctx.warn(step, text, code="dns-split-horizon")
     if state.is_only_inside:
         text = f"Pods in cluster {step.cluster} resolve the names in {step.domain}, but this machine does not. {ONLY_INSIDE_REMEDY}"
-        ctx.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=text, code=ONLY_INSIDE))
+        ctx.warn(step, text, code=ONLY_INSIDE)
     with contextlib.suppress(ApiError, Forbidden, NoAnswer):
         await ctx.cancel.unless_stopped(query_early(ctx, step.cluster))
 
 
-def has_address_names(ctx: RunContext, step: DnsStep) -> bool:
-    """Whether the names of a domain contain the gateway's address, and the preset does not say that no run waits for names."""
-    cluster = ctx.network.cluster(step.cluster)
-    return ctx.network.has_address_names(cluster) and (cluster.dns or ctx.network.dns.mode) != "skip"
-
-
 async def _check_address_names(ctx: RunContext, step: DnsStep, addresses: tuple[str, ...]) -> Result:
     """Check that the names contain the gateway's present address, and that they resolve."""
-    address = str(address_names.read_address(step.domain))
+    address, service = str(address_names.read_address(step.domain)), str(service_of(ctx.plan.steps, step))
     if address not in addresses and all(map(is_ip, addresses)):
-        return Result(
-            "failed",
-            problem=Problem(
-                f"The host names for cluster {step.cluster} contain {address}, but its gateway now has the "
-                f"address {' '.join(addresses)}. Nodes in other clusters cannot reach it by these names.",
-                address_names.advise_address(address, str(service_of(ctx.plan.steps, step))),
-                code=str(Code.GATEWAY_ADDRESS),
-            ),
+        cause = (
+            f"The host names for cluster {step.cluster} contain {address}, but its gateway now has the "
+            f"address {' '.join(addresses)}. Nodes in other clusters cannot reach it by these names."
         )
+        return Result.failed(cause, address_names.advise_address(address, service), code=Code.GATEWAY_ADDRESS)
     states = ctx.tools.reach.gate(ctx.access(step), replace(step, mode="manual"), (address,))
     loop = asyncio.get_running_loop()
     deadline = loop.time() + ADDRESS_NAMES_PATIENCE
     problem = f"the name servers for {step.domain} to respond"
     while (seconds_left := deadline - loop.time()) > 0:
-        ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=(problem,)))
+        ctx.report_wait(step, problem)
         state = await ctx.cancel.unless_stopped(anext(states), within=seconds_left)
         if ctx.cancel.stopping.is_set():
             return Result("cancelled", f"stopped while waiting for the {step.domain} name servers")
@@ -208,61 +205,47 @@ async def _check_address_names(ctx: RunContext, step: DnsStep, addresses: tuple[
             await _report_ready(ctx, step, state)
             return Result("unchanged")
         if state.elsewhere and address not in state.elsewhere:
-            return Result(
-                "failed",
-                problem=Problem(
-                    f"The name servers for {step.domain} answer with {' '.join(state.elsewhere)} instead of {address}.",
-                    address_names.advise_blocked_address(step.domain, str(service_of(ctx.plan.steps, step))),
-                    code=str(Code.GATEWAY_ADDRESS),
-                ),
-            )
+            cause = f"The name servers for {step.domain} answer with {' '.join(state.elsewhere)} instead of {address}."
+            remedy = address_names.advise_blocked_address(step.domain, service)
+            return Result.failed(cause, remedy, code=Code.GATEWAY_ADDRESS)
         problem = state.waiting_for
-    return Result(
-        "failed",
-        problem=Problem(
-            f"Names in {step.domain} do not resolve to {address}: {problem}",
-            address_names.advise_resolution(step.domain),
-            code=str(Code.GATEWAY_ADDRESS),
-        ),
-    )
+    cause = f"Names in {step.domain} do not resolve to {address}: {problem}"
+    return Result.failed(cause, address_names.advise_resolution(step.domain), code=Code.GATEWAY_ADDRESS)
 
 
-async def _find_obstacle(ctx: RunContext, step: DnsStep) -> CheckResult | None:
+async def find_dns_obstacle(
+    reach: Reachability, access: ConnectedCluster, plan: Plan, step: DnsStep
+) -> CheckResult | None:
     """Return the problem that prevents external-dns from creating the records. None if there is none, or it is unknown."""
     if step.mode != "external-dns" or not step.domain:
         return None
     with contextlib.suppress(ApiError):
-        result = await ctx.tools.reach.makes_records(ctx.access(step), step, gateway_of(ctx.plan, step))
+        result = await reach.makes_records(access, step, gateway_of(plan, step))
         return result if result.status in {"failed", "warning"} else None
     return None
 
 
-async def _write_records(ctx: RunContext, step: DnsStep, addresses: tuple[str, ...]) -> Result | None:
-    """Write the records to the zone.
-
-    Returns an ok result if the zone was changed, None if it was already correct, else the reason for the failure. An
-    update to a server that does not respond is repeated until the step's timeout.
-    """
-    update = step.update
-    if update is None:
-        return None
-    secret = ctx.tools.secrets.value(update.key)
-    friends = frozenset(n.network for n in ctx.proposal.shared.neighbours.get(step.cluster, ()))
+async def _write_records(ctx: RunContext, step: DnsStep, addresses: tuple[str, ...]) -> Result:
+    """Write the records to the zone, if the step has a key. Without a response, repeat that until the step's timeout."""
+    if step.update is None:
+        return Result("unchanged")
+    secret = ctx.tools.secrets.value(step.update.key)
+    friends = frozenset(neighbour.network for neighbour in ctx.proposal.shared.neighbours.get(step.cluster, ()))
     while not ctx.cancel.stopping.is_set():
         try:
             zone_change = await ctx.tools.reach.publish(ctx.access(step), step, addresses, secret, friends)
         except UpdateError as error:
             if error.problem.is_final:
-                return Result("failed", problem=Problem(str(error), error.problem.remedy))
-            ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=(error.problem.cause,)))
+                return Result.failed(str(error), error.problem.remedy)
+            ctx.report_wait(step, error.problem.cause)
             await ctx.cancel.pause(AGAIN)
             continue
         if zone_change.outcome in ("unchanged", "found"):
-            return None
+            return Result("unchanged")
         ctx.progress.changed.add(step.id)
         if zone_change.outcome == "created":
             ctx.progress.created.add(step.id)
-        ctx.emit(Notice(cluster=step.cluster, step=step.id, text=f"DNS: {zone_change.words}"))
+        ctx.notify(step, f"DNS: {zone_change.words}")
         return Result("ok")
     return Result("cancelled", f"stopped while writing the DNS records for {step.domain}")
 
@@ -280,7 +263,7 @@ async def _annotate_service(ctx: RunContext, step: DnsStep) -> bool:
         ctx.progress.changed.add(step.id)
         service_name = f"{service.namespace}/{service.name}"
         text = f"DNS: {service_name} is annotated with {', '.join(external_dns.names_of(step))} for external-dns"
-        ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
+        ctx.notify(step, text)
     # `created` makes a rollback remove the names first, while external-dns still runs and can delete the records
     if is_changed or {gateway_ready_id(step.cluster), external_dns_id(step.cluster)} & ctx.progress.created:
         ctx.progress.created.add(step.id)

@@ -11,12 +11,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, MutableMapping
 from contextlib import suppress
-from typing import Any
+from dataclasses import replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.reachability.dns import external_dns, external_dns_log
+from bevel_tui.reachability.dns.answers import Lookup
 from bevel_tui.reachability.dns.external_dns import CHECK, ExternalDnsController, ExternalDnsFacts
 from bevel_tui.reachability.dns.private_zones import PROBE_LABEL
 from bevel_tui.reachability.dns.resolver import Resolver
@@ -25,7 +26,7 @@ from bevel_tui.reachability.gateway_addresses import is_private
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS, TARGETS, announced, list_names
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
-from bevel_tui.records.objects import get_status
+from bevel_tui.records.objects import JsonView, KubeObject, KubeService, MutableObject, Pod
 from bevel_tui.records.steps import AddressStep, DnsStep, ObjectRef
 
 #: maximum number of attempts if other clients change the Service too
@@ -40,7 +41,7 @@ def names_of(step: DnsStep) -> tuple[str, ...]:
     return list_names(step.domain, step.hosts)
 
 
-def find_missing_names(step: DnsStep, service: dict[str, Any] | None) -> tuple[str, ...]:
+def find_missing_names(step: DnsStep, service: MutableObject | None) -> tuple[str, ...]:
     """Return the names of a domain that are missing on its Service."""
     announced_names = [{name.strip(".") for name in announced(service, annotation)} for annotation in ANNOTATIONS]
     return tuple(name for name in names_of(step) if not all(name in names for names in announced_names))
@@ -77,24 +78,11 @@ async def _change_names(
     own: bool,
     targets: tuple[str, ...] = (),
 ) -> bool:
-    """Replace the names in each annotation with the result of `names`.
-
-    Return False if nothing changes or no Service exists.
-    """
+    """Replace the names in each annotation with the result of `names`. False if nothing changes or no Service exists."""
     for tries_left in reversed(range(_TRIES)):
         service = await access.client.get(ref)
-        current_names = {annotation: announced(service, annotation) for annotation in ANNOTATIONS}
-        new_names = {annotation: tuple(names(present_names)) for annotation, present_names in current_names.items()}
-        for annotation in TARGETS if targets else ():
-            current_names[annotation], new_names[annotation] = announced(service, annotation), targets
-        if service is None or new_names == current_names:
+        if service is None or not _write_annotations(service, names, targets):
             return False
-        annotations = service["metadata"].setdefault("annotations", {})
-        for annotation, listed_names in new_names.items():
-            if listed_names:
-                annotations[annotation] = ",".join(listed_names)
-            else:
-                annotations.pop(annotation, None)
         try:
             written = await access.client.replace(service)
         except ApiError as error:
@@ -102,30 +90,60 @@ async def _change_names(
                 raise
             continue
         if own:
-            await _release_field(access, written)
+            await _release_field(access, KubeService(written))
         return True
     return False
 
 
-async def _release_field(access: ConnectedCluster, service: dict[str, Any]) -> None:
+def _write_annotations(
+    service: MutableObject, names: Callable[[tuple[str, ...]], Iterable[str]], targets: tuple[str, ...]
+) -> bool:
+    """Change the annotations in place. Return False if they are as wanted already."""
+    wanted = {annotation: tuple(names(announced(service, annotation))) for annotation in ANNOTATIONS}
+    if targets:
+        wanted |= dict.fromkeys(TARGETS, targets)
+    if all(announced(service, annotation) == entries for annotation, entries in wanted.items()):
+        return False
+    annotations = service["metadata"].setdefault("annotations", {})
+    for annotation, entries in wanted.items():
+        if entries:
+            annotations[annotation] = ",".join(entries)
+        else:
+            annotations.pop(annotation, None)
+    return True
+
+
+async def _release_field(access: ConnectedCluster, service: KubeService) -> None:
     """Remove bevel-tui from the managers of the annotation, so that Helm owns it. The Service itself does not change."""
-    meta = service["metadata"]
-    if _HELM not in (meta.get("annotations") or {}):
+    entries = service.meta.parts("managedFields")
+    others = [entry.json for entry in entries if not _has_updated_names(entry)]
+    if _HELM not in service.annotations or not others or len(others) == len(entries):
         return
-    entries = meta.get("managedFields") or []
-    other_entries = [entry for entry in entries if entry.get("operation") != "Update" or not _manages_annotation(entry)]
-    if other_entries and other_entries != entries:
-        meta["managedFields"] = other_entries
-        try:
-            await access.client.replace(service)
-        except ApiError as error:
-            if error.status != 409:  # if another client was faster, Helm may report the conflict
-                raise
+    try:
+        await access.client.replace({**service, "metadata": {**service.meta, "managedFields": others}})
+    except ApiError as error:
+        if error.status != 409:  # if another client was faster, Helm may report the conflict
+            raise
 
 
-def _manages_annotation(entry: dict[str, Any]) -> bool:
-    fields = (entry.get("fieldsV1") or {}).get("f:metadata") or {}
-    return any(f"f:{annotation}" in (fields.get("f:annotations") or {}) for annotation in ANNOTATIONS)
+def _has_updated_names(entry: JsonView) -> bool:
+    fields = entry.part("fieldsV1", "f:metadata", "f:annotations")
+    return entry.text("operation") == "Update" and any(f"f:{annotation}" in fields for annotation in ANNOTATIONS)
+
+
+async def _list_controllers(access: ConnectedCluster) -> tuple[ExternalDnsController, ...] | None:
+    """None if the user may not list Deployments. Raises ApiError."""
+    try:
+        return external_dns.find_controllers(await access.client.list("apps/v1", "Deployment"))
+    except ApiError as error:
+        if error.status != 403:
+            raise
+        return None
+
+
+def _is_simulated(access: ConnectedCluster) -> bool:
+    """Whether the sandbox itself acts as external-dns, while the cluster has no controller."""
+    return access.simulation is not None and access.simulation.external_dns
 
 
 async def check_external_dns(
@@ -139,54 +157,44 @@ async def check_external_dns(
 
     `owners` maps known owner ids to cluster and domain. The id of this cluster's controller is added to it.
     """
-    service = f"{gateway.annotated_service.namespace}/{gateway.annotated_service.name}"
-    try:
-        controllers = external_dns.find_controllers(await access.client.list("apps/v1", "Deployment"))
-    except ApiError as error:
-        if error.status != 403:
-            raise
-        return _build_result(
-            access, domain, "skipped", "not checked: you do not have permission to list Deployments in the cluster"
-        )
-    if not controllers and access.simulation is not None and access.simulation.external_dns:
+    controllers = await _list_controllers(access)
+    if controllers is None:
+        summary = "not checked: you do not have permission to list Deployments in the cluster"
+        return _build_result(access, domain, "skipped", summary)
+    if not controllers and _is_simulated(access):
         return _build_result(access, domain, "ok", "the sandbox acts as external-dns")
-    service_object = await read_gateway_service(access.client.get, gateway)
-    gateway_addresses = balancer_addresses(service_object or {})
-    metadata = (service_object or {}).get("metadata")
+    name = f"{gateway.annotated_service.namespace}/{gateway.annotated_service.name}"
+    service = await read_gateway_service(access.client.get, gateway) or {}
+    addresses, metadata = balancer_addresses(service), service.get("metadata")
     lookup = await resolver.lookup(f"{PROBE_LABEL}.{domain}")
-    is_private_zone = lookup.source == "private-zone" or (
-        not lookup.addresses and bool(gateway_addresses) and all(map(is_private, gateway_addresses))
-    )
-    controller = external_dns.choose_controller(controllers, domain, service, metadata, is_private=is_private_zone)
-    registry = None
-    if controller is not None:
-        registry = {name: await resolver.texts(name, lookup) for name in controller.registry_names(f"*.{domain}")}
-    # the addresses behind a load balancer's host name change, so any record counts there
-    is_current = bool(lookup.addresses) and (
-        not all(map(is_ip, gateway_addresses)) or leads_there(lookup.addresses, (), gateway_addresses, ())
-    )
+    is_private_zone = _is_private_zone(lookup, addresses)
     facts = ExternalDnsFacts(
         domain,
-        service,
+        name,
         controllers,
-        may_list=await _may_list(access, controller) if controller else None,
-        annotated=announced(service_object, *(controller.annotations if controller else ())),
-        registry=registry,
+        annotated=announced(service),
         exists=bool(lookup.addresses),
-        others={
-            owner: cluster
-            for owner, (cluster, other_domain) in owners.items()
-            if cluster != access.name and controller is not None and controller.manages_domain(other_domain)
-        },
         metadata=metadata,
         is_private=is_private_zone,
-        error=await _read_error(access, controller) if controller and not (is_current and controller.ready) else "",
         answered=lookup.outcome not in {"no-authority", "timeout"},
-        missing_secret=await _find_missing_secret(access, controller) if controller and not controller.ready else "",
         context=access.context,
         zone=lookup.zone.name if "." in (lookup.zone.name or "") else None,  # not a top-level domain
     )
-    if controller is not None:
+    if controller := external_dns.choose_controller(controllers, domain, name, metadata, is_private=is_private_zone):
+        is_working = controller.ready and _has_current_record(lookup, addresses)
+        facts = replace(
+            facts,
+            registry={entry: await resolver.texts(entry, lookup) for entry in controller.registry_names(f"*.{domain}")},
+            may_list=await _may_list(access, controller),
+            annotated=announced(service, *controller.annotations),
+            others={
+                owner: cluster
+                for owner, (cluster, other_domain) in owners.items()
+                if cluster != access.name and controller.manages_domain(other_domain)
+            },
+            error="" if is_working else await _read_error(access, controller),
+            missing_secret="" if controller.ready else await _find_missing_secret(access, controller),
+        )
         owners.setdefault(controller.owner, (access.name, domain))
     verdict = external_dns.judge(facts)
     return CheckResult(
@@ -203,15 +211,26 @@ async def check_external_dns(
     )
 
 
+def _is_private_zone(lookup: Lookup, gateway_addresses: tuple[str, ...]) -> bool:
+    if lookup.source == "private-zone":
+        return True
+    return not lookup.addresses and bool(gateway_addresses) and all(map(is_private, gateway_addresses))
+
+
+def _has_current_record(lookup: Lookup, gateway_addresses: tuple[str, ...]) -> bool:
+    """The addresses behind a load balancer's host name change, so any record counts there."""
+    if not lookup.addresses:
+        return False
+    return not all(map(is_ip, gateway_addresses)) or leads_there(lookup.addresses, (), gateway_addresses, ())
+
+
 async def _read_error(access: ConnectedCluster, controller: ExternalDnsController) -> str:
     """Return the current error of a controller's newest pod. Empty if it has none, or if the user may not read its log."""
     with suppress(ApiError):
         pods = await access.client.list("v1", "Pod", controller.namespace, labels=controller.selector)
         if pods:
-            newest = max((pod["metadata"] for pod in pods), key=lambda meta: meta.get("creationTimestamp") or "")
-            lines = await access.client.logs(
-                controller.namespace, newest["name"], controller.container, tail=_LOG_LINES
-            )
+            newest = max(map(Pod, pods), key=lambda pod: pod.created_at or 0.0)
+            lines = await access.client.logs(controller.namespace, newest.name, controller.container, tail=_LOG_LINES)
             return external_dns_log.find_error(lines)
     return ""
 
@@ -230,19 +249,14 @@ async def find_obstacle(access: ConnectedCluster, domain: str, ref: ObjectRef | 
 
     If the user may not list Deployments, the function assumes that external-dns works. Raises ApiError.
     """
-    try:
-        controllers = external_dns.find_controllers(await access.client.list("apps/v1", "Deployment"))
-    except ApiError as error:
-        if error.status != 403:
-            raise
+    controllers = await _list_controllers(access)
+    if controllers is None:
         return None
     service = await access.client.get(ref) if ref is not None else None
     name = f"{ref.namespace}/{ref.name}" if ref is not None else None
-    controller = external_dns.choose_controller(controllers, domain, name, (service or {}).get("metadata"))
+    controller = external_dns.choose_controller(controllers, domain, name, JsonView(service).value("metadata"))
     if controller is None:
-        # in a simulated cluster without a controller, the sandbox itself acts as external-dns
-        simulated = access.simulation is not None and access.simulation.external_dns
-        return None if simulated else "external-dns is not running in the cluster"
+        return None if _is_simulated(access) else "external-dns is not running in the cluster"
     return external_dns.reason_to_keep(controller, domain)
 
 
@@ -265,7 +279,7 @@ async def _may_list(access: ConnectedCluster, controller: ExternalDnsController)
         answer = await access.client.create(review)
     except ApiError:
         return None
-    return bool(get_status(answer).get("allowed"))
+    return KubeObject(answer).status.flag("allowed")
 
 
 def _build_result(access: ConnectedCluster, domain: str, status: CheckStatus, summary: str) -> CheckResult:

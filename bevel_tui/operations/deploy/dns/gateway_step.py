@@ -15,10 +15,9 @@ from bevel_tui.network.rules.load_balancers import describe_ended_tls
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, skip_for
 from bevel_tui.plan.running.running import Forbidden, NoAnswer, Running
-from bevel_tui.records.events import AddressKnown, Notice, StepWaiting
+from bevel_tui.records.events import AddressKnown, Notice
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
-from bevel_tui.records.objects import Object, get_annotations, get_spec
-from bevel_tui.records.problem import Problem
+from bevel_tui.records.objects import KubeService, Object
 from bevel_tui.records.steps import AddressStep, DnsStep, Step
 from bevel_tui.records.text.shell import kubectl, quoted
 
@@ -29,13 +28,14 @@ PORT_PATIENCE = 30.0
 async def perform(ctx: RunContext, step: AddressStep) -> Result:
     """Read the Service once, and watch it if it is not ready. Raises ApiError."""
     client = ctx.access(step).client
-    service = await read_gateway_service(client.get, step)
-    if service is not None and balancer_addresses(service) and not _find_missing_ports(step, service):
-        return _record_addresses(ctx, step, service, "unchanged")
+    service = KubeService(await read_gateway_service(client.get, step))
+    if balancer_addresses(service) and not _find_missing_ports(step, service):
+        _record_addresses(ctx, step, service)
+        return Result("unchanged")
     object_cache = ctx.tools.watcher.object_cache(step.cluster, client, step.service.namespace)
     kind = step.service.kind
     await object_cache.follow((kind, "Event"))
-    reported: tuple[str, ...] = ()
+    reported = ""
     seconds_left = PORT_PATIENCE
     while not ctx.cancel.stopping.is_set():
         # the step starts before the gateway's pods are ready, so it must also end with a gateway that fails
@@ -45,26 +45,22 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
         if kind in object_cache.errors:
             raise object_cache.errors[kind]
         stamp = object_cache.stamp
-        service = convert_to_service(object_cache.get(kind, step.service.name))
-        missing = _find_missing_ports(step, service) if service is not None else ()
-        if service is not None and balancer_addresses(service) and not missing:
-            return _record_addresses(ctx, step, service, "ok")
-        if service is not None and not balancer_addresses(service):
+        service = KubeService(convert_to_service(object_cache.get(kind, step.service.name)))
+        has_address, missing = bool(balancer_addresses(service)), _find_missing_ports(step, service)
+        if has_address and not missing:
+            _record_addresses(ctx, step, service)
+            return Result("ok")
+        if service and not has_address:
             await assign_local_address(ctx.access(step), service)
-        waiting = (_describe_wait(step, service, missing),)
+        waiting = _describe_wait(step, service, missing)
         if waiting != reported:
             reported = waiting
-            ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=waiting))
-        if service is not None and balancer_addresses(service) and missing:
+            ctx.report_wait(step, waiting)
+        if has_address:
             if seconds_left <= 0:
-                return Result(
-                    "failed",
-                    problem=Problem(
-                        f"{step.title} does not expose "
-                        f"{'ports' if len(missing) > 1 else 'port'} {', '.join(map(str, missing))}.",
-                        _advise_ports(ctx.access(step).context, step, missing),
-                    ),
-                )
+                ports = f"{'ports' if len(missing) > 1 else 'port'} {', '.join(map(str, missing))}"
+                remedy = _advise_ports(ctx.access(step).context, step, missing)
+                return Result.failed(f"{step.title} does not expose {ports}.", remedy)
             seconds_left -= 1.0
         await object_cache.changed(stamp, 1.0)
     return Result("cancelled", "stopped while waiting for an address")
@@ -73,7 +69,7 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
 async def assign_local_address(access: ConnectedCluster, service: Object) -> None:
     """A local cluster has no load balancer. kube-proxy forwards what arrives for an address in the status, so the node's is enough."""
     local = find_by_context(access.context)
-    if local is None or get_spec(service).get("type") != "LoadBalancer":
+    if local is None or KubeService(service).type != "LoadBalancer":
         return
     address = local.clusters[access.context.rpartition(".")[2]].address
     try:
@@ -103,41 +99,28 @@ def _has_failed(ctx: RunContext, step: str) -> bool:
     return result is not None and result.outcome not in DONE
 
 
-def _find_missing_ports(step: AddressStep, service: Object) -> tuple[int, ...]:
-    service_ports = {int(port.get("port") or 0) for port in get_spec(service).get("ports") or ()}
+def _find_missing_ports(step: AddressStep, service: KubeService) -> tuple[int, ...]:
+    service_ports = {port.number("port") for port in service.ports}
     return tuple(port for port in step.ports if port not in service_ports)
 
 
-def _describe_wait(step: AddressStep, service: Object | None, missing: tuple[int, ...]) -> str:
-    name = step.title
-    if service is None:
-        return f"{name} to appear"
-    if not balancer_addresses(service):
-        source = (
-            "its controller, or from existing_gateway.address"
-            if step.service.kind == "Gateway"
-            else "the cluster's load balancer"
-        )
-        return f"an address for {name} from {source}"
-    return f"ports {', '.join(map(str, missing))} on {name}"
+def _describe_wait(step: AddressStep, service: KubeService, missing: tuple[int, ...]) -> str:
+    if not service:
+        return f"{step.title} to appear"
+    if balancer_addresses(service):
+        return f"ports {', '.join(map(str, missing))} on {step.title}"
+    if step.service.kind == "Gateway":
+        return f"an address for {step.title} from its controller, or from existing_gateway.address"
+    return f"an address for {step.title} from the cluster's load balancer"
 
 
-def _record_addresses(ctx: RunContext, step: AddressStep, service: Object, outcome: str) -> Result:
-    gateway_addresses = balancer_addresses(service)
-    ctx.progress.gateway_addresses[step.id] = gateway_addresses
+def _record_addresses(ctx: RunContext, step: AddressStep, service: KubeService) -> None:
+    addresses = ctx.progress.gateway_addresses[step.id] = balancer_addresses(service)
     # the rules of presets do not see the annotations of an existing gateway
-    if text := describe_ended_tls(get_annotations(service)):
-        name = step.title
-        ctx.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=f"{name}: {text}"))
-    ctx.emit(
-        AddressKnown(
-            step=step.id,
-            cluster=step.cluster,
-            service=f"{step.service.namespace}/{step.service.name}",
-            addresses=gateway_addresses,
-        )
-    )
-    return Result("unchanged" if outcome == "unchanged" else "ok")
+    if text := describe_ended_tls(service.annotations):
+        ctx.warn(step, f"{step.title}: {text}")
+    name = f"{step.service.namespace}/{step.service.name}"
+    ctx.emit(AddressKnown(step=step.id, cluster=step.cluster, service=name, addresses=addresses))
 
 
 def is_gateway_new(ctx: RunContext, step: Step) -> bool:

@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING
 
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.events import Notice, StepWaiting
-from bevel_tui.records.steps import DnsStep, ReleaseStep
+from bevel_tui.records.steps import DnsStep, ReleaseStep, Step
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import kubectl
 
 if TYPE_CHECKING:
@@ -25,14 +25,15 @@ PATIENCE = 300.0
 AGAIN = 2.0
 
 
-def is_optional(ctx: RunContext, step: DnsStep) -> bool:
-    """Whether the run continues although names of a domain do not resolve.
-
-    Names that contain the address of their gateway need no records, so they resolve although nobody creates any.
-    """
+def has_address_names(ctx: RunContext, step: DnsStep) -> bool:
+    """Whether the names of a domain contain the gateway's address, and the preset does not say that no run waits for names."""
     cluster = ctx.network.cluster(step.cluster)
-    has_address_names = ctx.network.has_address_names(cluster) and (cluster.dns or ctx.network.dns.mode) != "skip"
-    return step.mode == "skip" and not has_address_names
+    return ctx.network.has_address_names(cluster) and (cluster.dns or ctx.network.dns.mode) != "skip"
+
+
+def _is_optional(ctx: RunContext, step: Step | None) -> bool:
+    """Whether the run continues although names do not resolve. Those that contain an address resolve without records."""
+    return isinstance(step, DnsStep) and step.mode == "skip" and not has_address_names(ctx, step)
 
 
 async def wait_for_names(ctx: RunContext, step: ReleaseStep) -> bool:
@@ -42,26 +43,22 @@ async def wait_for_names(ctx: RunContext, step: ReleaseStep) -> bool:
     ApiError.
     """
     needed_names = {name for need in step.waits if need.until == "resolved" for name in need.names}
-    optional = any(
-        isinstance(s := ctx.progress.steps.get(need.step), DnsStep) and is_optional(ctx, s) for need in step.waits
-    )
+    optional = any(_is_optional(ctx, ctx.progress.steps.get(need.step)) for need in step.waits)
     if needed_names <= ctx.resolved_names[step.cluster]:
         return True  # without waiting for queries on behalf of other releases
     loop = asyncio.get_running_loop()
     deadline = loop.time() + (0.0 if optional else PATIENCE)
     async with ctx.query_locks[step.cluster]:
-        while missing := sorted(needed_names - ctx.resolved_names[step.cluster]):
-            if step.cluster in ctx.unqueried_clusters:
+        while needed_names - ctx.resolved_names[step.cluster]:
+            if step.cluster in ctx.unqueried_clusters or not await _query_names(ctx, step):
                 return True
-            if not await _query_names(ctx, step) or not (
-                missing := sorted(needed_names - ctx.resolved_names[step.cluster])
-            ):
+            missing = sorted(needed_names - ctx.resolved_names[step.cluster])
+            if not missing:
                 return True
             if loop.time() + AGAIN > deadline:
                 _give_up(ctx, step, missing, failed=not optional)
                 return True
-            waiting = f"pods in cluster {step.cluster} to resolve {missing[0]}" + _and_more(missing)
-            ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=(waiting,)))
+            ctx.report_wait(step, f"pods in cluster {step.cluster} to resolve {join_names(missing, most=1)}")
             if await ctx.cancel.pause(AGAIN):
                 return False
     return True
@@ -100,14 +97,14 @@ async def _query_names(ctx: RunContext, step: ReleaseStep) -> bool:
     if report.probe_log is None:
         ctx.unqueried_clusters.add(step.cluster)
         text = f"bevel-tui could not check whether pods in cluster {step.cluster} can resolve the names of their peers: {report.skipped}."
-        ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
+        ctx.notify(step, text)
     return report.probe_log is not None
 
 
 def _give_up(ctx: RunContext, step: ReleaseStep, missing: list[str], *, failed: bool) -> None:
     access = ctx.access(step)
     text = (
-        f"Pods in cluster {step.cluster} cannot resolve {missing[0]}{_and_more(missing)}. "
+        f"Pods in cluster {step.cluster} cannot resolve {join_names(missing, most=1)}. "
         f"Release {step.release} looks up its peers only when it starts, so it would never find them."
     )
     remedy = (
@@ -117,14 +114,10 @@ def _give_up(ctx: RunContext, step: ReleaseStep, missing: list[str], *, failed: 
     )
     if failed:
         raise BevelError(Code.STEP_FAILED, text, remedy=remedy)
-    ctx.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=f"{text} {remedy}"))
+    ctx.warn(step, f"{text} {remedy}")
 
 
 def _waiting_releases(ctx: RunContext, cluster: str) -> list[ReleaseStep]:
     """The releases of a cluster that wait for names."""
     releases = (step for step in ctx.plan.steps if isinstance(step, ReleaseStep) and step.cluster == cluster)
     return [step for step in releases if any(need.until == "resolved" for need in step.waits)]
-
-
-def _and_more(missing: list[str]) -> str:
-    return f" and {len(missing) - 1} more" if len(missing) > 1 else ""

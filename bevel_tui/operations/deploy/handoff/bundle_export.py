@@ -6,14 +6,12 @@ A handoff is therefore ready when the releases that it needs are deployed and al
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import aclosing
 from dataclasses import dataclass, field
 
-from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_service import read_gateway_service
-from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.operation import evaluate_in_context
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state.bundle_file import Bundle, Item, creation_time, declared_private, item_of
@@ -21,6 +19,7 @@ from bevel_tui.network.history import COMPLETED_KEY, STAGE_KEY, Past, to_data
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.network.save import dump_record
+from bevel_tui.operations.connections import explain_api_errors, open_clusters
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.dns.addresses import find_address
 from bevel_tui.operations.deploy.install.handoff_step import source_object
@@ -66,13 +65,10 @@ async def make_bundle(
     receiver_names = _check_receivers(network, receivers)
     needed_material = _find_needed_material(network, plan, receiver_names)
     options, parts = options or RunOptions(), parts or Backends()
-    clusters = await connect_all(network, needed_material.clusters, options.kubeconfig, parts.connect)
-    try:
-        ready_material = await _ClusterReader(plan, clusters, parts.reach(network, options)).found(needed_material)
-    except ApiError as error:
-        raise cluster_error(next(iter(clusters.values())).client, error) from None
-    finally:
-        await close_connections(clusters.values())
+    async with open_clusters(network, needed_material.clusters, options.kubeconfig, parts.connect) as clusters:
+        with explain_api_errors(next(iter(clusters.values())).client):
+            reader = _ClusterReader(plan, clusters, parts.reach(network, options))
+            ready_material = await reader.read_material(needed_material)
     if not ready_material.items and not ready_material.done and not ready_material.addresses:
         raise BevelError(
             Code.HANDOFF_EMPTY,
@@ -99,44 +95,45 @@ async def make_bundle(
 
 @dataclass(frozen=True, slots=True)
 class _NeededMaterial:
-    """Material that the receivers need.
-
-    It consists of exported handoffs with the own steps before them, other own steps, and gateway addresses. `clusters`
-    are the clusters that must be read.
-    """
+    """What the receivers need: exported handoffs with the own steps before them, other own steps, and gateway addresses."""
 
     exports: tuple[tuple[HandoffStep, tuple[Step, ...]], ...]
     due: Mapping[str, Step]
     facts: tuple[ClusterFact, ...]
-    clusters: frozenset[str]
+
+    @property
+    def clusters(self) -> set[str]:
+        """The clusters that must be read."""
+        names = {str(fact.cluster) for fact in self.facts}
+        for step, needs in self.exports:
+            names.update(acting_in(step), (need.cluster for need in needs))
+        return names.union(*map(acting_in, self.due.values()))
 
 
 def _find_needed_material(network: Network, plan: Plan, receiver_names: set[str]) -> _NeededMaterial:
     """Return the material that the receivers need. Raises BevelError(USAGE) if they need none."""
+
+    def is_for_receivers(step: Step) -> bool:
+        return bool(owners_of(network, step) & receiver_names)
+
     by_id = {step.id: step for step in plan.steps}
-    exports = tuple(
-        (step, tuple(by_id[name] for name in step.needs if by_id[name].managed))
-        for step in plan.steps
-        if isinstance(step, HandoffStep) and step.crossing == "export" and receiver_names & {*step.receivers}
-    )
-    due = {
-        name: by_id[name]
-        for name, dependants in owed_steps(plan.steps).items()
-        if any(owners_of(network, step) & receiver_names for step in dependants)
-    }
-    homes = {o.cluster for o in network.organizations if o.managed}
-    facts = tuple(facts_of((s for s in plan.steps if not s.managed and owners_of(network, s) & receiver_names), homes))
+    exports = tuple(_list_exports(by_id, receiver_names))
+    due = {name: by_id[name] for name, waiting in owed_steps(plan.steps).items() if any(map(is_for_receivers, waiting))}
+    homes = {organization.cluster for organization in network.organizations if organization.managed}
+    facts = tuple(facts_of((step for step in plan.steps if not step.managed and is_for_receivers(step)), homes))
     if not exports and not due and not facts:
         raise BevelError(
             Code.USAGE,
             f"{', '.join(sorted(receiver_names))} needs nothing from you.",
             remedy="`bevel-tui plan --as ORG` shows what material each organization is waiting for.",
         )
-    acting = {c for step in (*(step for step, _ in exports), *due.values()) for c in acting_in(step)}
-    needed_clusters = {need.cluster for _, needs in exports for need in needs}
-    return _NeededMaterial(
-        exports, due, facts, frozenset(acting | needed_clusters | {str(fact.cluster) for fact in facts})
-    )
+    return _NeededMaterial(exports, due, facts)
+
+
+def _list_exports(steps: Mapping[str, Step], receivers: set[str]) -> Iterator[tuple[HandoffStep, tuple[Step, ...]]]:
+    for step in steps.values():
+        if isinstance(step, HandoffStep) and step.crossing == "export" and receivers.intersection(step.receivers):
+            yield step, tuple(steps[name] for name in step.needs if steps[name].managed)
 
 
 @dataclass(slots=True)
@@ -193,31 +190,31 @@ def _is_ready(running: Running, name: str, step: ReleaseStep | NamespaceStep | S
     return bool(records) and records[-1].status == "deployed" and inspect_objects(cluster, step) == ("", True)
 
 
+@dataclass(frozen=True, slots=True)
 class _ClusterReader:
     """Reads the state of this operator's clusters."""
 
-    def __init__(self, plan: Plan, clusters: Mapping[str, ConnectedCluster], reach: Reachability) -> None:
-        self.plan = plan
-        self.clusters = clusters
-        self.reach = reach
+    plan: Plan
+    clusters: Mapping[str, ConnectedCluster]
+    reach: Reachability
 
-    async def found(self, asked: _NeededMaterial) -> _ReadyMaterial:
+    async def read_material(self, asked: _NeededMaterial) -> _ReadyMaterial:
         """Return all material that is ready. Raises ApiError, and BevelError for private data."""
-        found = _ReadyMaterial()
+        material = _ReadyMaterial()
         for step, needs in asked.exports:
             if (item := await self.item(step, needs)) is not None:
-                found.items.append(item)
+                material.items.append(item)
             else:
-                found.pending.append(step.id)
+                material.pending.append(step.id)
         for name, due in asked.due.items():
-            (found.done if await self.done(due) else found.pending).append(name)
+            (material.done if await self.done(due) else material.pending).append(name)
         for fact in asked.facts:
             name = str(fact.cluster)
             try:
-                found.addresses[name] = await find_address(fact, name, self.clusters[name].client, self.plan)
+                material.addresses[name] = await find_address(fact, name, self.clusters[name].client, self.plan)
             except BevelError:
-                found.pending.append(f"address of cluster {name}")
-        return found
+                material.pending.append(f"address of cluster {name}")
+        return material
 
     async def item(self, step: HandoffStep, needs: Iterable[Step]) -> Item | None:
         """Return the content of a handoff; None until the steps that it needs are done. Raises BevelError, ApiError."""

@@ -6,32 +6,30 @@ same filter as a handoff between own clusters, and must come out unchanged.
 
 from __future__ import annotations
 
-import ipaddress
+from collections.abc import Iterator
 from dataclasses import dataclass
 
-from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all
-from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state import received_bundles
 from bevel_tui.clusters.state.bundle_file import Bundle, bundle_error, check_bundle, declared_private, explain_misfit
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
+from bevel_tui.operations.connections import explain_api_errors, open_clusters
 from bevel_tui.operations.deploy.backends import Backends
+from bevel_tui.operations.deploy.dns.addresses import is_ipv4
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import acting_in, awaited_steps, facts_of, owners_of
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import GENESIS, Effect, Fact
-from bevel_tui.records.steps import HandoffStep, Step
+from bevel_tui.records.steps import HandoffStep
 from bevel_tui.tasks import gather_all
 
 
 @dataclass(frozen=True, slots=True)
 class Taken:
-    """Result of an import.
-
-    `stored` are the clusters that now hold the bundle, `changed` those that did not have it before.
-    """
+    """Result of an import. `stored` are the clusters that now hold the bundle, `changed` those that lacked it before."""
 
     stored: tuple[str, ...]
     changed: tuple[str, ...]
@@ -52,28 +50,11 @@ def check_against_plan(network: Network, plan: Plan, bundle: Bundle, agreed: str
     Raises BevelError(HANDOFF_REFUSED) with all reasons.
     """
     check_bundle(bundle)
-    own_organizations = set(managed_organizations(network))
-    names = {organization.name for organization in network.organizations}
-    reasons: list[str] = []
-    if bundle.network != network.name:
-        reasons.append(f"it belongs to network {bundle.network}, not to {network.name}")
-    if bundle.platform != network.platform.type:
-        reasons.append(f"it belongs to a {bundle.platform} network, not to a {network.platform.type} network")
-    if not own_organizations & set(bundle.receivers):
-        side = (
-            f"you are {', '.join(sorted(own_organizations))}"
-            if own_organizations
-            else "you do not deploy any organizations"
-        )
-        reasons.append(f"it is for {', '.join(bundle.receivers)}; {side} (see --as)")
-    for name in bundle.senders:
-        if name in own_organizations:
-            reasons.append(f"it comes from {name}, which you deploy yourself (see --as)")
-        elif name not in names:
-            reasons.append(f"it comes from {name}, which is not an organization in the network")
-    if reasons:
+    if reasons := list(_check_addressing(network, bundle)):
         raise bundle_error("The bundle is not intended for you", *reasons)
-    clusters = _check_content(network, plan, bundle, reasons)
+    clusters: set[str] = set()
+    for check_content in (_check_items, _check_done_steps, _check_addresses):
+        clusters |= check_content(network, plan, bundle, reasons)
     if reasons:
         raise bundle_error("The bundle contains material that this operator's plan does not need", *reasons)
     if not clusters:
@@ -86,48 +67,65 @@ def check_against_plan(network: Network, plan: Plan, bundle: Bundle, agreed: str
     return BundleFit(tuple(sorted(clusters)), tuple(notes))
 
 
-def _check_content(network: Network, plan: Plan, bundle: Bundle, reasons: list[str]) -> set[str]:
-    """Return the clusters that need the bundle's content. Adds the reasons for content that is refused to `reasons`."""
-    by_id: dict[str, Step] = {step.id: step for step in plan.steps}
-    senders = set(bundle.senders)
+def _check_addressing(network: Network, bundle: Bundle) -> Iterator[str]:
+    """Yield the reasons why a bundle is not for this operator."""
+    own_names = set(managed_organizations(network))
+    if bundle.network != network.name:
+        yield f"it belongs to network {bundle.network}, not to {network.name}"
+    if bundle.platform != network.platform.type:
+        yield f"it belongs to a {bundle.platform} network, not to a {network.platform.type} network"
+    if own_names.isdisjoint(bundle.receivers):
+        side = f"you are {', '.join(sorted(own_names))}" if own_names else "you do not deploy any organizations"
+        yield f"it is for {', '.join(bundle.receivers)}; {side} (see --as)"
+    for name in bundle.senders:
+        if name in own_names:
+            yield f"it comes from {name}, which you deploy yourself (see --as)"
+        elif all(organization.name != name for organization in network.organizations):
+            yield f"it comes from {name}, which is not an organization in the network"
+
+
+def _check_items(network: Network, plan: Plan, bundle: Bundle, reasons: list[str]) -> set[str]:
+    """Return the clusters that need the items, and add refusals to `reasons`. The next two checks work likewise."""
+    imports = {step.id: step for step in plan.steps if isinstance(step, HandoffStep) and step.crossing == "import"}
     clusters: set[str] = set()
     seen_handoffs: set[str] = set()
     for item in bundle.items:
-        step = by_id.get(item.handoff)
-        if not isinstance(step, HandoffStep) or step.crossing != "import":
+        step = imports.get(item.handoff)
+        if step is None:
             reasons.append(f"{item.handoff}: the plan does not need this material from other operators")
         elif item.handoff in seen_handoffs:
             reasons.append(f"{item.handoff}: the bundle contains it twice")
-        elif not owners_of(network, step) & senders:
+        elif owners_of(network, step).isdisjoint(bundle.senders):
             reasons.append(f"{item.handoff}: {', '.join(bundle.senders)} is not its sender")
         else:
-            reason = explain_misfit(step, item, declared_private(plan.steps, step))
-            if reason:
+            if reason := explain_misfit(step, item, declared_private(plan.steps, step)):
                 reasons.append(f"{item.handoff}: {reason}")
             clusters.update(acting_in(step))
         seen_handoffs.add(item.handoff)
-    waiting = awaited_steps(plan.steps)
-    for name in bundle.done:
-        if name not in waiting or not owners_of(network, by_id[name]) & senders:
-            reasons.append(f"{name}: no step in your deployment needs it")
-        else:
-            clusters.update(cluster for step in waiting[name] for cluster in acting_in(step))
-    homes = {o.cluster for o in network.organizations if o.name in senders}
-    steps_by_fact = facts_of((step for step in plan.steps if step.managed), homes)
-    for cluster, address in bundle.addresses.items():
-        askers = [step for fact, steps in steps_by_fact.items() if fact.cluster == cluster for step in steps]
-        if not askers or not _is_ipv4(address):
-            reasons.append(f"address of cluster {cluster}: your deployment does not need it, or it is not an address")
-        clusters.update(step.cluster for step in askers)
     return clusters
 
 
-def _is_ipv4(text: str) -> bool:
-    try:
-        ipaddress.IPv4Address(text)
-    except ValueError:
-        return False
-    return True
+def _check_done_steps(network: Network, plan: Plan, bundle: Bundle, reasons: list[str]) -> set[str]:
+    by_id, waiting = {step.id: step for step in plan.steps}, awaited_steps(plan.steps)
+    clusters: set[str] = set()
+    for name in bundle.done:
+        if name not in waiting or owners_of(network, by_id[name]).isdisjoint(bundle.senders):
+            reasons.append(f"{name}: no step in your deployment needs it")
+        else:
+            clusters.update(cluster for step in waiting[name] for cluster in acting_in(step))
+    return clusters
+
+
+def _check_addresses(network: Network, plan: Plan, bundle: Bundle, reasons: list[str]) -> set[str]:
+    homes = {organization.cluster for organization in network.organizations if organization.name in bundle.senders}
+    steps_by_fact = facts_of((step for step in plan.steps if step.managed), homes)
+    clusters: set[str] = set()
+    for cluster, address in bundle.addresses.items():
+        askers = {step.cluster for fact, steps in steps_by_fact.items() if fact.cluster == cluster for step in steps}
+        if not askers or not is_ipv4(address):
+            reasons.append(f"address of cluster {cluster}: your deployment does not need it, or it is not an address")
+        clusters |= askers
+    return clusters
 
 
 def compare_genesis(network: Network, bundle: Bundle, received: received_bundles.ReceivedContent) -> list[Effect]:
@@ -163,22 +161,15 @@ async def store_bundle(
     """
     fit = check_against_plan(network, plan, bundle, agreed)
     options, parts = options or RunOptions(), parts or Backends()
-    clusters = await connect_all(network, fit.clusters, options.kubeconfig, parts.connect)
 
-    async def one(name: str) -> bool:
-        client = clusters[name].client
-        try:
-            return await received_bundles.write(client, network.name, bundle)
-        except ApiError as error:
-            raise cluster_error(client, error) from None
+    async def store_in(access: ConnectedCluster) -> bool:
+        with explain_api_errors(access.client):
+            return await received_bundles.write(access.client, network.name, bundle)
 
-    try:
-        received = await received_bundles.read((access.client for access in clusters.values()), network.name)
+    async with open_clusters(network, fit.clusters, options.kubeconfig, parts.connect) as clusters:
+        with explain_api_errors(None):
+            received = await received_bundles.read((access.client for access in clusters.values()), network.name)
         loss_gate.enforce(loss_gate.judge(compare_genesis(network, bundle, received), options.allow_destructive))
-        new_flags = await gather_all(one(name) for name in fit.clusters)
-    except ApiError as error:
-        raise cluster_error(None, error) from None
-    finally:
-        await close_connections(clusters.values())
+        new_flags = await gather_all(store_in(clusters[name]) for name in fit.clusters)
     changed_clusters = tuple(name for name, new in zip(fit.clusters, new_flags, strict=True) if new)
     return Taken(fit.clusters, changed_clusters, fit.notes)

@@ -7,11 +7,9 @@ rules with a forced server-side apply, and thus owns the field. Both problems be
 
 from __future__ import annotations
 
-from typing import Any
-
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.records.objects import get_annotations
-from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.steps import ReleaseStep
 
 _CONTROLLER = "clusterrole-aggregation-controller"
 _OWNER = "meta.helm.sh/release-name"
@@ -23,12 +21,10 @@ async def release_rules(client: ClusterClient, step: ReleaseStep) -> None:
     The effective rules stay the same, because the controller fills them again after Helm. Raises ApiError.
     """
     for role in await _find_aggregated_roles(client, step):
-        other_entries = [
-            entry for entry in role["metadata"].get("managedFields") or () if entry.get("manager") != _CONTROLLER
-        ]
-        if other_entries and other_entries != role["metadata"].get("managedFields"):
-            role["metadata"]["managedFields"] = other_entries
-            await client.replace(role)
+        entries = role.meta.parts("managedFields")
+        others = [entry.json for entry in entries if entry.text("manager") != _CONTROLLER]
+        if others and len(others) < len(entries):
+            await client.replace({**role, "metadata": {**role.meta, "managedFields": others}})
 
 
 async def remove(client: ClusterClient, step: ReleaseStep) -> None:
@@ -39,16 +35,10 @@ async def remove(client: ClusterClient, step: ReleaseStep) -> None:
     ApiError.
     """
     for role in await _find_aggregated_roles(client, step):
-        ref = ObjectRef(role["apiVersion"], role["kind"], role["metadata"]["name"])
-        await client.delete(ref, uid=role["metadata"].get("uid"))
+        await client.delete(role.ref, uid=role.uid)
 
 
-async def _find_aggregated_roles(client: ClusterClient, step: ReleaseStep) -> list[dict[str, Any]]:
+async def _find_aggregated_roles(client: ClusterClient, step: ReleaseStep) -> list[KubeObject]:
     """Return the existing aggregated roles that belong to the release."""
-    roles = [item.ref for item in step.expects if item.ref.kind == "ClusterRole"]
-    existing_roles = [role for ref in roles if (role := await client.get(ref)) is not None]
-    return [
-        role
-        for role in existing_roles
-        if role.get("aggregationRule") and get_annotations(role).get(_OWNER) == step.release
-    ]
+    roles = [KubeObject(await client.get(item.ref)) for item in step.expects if item.ref.kind == "ClusterRole"]
+    return [role for role in roles if role.flag("aggregationRule") and role.annotations.get(_OWNER) == step.release]

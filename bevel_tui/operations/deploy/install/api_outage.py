@@ -79,13 +79,9 @@ def check_response(outcome: HelmOutcome) -> HelmOutcome:
 
 def describe_error(context: str, error: ApiError) -> str:
     """Return the error message for a step that ends with this error."""
-    problem = (
-        "rejected the credentials"
-        if error.status == 401
-        else "rejected the request"
-        if error.status
-        else "is not responding"
-    )
+    problem = "rejected the request" if error.status else "is not responding"
+    if error.status == 401:
+        problem = "rejected the credentials"
     return f"The cluster in context {context!r} {problem}: {error.message}"
 
 

@@ -28,7 +28,7 @@ from bevel_tui.plan.decide.steps.adopted_release_values import KEPT
 from bevel_tui.plan.decide.steps.release_digests import LENGTH, release_digest
 from bevel_tui.plan.decide.steps.secret_variables import add_stamp, stamp_secret
 from bevel_tui.records.errors import Code
-from bevel_tui.records.events import LogLine, Notice, ReleaseApplied
+from bevel_tui.records.events import LogLine, ReleaseApplied
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.labels import (
     CHART,
@@ -42,10 +42,10 @@ from bevel_tui.records.labels import (
     TAKEN_OVER,
 )
 from bevel_tui.records.network import CURRENT_DEFAULTS
-from bevel_tui.records.objects import get_labels, get_metadata
-from bevel_tui.records.problem import Problem
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.tasks import run_tasks
 
 _UNRECORDED = "Helm finished the operation, but could not record it, because the connection to the cluster was lost"
 _RENDER = "Check that --charts refers to Bevel v1.3.0. Helm's message identifies the failing template."
@@ -64,12 +64,8 @@ async def apply_release(
         if not isinstance(result, Decision):
             return result
         decision = result
-    return Result(
-        "failed",
-        problem=Problem(
-            _UNRECORDED, "Check that the cluster is responding and accepting changes, then run the same command again."
-        ),
-    )
+    remedy = "Check that the cluster is responding and accepting changes, then run the same command again."
+    return Result.failed(_UNRECORDED, remedy)
 
 
 async def _apply_once(
@@ -78,9 +74,7 @@ async def _apply_once(
     """Run Helm once. Return the decision for another attempt if Helm succeeds but cannot record that."""
     repair, located = decision.repair, decision.located
     if repair is None or repair.verb is None or located is None:
-        return Result(
-            "failed", problem=Problem(f"bevel-tui cannot continue with release {step.release}: {decision.cause}")
-        )
+        return Result.failed(f"bevel-tui cannot continue with release {step.release}: {decision.cause}")
     _report_repair(ctx, step, decision)
     digest = KEPT
     if decision.form is None:
@@ -130,18 +124,16 @@ async def _expand_volumes(ctx: RunContext, step: ReleaseStep) -> None:
     for planned in claims:
         if planned.must_grow:
             text = f"Claim {step.namespace}/{planned.ref.name} now requests {planned.size}. Its storage driver expands the volume."
-            ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
+            ctx.notify(step, text)
 
 
 def _report_repair(ctx: RunContext, step: ReleaseStep, decision: Decision) -> None:
     """Notify the user if the release was installed by another program, or is not as Helm left it."""
     word = None if decision.repair is None else decision.repair.word
     if word == "adopt":
-        text = f"bevel-tui now manages release {step.namespace}/{step.release}: {decision.cause}."
-        ctx.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=text))
+        ctx.warn(step, f"bevel-tui now manages release {step.namespace}/{step.release}: {decision.cause}.")
     elif word == "repair":
-        text = f"Release {step.namespace}/{step.release} is repaired: {decision.cause}."
-        ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
+        ctx.notify(step, f"Release {step.namespace}/{step.release} is repaired: {decision.cause}.")
 
 
 async def _prepare_operation(
@@ -200,29 +192,25 @@ async def _run_helm(
     helm.add_done_callback(lambda _: helm_ended.set())
     watching = asyncio.create_task(waiting.watch_helm(helm_ended))
     finding: Finding | None = None
-    try:
-        await asyncio.wait({helm, watching}, return_when=asyncio.FIRST_COMPLETED)
-        if watching.done() and not helm.done():
-            finding = waiting.named(cause) if (cause := watching.result().cause) is not None else None
+    async with run_tasks(helm, watching):
+        try:
+            await asyncio.wait({helm, watching}, return_when=asyncio.FIRST_COMPLETED)
+            if watching.done() and not helm.done():
+                finding = waiting.named(cause) if (cause := watching.result().cause) is not None else None
+                stop.set()
+            outcome = await asyncio.shield(helm)
+            if finding is None:
+                verdict = await watching
+                if not outcome.ok and verdict.cause is not None:
+                    finding = waiting.named(verdict.cause)
+            return outcome, finding
+        except BaseException:
+            # This task is cancelled, or the watches failed. Helm must end first, so that it applies nothing afterwards.
             stop.set()
-        outcome = await asyncio.shield(helm)
-        if finding is None:
-            verdict = await watching
-            if not outcome.ok and verdict.cause is not None:
-                finding = waiting.named(verdict.cause)
-        return outcome, finding
-    except BaseException:
-        # This task is cancelled, or the watches failed. Helm must end first, so that it applies nothing afterwards.
-        stop.set()
-        with contextlib.suppress(TimeoutError, asyncio.CancelledError):
-            async with asyncio.timeout(GRACE * 0.8):
-                await asyncio.shield(helm)
-        raise
-    finally:
-        for task in (helm, watching):
-            if not task.done():
-                task.cancel()
-        await asyncio.gather(helm, watching, return_exceptions=True)
+            with contextlib.suppress(TimeoutError, asyncio.CancelledError):
+                async with asyncio.timeout(GRACE * 0.8):
+                    await asyncio.shield(helm)
+            raise
 
 
 async def _find_pending_records(ctx: RunContext, step: ReleaseStep, revision: int | None) -> tuple[Record, ...] | None:
@@ -233,40 +221,33 @@ async def _find_pending_records(ctx: RunContext, step: ReleaseStep, revision: in
     treat the installation as interrupted.
     """
     client = ctx.access(step).client
-    name = f"sh.helm.release.v1.{step.release}.v{revision or 1}"
-    secret = await client.get(ObjectRef("v1", "Secret", name, step.namespace))
-    status = str(get_labels(secret or {}).get("status") or "")
-    if not status.startswith("pending-"):
+    record = KubeObject(await client.get(ObjectRef("v1", "Secret", _name_record(step, revision), step.namespace)))
+    if not record.labels.get("status", "").startswith("pending-"):
         return None
     return (await release_records(client, str(step.namespace))).get(step.release)
+
+
+def _name_record(step: ReleaseStep, revision: int | None) -> str:
+    return f"sh.helm.release.v1.{step.release}.v{revision or 1}"
 
 
 async def _follow_rendered_objects(
     ctx: RunContext, step: ReleaseStep, waiting: ReleaseWait, revision: int | None
 ) -> None:
-    """Wait for the objects that the chart actually rendered.
-
-    Another chart version may contain other objects than the plan.
-    """
-    secret = f"sh.helm.release.v1.{step.release}.v{revision or 1}"
-    objects = await installed_objects(ctx.access(step).client, str(step.namespace), secret)
+    """Wait for the objects that the chart actually rendered. Another chart version may have others than the plan."""
+    objects = await installed_objects(ctx.access(step).client, str(step.namespace), _name_record(step, revision))
     if not objects:
         return
     rendered_refs = []
-    for obj in objects:
-        meta = get_metadata(obj)
-        if "helm.sh/hook" in (meta.get("annotations") or {}):
+    planned = {(ref.kind, ref.name): ref for ref in reversed(waiting.objects.targets)}
+    for obj in map(KubeObject, objects):
+        if "helm.sh/hook" in obj.annotations:
             continue
-        planned = [
-            ref for ref in waiting.objects.targets if (ref.kind, ref.name) == (obj.get("kind"), meta.get("name"))
-        ]
         # The manifest does not show whether a kind is namespaced. The plan does, and these kinds are known.
-        is_cluster_scoped = obj.get("kind") in {"CustomResourceDefinition", "StorageClass", "Namespace", "ClusterRole"}
-        namespace = None if is_cluster_scoped else meta.get("namespace") or step.namespace
+        is_cluster_scoped = obj.kind in {"CustomResourceDefinition", "StorageClass", "Namespace", "ClusterRole"}
+        namespace = None if is_cluster_scoped else obj.namespace or step.namespace
         rendered_refs.append(
-            planned[0]
-            if planned
-            else ObjectRef(str(obj.get("apiVersion")), str(obj.get("kind")), str(meta.get("name")), namespace)
+            planned.get((obj.kind, obj.name), ObjectRef(obj.api_version, obj.kind, obj.name, namespace))
         )
     # Only the release's namespace is watched. Objects in other namespaces are applied without a wait.
     waiting.objects.targets = awaited_objects(
@@ -279,21 +260,12 @@ def _failure_result(ctx: RunContext, step: ReleaseStep, outcome: HelmOutcome, fi
     if outcome.reason in {"cancelled", "killed"} and finding is None and ctx.cancel.stopping.is_set():
         return Result("cancelled", "stopped while Helm was running; the next run repairs the release")
     if finding is not None:
-        return Result("failed", problem=Problem(finding.cause, finding.remedy))
+        return Result.failed(finding.cause, finding.remedy)
     message = outcome.error or "Helm did not report a reason"
     if outcome.reason == "render":
         ctx.progress.codes.add(Code.CHART_RENDER)
-        return Result(
-            "failed",
-            problem=Problem(f"Chart {step.chart} cannot be rendered: {message}", _RENDER, code=str(Code.CHART_RENDER)),
-        )
+        return Result.failed(f"Chart {step.chart} cannot be rendered: {message}", _RENDER, code=Code.CHART_RENDER)
     if outcome.reason == "pending":
-        return Result(
-            "failed",
-            problem=Problem(
-                message,
-                "Another Helm operation is changing the release. Wait for the operation to finish, "
-                "then run the same command again.",
-            ),
-        )
-    return Result("failed", problem=Problem(f"Helm: {message}"))
+        remedy = "Another Helm operation is changing the release. Wait for the operation to finish, then run the same command again."
+        return Result.failed(message, remedy)
+    return Result.failed(f"Helm: {message}")

@@ -9,7 +9,6 @@ from typing import NamedTuple
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.kube.transport import FIELD_MANAGER
-from bevel_tui.diagnosis.object_fields import containers, selects
 from bevel_tui.plan.decide.steps.manual_changes import KINDS, find_object, is_compared, locate_object
 from bevel_tui.platforms.common.pod_policy import qualify_image
 from bevel_tui.records.errors import BevelError, Code
@@ -20,7 +19,7 @@ from bevel_tui.records.kubernetes.comparison import (
     list_editors,
     omit_deployed_fields,
 )
-from bevel_tui.records.objects import MutableObject, Object, get_labels, get_match_labels, get_pod_spec
+from bevel_tui.records.objects import MutableObject, Object, Pod, Workload
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import gather_all
@@ -51,8 +50,8 @@ async def take_back(
     edited = [each for each in await _read_live_objects(client, namespace, installed) if _list_rivals(each.live)]
     manifest = await render() if edited else ()
     planned = [each._replace(deployed=obj) for each in edited if (obj := find_object(each.ref, manifest)) is not None]
-    for each in planned:
-        await _refuse_older(client, *each, by_hand=True)
+    for pair in planned:
+        await _refuse_older(client, pair, by_hand=True)
     notices = []
     for ref, deployed, _ in planned:
         if managers := await _release_fields(client, ref, deployed, with_additions=False):
@@ -70,8 +69,8 @@ async def take_back_revision(
     A put-back also removes the fields that people added.
     """
     pairs = await _read_live_objects(client, namespace, wanted)
-    for each in pairs:
-        await _refuse_older(client, *each, by_hand=False)
+    for pair in pairs:
+        await _refuse_older(client, pair, by_hand=False)
     for ref, deployed, _ in pairs:
         await _release_fields(client, ref, deployed, with_additions=is_put_back)
 
@@ -126,12 +125,13 @@ async def _drop_claims(client: ClusterClient, live: MutableObject, deployed: Obj
     return sorted(managers - {FIELD_MANAGER})
 
 
-async def _refuse_older(
-    client: ClusterClient, ref: ObjectRef, planned_workload: Object, live: Object, *, by_hand: bool
-) -> None:
-    live_images = {container.get("name"): container.get("image") for container in _list_containers(live)}
-    for planned in _list_containers(planned_workload):
-        live_image, planned_image = str(live_images.get(planned.get("name"))), str(planned.get("image"))
+async def _refuse_older(client: ClusterClient, pair: _Pair, *, by_hand: bool) -> None:
+    ref, live = pair.ref, Workload(pair.live)
+    if live.kind not in KINDS:
+        return
+    live_images = {container.name: container.image for container in live.pod_spec.all_containers}
+    for planned in Workload(pair.deployed).pod_spec.all_containers:
+        live_image, planned_image = live_images.get(planned.name, ""), planned.image
         if not is_newer(live_image, planned_image) or not await _has_run(client, ref, live, live_image):
             continue
         reason = "The newer version may have converted the node's data to a format that the older version cannot read."
@@ -143,7 +143,7 @@ async def _refuse_older(
                 Code.STEP_FAILED, f"{comparison} in that revision. {reason}", remedy="Keep the newer version."
             )
         version = _VERSION.sub(r"\g<version>", live_image)
-        set_image = f"set image {ref.kind.lower()}/{ref.name} {planned.get('name')}={planned_image}"
+        set_image = f"set image {ref.kind.lower()}/{ref.name} {planned.name}={planned_image}"
         raise BevelError(
             Code.STEP_FAILED,
             f"{comparison} in the plan. The image was set manually. {reason}",
@@ -152,20 +152,13 @@ async def _refuse_older(
         )
 
 
-def _list_containers(obj: Object) -> list[Object]:
-    pod = get_pod_spec(obj) if obj["kind"] in KINDS else {}
-    return [*(pod.get("initContainers") or ()), *(pod.get("containers") or ())]
-
-
-async def _has_run(client: ClusterClient, ref: ObjectRef, live: Object, image: str) -> bool:
+async def _has_run(client: ClusterClient, ref: ObjectRef, live: Workload, image: str) -> bool:
     """Whether a pod of the workload has started a container with this image. The kubelet reports imageID only then."""
-    selector_labels = get_match_labels(live)
-    return any(
-        entry.get("imageID") and str(entry.get("image")).endswith(image)
-        for pod in await client.list("v1", "Pod", ref.namespace)
-        if selects(selector_labels, get_labels(pod))
-        for _, entry in containers(pod)
-    )
+    pods = map(Pod, await client.list("v1", "Pod", ref.namespace))
+    statuses = [
+        status for pod in pods if live.match_labels.items() <= pod.labels.items() for status in pod.all_statuses
+    ]
+    return any(status.flag("imageID") and status.image.endswith(image) for status in statuses)
 
 
 def is_newer(image: str, other: str) -> bool:

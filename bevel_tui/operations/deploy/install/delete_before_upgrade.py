@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Any
 
 from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.clusters.read_revisions import installed_objects
@@ -15,8 +14,7 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.plan.decide.repair_table import Repair, to_forget
 from bevel_tui.plan.running.release_records import objects
 from bevel_tui.plan.running.running import apply_to_each
-from bevel_tui.records.events import Notice
-from bevel_tui.records.objects import Object, get_status
+from bevel_tui.records.objects import Object, Workload
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
@@ -33,10 +31,7 @@ async def remove_obstacles(
         removal = replace(operation, verb="uninstall", chart=None, values={}, labels={}, keep_hooks=False)
         check_response(await ctx.tools.driver.run(removal))
         return
-    refs = [*_planned_objects(step, "Job"), *_planned_objects(step, "StatefulSet")]
-    existing = await ctx.evaluate(lambda now: apply_to_each(partial(now.running.get, step.cluster), refs))
-    jobs = [obj for ref, obj in zip(refs, existing, strict=True) if obj is not None and ref.kind == "Job"]
-    stateful_sets = [ref.name for ref, obj in zip(refs, existing, strict=True) if obj is not None and ref.kind != "Job"]
+    jobs, stateful_sets = await _read_jobs_and_sets(ctx, step)
     old_objects: Sequence[Object] = ()
     new_objects: Sequence[Object] = ()
 
@@ -45,23 +40,29 @@ async def remove_obstacles(
 
     if records:
         old_objects = await installed_objects(client, str(step.namespace), _running_revision(records).secret)
-    if records and (stateful_sets or not all(_has_failed(job) for job in jobs)):
+    if records and (stateful_sets or not all(job.condition("Failed").is_true for job in jobs)):
         new_objects = await render()
     if repair.verb == "upgrade":
         immutable_fields.refuse_immutable_changes(step, operation.context, stateful_sets, old_objects, new_objects)
-    obsolete_jobs = immutable_fields.jobs_to_delete(
-        jobs, immutable_fields.jobs_without_hooks(old_objects), immutable_fields.jobs_without_hooks(new_objects)
-    )
-    for name, reason in obsolete_jobs.items():
-        text = f"bevel-tui creates Job {step.namespace}/{name} again: {reason}."
-        ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
+    for name, reason in immutable_fields.jobs_to_delete(jobs, old_objects, new_objects).items():
+        ctx.notify(step, f"bevel-tui creates Job {step.namespace}/{name} again: {reason}.")
         await client.delete(ObjectRef("batch/v1", "Job", name, step.namespace))
     await aggregated_roles.release_rules(client, step)
     if repair.verb == "upgrade":
         for text in await changed_workloads.take_back(client, str(step.namespace), old_objects, render):
-            ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
+            ctx.notify(step, text)
     for record in to_forget(records, repair.forget):
         await client.delete(ObjectRef("v1", "Secret", record.secret, step.namespace))
+
+
+async def _read_jobs_and_sets(ctx: RunContext, step: ReleaseStep) -> tuple[list[Workload], list[str]]:
+    """Return the release's existing Jobs, and the names of its existing StatefulSets."""
+    refs = [*_planned_objects(step, "Job"), *_planned_objects(step, "StatefulSet")]
+    answers = await ctx.evaluate(lambda now: apply_to_each(partial(now.running.get, step.cluster), refs))
+    existing = {ref: Workload(obj) for ref, obj in zip(refs, answers, strict=True) if obj is not None}
+    return [obj for ref, obj in existing.items() if ref.kind == "Job"], [
+        ref.name for ref in existing if ref.kind != "Job"
+    ]
 
 
 def _planned_objects(step: ReleaseStep, kind: str) -> list[ObjectRef]:
@@ -76,8 +77,3 @@ def _running_revision(records: tuple[Record, ...]) -> Record:
         if matching_records:
             return matching_records[-1]
     return records[-1]
-
-
-def _has_failed(job: Mapping[str, Any]) -> bool:
-    conditions = get_status(job).get("conditions") or ()
-    return any(c.get("type") == "Failed" and c.get("status") == "True" for c in conditions)

@@ -8,11 +8,10 @@ from dataclasses import dataclass, field
 from bevel_tui.clusters.jobs import recreate_job
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.operations.deploy.install.outdated_pods import find_stuck_pods, is_backing_off, may_fail_once_more
-from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload, uid_of
+from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.events import Notice
 from bevel_tui.records.kubernetes.readiness import judge_readiness
-from bevel_tui.records.objects import Object
+from bevel_tui.records.objects import Pod, Workload
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.text.shell import kubectl
 
@@ -34,12 +33,12 @@ class EarlierFailures:
         """Record what has failed. Only the first call has an effect."""
         if self._backed_off is not None:
             return
-        existing_objects = self.objects.object_cache.objects()
-        pods, jobs = existing_objects.get("Pod", ()), existing_objects.get("Job", ())
-        self._backed_off = frozenset(uid_of(pod) for pod in pods if is_backing_off(pod))
-        self._failed_jobs = frozenset(uid_of(job) for job in jobs if judge_readiness("Job", job).state == "failed")
+        pods = self.objects.list_pods()
+        jobs = map(Workload, self.objects.object_cache.objects().get("Job", ()))
+        self._backed_off = frozenset(pod.uid for pod in pods if is_backing_off(pod))
+        self._failed_jobs = frozenset(job.uid for job in jobs if judge_readiness("Job", job).state == "failed")
         # attempts of an earlier run do not count as this step's errors
-        self.objects.history |= frozenset(uid_of(pod) for pod in pods)
+        self.objects.history |= frozenset(pod.uid for pod in pods)
 
     async def restart(self) -> None:
         """Delete or create again what Kubernetes would not try again, or only later. Raises ApiError and BevelError."""
@@ -53,21 +52,21 @@ class EarlierFailures:
 
     async def _delete_stuck_pods(self) -> None:
         """Delete pods of former templates that Kubernetes would never replace."""
-        pods = self.objects.object_cache.objects().get("Pod", ())
+        pods = self.objects.list_pods()
         for ref in self.objects.targets:
             stateful_set = self.objects.find(ref) if ref.kind == "StatefulSet" else None
             if stateful_set is None:
                 continue
             for pod in find_stuck_pods(stateful_set, pods):
-                if uid_of(pod) not in self._deleted:
-                    self._deleted.add(uid_of(pod))
+                if pod.uid not in self._deleted:
+                    self._deleted.add(pod.uid)
                     await self._delete_stuck_pod(pod, ref.name)
 
-    async def _delete_stuck_pod(self, pod: Object, stateful_set: str) -> None:
-        name, namespace = str(pod["metadata"]["name"]), self.objects.step.namespace
+    async def _delete_stuck_pod(self, pod: Pod, stateful_set: str) -> None:
+        name, namespace = pod.name, self.objects.step.namespace
         access = self.objects.ctx.access(self.objects.step)
         try:
-            is_deleted = await access.client.delete(ObjectRef("v1", "Pod", name, namespace), uid=uid_of(pod))
+            is_deleted = await access.client.delete(ObjectRef("v1", "Pod", name, namespace), uid=pod.uid)
         except ApiError as error:
             if error.status == 409:  # a new pod has the name now
                 return
@@ -90,37 +89,37 @@ class EarlierFailures:
         snapshot, own_workloads = self.objects.take_snapshot(), self.objects.own_workloads(hooks=False)
         for pod in snapshot.of("Pod"):
             workload = find_workload(snapshot, pod, "Pod")
-            if uid_of(pod) not in backed_off - self._deleted or workload not in own_workloads:
+            if pod.uid not in backed_off - self._deleted or workload not in own_workloads or not is_backing_off(pod):
                 continue
-            if not is_backing_off(pod):
-                continue
-            job = self.objects.object_cache.get("Job", workload[2]) if workload[1] == "Job" else None
-            if job is not None and not may_fail_once_more(job):
-                continue
-            name, namespace = str(pod["metadata"]["name"]), self.objects.step.namespace
-            client = self.objects.ctx.access(self.objects.step).client
-            try:
-                is_deleted = await client.delete(ObjectRef("v1", "Pod", name, namespace), uid=uid_of(pod))
-            except ApiError as error:
-                if error.status not in {403, 409}:
-                    raise
-                continue  # the kubelet tries again by itself, only later
-            if is_deleted:
-                self._report(
-                    f"Pod {namespace}/{name} was waiting to retry. bevel-tui is deleting it so that a new pod starts immediately."
-                )
+            job = self.objects.object_cache.get("Job", workload.name) if workload.kind == "Job" else None
+            if job is None or may_fail_once_more(Workload(job)):
+                await self._delete_waiting_pod(pod)
+
+    async def _delete_waiting_pod(self, pod: Pod) -> None:
+        step = self.objects.step
+        ref = ObjectRef("v1", "Pod", pod.name, step.namespace)
+        try:
+            is_deleted = await self.objects.ctx.access(step).client.delete(ref, uid=pod.uid)
+        except ApiError as error:
+            if error.status not in {403, 409}:
+                raise
+            return  # the kubelet tries again by itself, only later
+        if is_deleted:
+            self._report(
+                f"Pod {ref.namespace}/{ref.name} was waiting to retry. bevel-tui is deleting it so that a new pod starts immediately."
+            )
 
     async def _recreate_jobs(self, failed_jobs: frozenset[str]) -> None:
         """Create these Jobs again if they belong to this release."""
         for ref in self.objects.targets:
             job = self.objects.find(ref) if ref.kind == "Job" else None
-            if job is None or uid_of(job) not in failed_jobs or judge_readiness("Job", job).state != "failed":
+            if job is None or job.uid not in failed_jobs or judge_readiness("Job", job).state != "failed":
                 continue
             self._report(
                 f"bevel-tui is recreating Job {ref.namespace}/{ref.name} because the Job failed before this step started."
             )
             await recreate_job(self.objects.ctx.access(self.objects.step).client, ref, "failed")
-            await self._wait_for_new_job(ref, uid_of(job))
+            await self._wait_for_new_job(ref, job.uid)
 
     async def _wait_for_new_job(self, ref: ObjectRef, former_uid: str) -> None:
         """Wait until the watch reports the new Job. Raises TimeoutError."""
@@ -128,10 +127,9 @@ class EarlierFailures:
         async with asyncio.timeout(_SEEN):
             while True:
                 job = self.objects.find(ref)
-                if job is not None and uid_of(job) != former_uid:
+                if job is not None and job.uid != former_uid:
                     return
                 await object_cache.changed(object_cache.stamp, 1.0)
 
     def _report(self, text: str) -> None:
-        step = self.objects.step
-        self.objects.ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
+        self.objects.ctx.notify(self.objects.step, text)

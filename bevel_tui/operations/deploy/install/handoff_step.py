@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from typing import Any
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
@@ -15,7 +14,7 @@ from bevel_tui.plan.private_material_filter import Material, extract, recode_dat
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import HandoffMoved
 from bevel_tui.records.labels import network_labels
-from bevel_tui.records.problem import Problem
+from bevel_tui.records.objects import KubeObject, MutableObject, Object
 from bevel_tui.records.steps import ContainerLog, HandoffStep, ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import kubectl
 
@@ -25,12 +24,8 @@ _LOG_LINES = 500
 
 async def perform(ctx: RunContext, step: HandoffStep) -> Result:
     """Perform the handoff. Raises ApiError, or BevelError(STEP_FAILED) if the source is missing or looks private."""
-    if step.target_step is not None and _needs_no_handoff(ctx, step):
+    if _is_in_place(ctx, step):
         return Result("unchanged")
-    if step.target_object is not None and not _has_source_changed(ctx, step):
-        decision = ctx.decisions.get(step.id)
-        if decision is not None and decision.action == "none":
-            return Result("unchanged")
     if step.crossing == "export":
         # Another operator receives it. From now on, `handoff export` finds the material.
         return Result("unchanged", f"ready for {', '.join(step.receivers)}: bevel-tui handoff export")
@@ -42,26 +37,27 @@ async def perform(ctx: RunContext, step: HandoffStep) -> Result:
         ctx.handoffs.files[step.target_step, step.target_file] = material.content
         _report_handoff(ctx, step, material, f"{step.target_step}:{step.target_file}", origin)
         return Result("ok")
-    if step.target_object is not None:
-        written = await _write_target(ctx, step, step.target_object, material)
-        if written:
-            ctx.progress.changed.add(step.id)
-            if step.id in ctx.decisions and ctx.decisions[step.id].action == "create":
-                ctx.progress.created.add(step.id)
-            target = step.target_object
-            _report_handoff(
-                ctx, step, material, f"{step.target_cluster}/{target.namespace}/{target.kind} {target.name}", origin
-            )
-        return Result("ok" if written else "unchanged")
-    return Result("failed", problem=Problem(f"{step.id} names no target"))
+    if (target := step.target_object) is None:
+        return Result.failed(f"{step.id} names no target")
+    if not await _write_target(ctx, step, target, material):
+        return Result("unchanged")
+    ctx.record_change(step)
+    _report_handoff(
+        ctx, step, material, f"{step.target_cluster}/{target.namespace}/{target.kind} {target.name}", origin
+    )
+    return Result("ok")
 
 
-def _needs_no_handoff(ctx: RunContext, step: HandoffStep) -> bool:
-    """Whether the target release needs no handoff: it is as planned, and the source has not changed."""
-    decision = ctx.decisions.get(str(step.target_step))
-    if decision is None or decision.action != "none":
-        return False
-    return step.policy == "frozen" or not _has_source_changed(ctx, step)
+def _is_in_place(ctx: RunContext, step: HandoffStep) -> bool:
+    """Whether the target release or the target object is as planned, and the source has not changed."""
+
+    def is_as_planned(step_id: str) -> bool:
+        return step_id in ctx.decisions and ctx.decisions[step_id].action == "none"
+
+    is_target_current = step.target_step is not None and is_as_planned(step.target_step)
+    if is_target_current and (step.policy == "frozen" or not _has_source_changed(ctx, step)):
+        return True
+    return step.target_object is not None and is_as_planned(step.id) and not _has_source_changed(ctx, step)
 
 
 def _has_source_changed(ctx: RunContext, step: HandoffStep) -> bool:
@@ -101,18 +97,16 @@ async def _wait_for_bundle(
     ctx: RunContext, step: HandoffStep, private: tuple[str, ...]
 ) -> tuple[Material, str] | Result:
     """Wait for the owner's bundle and return the material in it, or the result if the run stops before."""
+    sender = " or ".join(senders(ctx.network, step))
     if not await wait_for_content(ctx, step, lambda received: received.source(step) is not None):
-        return Result(
-            "cancelled", f"stopped while waiting for the bundle from {' or '.join(senders(ctx.network, step))}"
-        )
+        return Result("cancelled", f"stopped while waiting for the bundle from {sender}")
     received = ctx.tools.inbox.received
-    source = received.source(step) or {}
     return extract(
-        step, source, private
-    ), f"bundle from {' or '.join(senders(ctx.network, step))}, created {received.when(step.id)}"
+        step, received.source(step) or {}, private
+    ), f"bundle from {sender}, created {received.when(step.id)}"
 
 
-async def source_object(access: ConnectedCluster, step: HandoffStep) -> dict[str, Any] | None:
+async def source_object(access: ConnectedCluster, step: HandoffStep) -> MutableObject | None:
     """Return the current source object of a handoff; None if it, or the value in a log, does not exist.
 
     Raises ApiError.
@@ -145,7 +139,7 @@ async def _from_log(ctx: RunContext, step: HandoffStep, log: ContainerLog) -> tu
     return extract(step, source), f"log of {step.cluster}/{namespace}/{pod}"
 
 
-async def _own_copy(ctx: RunContext, step: HandoffStep) -> dict[str, Any] | None:
+async def _own_copy(ctx: RunContext, step: HandoffStep) -> Object | None:
     """Return the object that was created from a frozen file in the target's namespace, for an upgrade of the target.
 
     Hooks have changed the object since. The founder's original file would undo these changes.
@@ -160,7 +154,7 @@ async def _own_copy(ctx: RunContext, step: HandoffStep) -> dict[str, Any] | None
     if all(item.ref != ref for item in target.expects):
         return None
     existing_copy = await ctx.access(target).client.get(ref)
-    return existing_copy if existing_copy is not None and step.key in (existing_copy.get("data") or {}) else None
+    return existing_copy if step.key in KubeObject(existing_copy).data else None
 
 
 async def _write_target(ctx: RunContext, step: HandoffStep, target: ObjectRef, material: Material) -> bool:
@@ -170,10 +164,8 @@ async def _write_target(ctx: RunContext, step: HandoffStep, target: ObjectRef, m
     if existing_target is None:
         meta = {"name": target.name, "namespace": target.namespace, "labels": network_labels(ctx.plan.network_name)}
         new_object = {"apiVersion": target.api_version, "kind": target.kind, "metadata": meta, "data": data}
-        if not await create_missing(client, new_object):
-            return await _write_target(ctx, step, target, material)
-        return True
-    if step.policy == "frozen" or (existing_target.get("data") or {}) == data:
+        return await create_missing(client, new_object) or await _write_target(ctx, step, target, material)
+    if step.policy == "frozen" or KubeObject(existing_target).data == data:
         return False
     existing_target["data"] = data
     existing_target["metadata"].pop("managedFields", None)

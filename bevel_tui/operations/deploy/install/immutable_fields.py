@@ -9,29 +9,25 @@ explains it.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Any
 
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.objects import Object, get_annotations, get_metadata, get_spec, get_status
+from bevel_tui.records.objects import KubeObject, Object, Workload
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.text.shell import kubectl
 
 #: immutable fields in the spec of a Job
 _FIXED = ("template", "completions", "selector", "completionMode")
-
-
 #: immutable fields in the spec of a StatefulSet (Kubernetes 1.34, pkg/apis/apps/validation: all except replicas,
 #: ordinals, template, updateStrategy, revisionHistoryLimit, persistentVolumeClaimRetentionPolicy and minReadySeconds)
 _FIXED_SET = ("volumeClaimTemplates", "serviceName", "selector", "podManagementPolicy")
 
 
-def stateful_sets(manifest: Iterable[Mapping[str, Any]]) -> dict[str, Mapping[str, Any]]:
-    """Return the StatefulSets among rendered objects, by name."""
-    return {str(obj["metadata"]["name"]): obj for obj in manifest if obj and obj.get("kind") == "StatefulSet"}
+def _select_kind(kind: str, manifest: Iterable[Object]) -> dict[str, Workload]:
+    return {obj.name: obj for obj in map(Workload, manifest) if obj.kind == kind}
 
 
 def immutable_changes(
-    names: Iterable[str], installed: Mapping[str, Mapping[str, Any]], wanted: Mapping[str, Mapping[str, Any]]
+    names: Iterable[str], installed: Mapping[str, Workload], wanted: Mapping[str, Workload]
 ) -> dict[str, str]:
     """Return the StatefulSets whose immutable fields would change, with the old and new values of these fields.
 
@@ -41,16 +37,13 @@ def immutable_changes(
     changes = {}
     for name in names:
         if name in installed and name in wanted:
-            old_spec, new_spec = (get_spec(objects_by_name[name]) for objects_by_name in (installed, wanted))
-            different = [field for field in _FIXED_SET if old_spec.get(field) != new_spec.get(field)]
-            if different:
-                changes[name] = "; ".join(
-                    _describe_change(field, old_spec.get(field), new_spec.get(field)) for field in different
-                )
+            old, new = installed[name].spec, wanted[name].spec
+            if fields := [field for field in _FIXED_SET if old.get(field) != new.get(field)]:
+                changes[name] = "; ".join(_describe_change(field, old.get(field), new.get(field)) for field in fields)
     return changes
 
 
-def _describe_change(field: str, old_value: Any, new_value: Any) -> str:
+def _describe_change(field: str, old_value: object, new_value: object) -> str:
     """Describe one change. For volume claims, only the differences are listed."""
     if field != "volumeClaimTemplates":
         return f"{field} {old_value} -> {new_value}"
@@ -61,69 +54,50 @@ def _describe_change(field: str, old_value: Any, new_value: Any) -> str:
     return f"{field}: {', '.join(changes) or 'another order'}"
 
 
-def _leaf_values(value: Any, path: str = "") -> Iterator[tuple[str, Any]]:
+def _leaf_values(value: object, path: str = "") -> Iterator[tuple[str, object]]:
     """Yield every value of a tree with its path. Entries of a list are identified by name if they have one."""
     if isinstance(value, Mapping):
         for key, inner in value.items():
             yield from _leaf_values(inner, f"{path}.{key}" if path else str(key))
     elif isinstance(value, list):
         for index, inner in enumerate(value):
-            name = get_metadata(inner).get("name") if isinstance(inner, Mapping) else None
+            name = KubeObject(inner).name if isinstance(inner, Mapping) else None
             yield from _leaf_values(inner, f"{path}[{name or index}]")
     else:
         yield path, value
 
 
-def jobs_without_hooks(manifest: Iterable[Mapping[str, Any]]) -> dict[str, Mapping[str, Any]]:
-    """Return the Jobs without hooks among rendered objects, by name."""
-    return {
-        str(obj["metadata"]["name"]): obj
-        for obj in manifest
-        if obj and obj.get("kind") == "Job" and "helm.sh/hook" not in get_annotations(obj)
-    }
-
-
 def jobs_to_delete(
-    live: Iterable[Mapping[str, Any]],
-    installed: Mapping[str, Mapping[str, Any]],
-    wanted: Mapping[str, Mapping[str, Any]],
+    live: Iterable[Workload], old_objects: Iterable[Object], new_objects: Iterable[Object]
 ) -> dict[str, str]:
     """Return the names of live Jobs that must be deleted before an upgrade, with the reason.
 
-    `installed` are the Jobs that the installed release rendered, `wanted` those of the new one. These are compared with
-    each other, because the live object also has fields that the API server added. A completed Job without changes
-    stays.
+    The objects of the installed release are compared with those of the new one, because the live object also has fields
+    that the API server added. A completed Job without changes stays.
     """
+    installed, wanted = _read_fixed_fields(old_objects), _read_fixed_fields(new_objects)
     reasons = {}
     for job in live:
-        name = str(get_metadata(job).get("name"))
-        if any(
-            c.get("type") == "Failed" and c.get("status") == "True" for c in get_status(job).get("conditions") or ()
-        ):
-            reasons[name] = "it has failed"
-        elif (
-            name in installed
-            and name in wanted
-            and _immutable_values(installed[name]) != _immutable_values(wanted[name])
-        ):
-            reasons[name] = "its template would change, which Kubernetes does not allow"
+        if job.condition("Failed").is_true:
+            reasons[job.name] = "it has failed"
+        elif job.name in installed and job.name in wanted and installed[job.name] != wanted[job.name]:
+            reasons[job.name] = "its template would change, which Kubernetes does not allow"
     return reasons
 
 
-def _immutable_values(job: Object) -> dict[str, Any]:
-    spec = get_spec(job)
-    return {field: spec.get(field) for field in _FIXED}
+def _read_fixed_fields(manifest: Iterable[Object]) -> dict[str, list[object]]:
+    """The immutable values of the Jobs without hooks, by name."""
+    jobs = [job for job in _select_kind("Job", manifest).values() if "helm.sh/hook" not in job.annotations]
+    return {job.name: [job.spec.get(field) for field in _FIXED] for job in jobs}
 
 
 def refuse_immutable_changes(
-    step: ReleaseStep,
-    context: str,
-    names: list[str],
-    old_objects: Iterable[Mapping[str, Any]],
-    new_objects: Iterable[Mapping[str, Any]],
+    step: ReleaseStep, context: str, names: list[str], old_objects: Iterable[Object], new_objects: Iterable[Object]
 ) -> None:
     """Raise BevelError(FIXED_FIELD). Helm would fail later, after changing other objects."""
-    changes = immutable_changes(names, stateful_sets(old_objects), stateful_sets(new_objects))
+    changes = immutable_changes(
+        names, _select_kind("StatefulSet", old_objects), _select_kind("StatefulSet", new_objects)
+    )
     for name, change in changes.items():
         raise BevelError(
             Code.FIXED_FIELD,

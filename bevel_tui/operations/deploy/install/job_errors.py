@@ -55,9 +55,9 @@ class JobErrors:
             errors_by_container.pop(container, None)
             return
         line = errors[0] if errors else excerpt[-1].strip() if excerpt else "its log is empty"
-        former_error = errors_by_container.get(container)
-        same = former_error is not None and _VARIES.sub("#", former_error.line) == _VARIES.sub("#", line)
-        trouble = former_error if former_error is not None and same else _RepeatedError(line, excerpt, not failed, now)
+        trouble = errors_by_container.get(container)
+        if trouble is None or _VARIES.sub("#", trouble.line) != _VARIES.sub("#", line):
+            trouble = _RepeatedError(line, excerpt, not failed, now)
         trouble.times += 1
         trouble.until = now
         trouble.silent = not failed
@@ -66,26 +66,28 @@ class JobErrors:
     def findings(self, cluster: str, jobs: Iterable[ObjectRef], missing: tuple[ObjectRef, ...]) -> Iterator[Finding]:
         """Yield findings for `jobs` that are not done. Attempts that succeeded count while products are `missing`."""
         for ref in jobs:
-            relevant_errors = [
-                error for error in self._latest.get(ref.name, {}).values() if missing or not error.silent
-            ]
-            if not relevant_errors:
-                continue
-            trouble = max(relevant_errors, key=lambda error: (not error.silent, error.times))
-            starting = bool(_UNANSWERED.search(" ".join(trouble.evidence))) and trouble.until - trouble.since < STARTING
-            terminal = trouble.times >= ATTEMPTS and not starting
-            lacking = f" without creating {missing[0].kind} {missing[0].name}" if trouble.silent else ""
-            often = f"{trouble.times} times with the same error" if trouble.times > 1 else "with an error"
-            yield Finding(
-                code="JOB-NO-RESULT" if trouble.silent else "JOB-BACKOFF",
-                severity="error" if terminal else "warning",
-                cluster=cluster,
-                namespace=ref.namespace,
-                kind="Job",
-                name=ref.name,
-                cause=f"Job {ref.name} ended{lacking} {often}: {trouble.line}",
-                evidence=tuple(line.strip() for line in trouble.evidence),
-                remedy="Fix the error shown in the log, then deploy again. For details, run: "
-                f"kubectl --context CONTEXT -n {ref.namespace} logs job/{ref.name} --all-containers",
-                terminal=terminal,
-            )
+            errors = [error for error in self._latest.get(ref.name, {}).values() if missing or not error.silent]
+            if errors:
+                yield _describe_error(
+                    cluster, ref, max(errors, key=lambda error: (not error.silent, error.times)), missing
+                )
+
+
+def _describe_error(cluster: str, job: ObjectRef, error: _RepeatedError, missing: tuple[ObjectRef, ...]) -> Finding:
+    is_starting = bool(_UNANSWERED.search(" ".join(error.evidence))) and error.until - error.since < STARTING
+    is_terminal = error.times >= ATTEMPTS and not is_starting
+    lacking = f" without creating {missing[0].kind} {missing[0].name}" if error.silent else ""
+    often = f"{error.times} times with the same error" if error.times > 1 else "with an error"
+    return Finding(
+        code="JOB-NO-RESULT" if error.silent else "JOB-BACKOFF",
+        severity="error" if is_terminal else "warning",
+        cluster=cluster,
+        namespace=job.namespace,
+        kind="Job",
+        name=job.name,
+        cause=f"Job {job.name} ended{lacking} {often}: {error.line}",
+        evidence=tuple(line.strip() for line in error.evidence),
+        remedy="Fix the error shown in the log, then deploy again. For details, run: "
+        f"kubectl --context CONTEXT -n {job.namespace} logs job/{job.name} --all-containers",
+        terminal=is_terminal,
+    )

@@ -17,7 +17,6 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.plan.decide.steps.lost_objects import find_deleted
 from bevel_tui.plan.running.mounted_objects import MountedObject
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.text.shell import kubectl
 
@@ -38,7 +37,7 @@ async def create_deleted(ctx: RunContext, step: ReleaseStep) -> None:
         }
         if await create_missing(access.client, document):
             text = f"{ref.kind} {ref.namespace}/{ref.name} was deleted. bevel-tui is recreating it from pod {copy.pod}."
-            ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
+            ctx.notify(step, text)
 
 
 async def _read_files(access: ConnectedCluster, copy: MountedObject) -> dict[str, bytes]:

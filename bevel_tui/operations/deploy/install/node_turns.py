@@ -19,7 +19,7 @@ from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ReleaseStep
@@ -31,37 +31,56 @@ Needs = Mapping[str, tuple[str, ...]]
 
 async def order_node_changes(ctx: RunContext, needs: Needs) -> Needs:
     """Return `needs` with the turns of the running nodes that may change, and write them into `ctx.schedule`."""
-    # validators without their ledger have an order of their own
-    returning_ids = ctx.proposal.returning.after.keys()
     nodes = list_ledger_nodes(ctx.network)
-    decisions = {node: ctx.decisions[node.id] for node in nodes if node.managed and node.id in ctx.decisions}
-    changing = [node for node, one in decisions.items() if one.records and may_change(one) and is_stoppable(node)]
+    own_nodes = [node for node in nodes if node.managed and node.id in ctx.decisions]
+    stoppable = [node for node in own_nodes if is_stoppable(node)]
+    changing = [node for node in stoppable if _is_running_and_may_change(ctx, node)]
     leaving = _list_leaving_nodes(ctx.proposal)
     if not changing and not leaving:
         return needs
-    absent = [node for node, decision in decisions.items() if not decision.records]
     steps = (*ctx.proposal.former_steps, *ctx.plan.steps)
-    services = list_services(ctx.network, [*(node for node in nodes if node not in absent), *leaving])
-    own_nodes = [node for node in decisions if is_stoppable(node)]
-    lanes, down = await NodeStops(ctx.network, steps, ctx.clusters).plan_lanes(own_nodes)
+    lanes, down = await NodeStops(ctx.network, steps, ctx.clusters).plan_lanes(stoppable)
     for lane in lanes:
-        turns = [node.id for node in lane if node in changing and node not in down]
-        # down nodes may need each other for a quorum, so they change together, and a lasting outage holds nobody back
-        first = [node for node in lane if node in down and may_change(decisions[node])]
-        if not any(node in changing for node in lane):
-            continue
-        installed_ids = {node.id for node in lane if node not in absent}
-        free_ids = {node.id for node in lane} - returning_ids
-        needs, after = chain_lane(_remove_needs(needs, free_ids, installed_ids), [node.id for node in first], turns)
-        ctx.schedule.after |= after
-        if turns and (names := [str(node) for node in first if node not in absent]):
-            text = f"Down, and therefore changed first: {join_names(names)}. The others restart only while a quorum remains."
-            ctx.emit(Notice(level="warning", text=text))
+        if any(node in changing for node in lane):
+            needs = _order_lane(ctx, needs, lane, down)
     ctx.schedule.in_turn = frozenset(node.id for node in changing if node not in down)
-    blocked_ids = _list_dependants(needs, ctx.schedule.in_turn)
-    services += list_services(ctx.network, [node for node in nodes if node not in absent or node.id not in blocked_ids])
-    ctx.schedule.stops = NodeStops(ctx.network, steps, ctx.clusters, list(dict.fromkeys(services)))
+    services = _list_guarded_services(ctx, nodes, leaving, _list_dependants(needs, ctx.schedule.in_turn))
+    ctx.schedule.stops = NodeStops(ctx.network, steps, ctx.clusters, services)
     return needs
+
+
+def _is_absent(ctx: RunContext, node: LedgerNode) -> bool:
+    """Whether this run must first install the node. Those of other operators count as installed."""
+    return node.managed and node.id in ctx.decisions and not ctx.decisions[node.id].records
+
+
+def _is_running_and_may_change(ctx: RunContext, node: LedgerNode) -> bool:
+    return not _is_absent(ctx, node) and may_change(ctx.decisions[node.id])
+
+
+def _order_lane(ctx: RunContext, needs: Needs, lane: Sequence[LedgerNode], down: Collection[LedgerNode]) -> Needs:
+    """Return `needs` in which the working nodes of a lane change one after the other."""
+    turns = [node.id for node in lane if node not in down and _is_running_and_may_change(ctx, node)]
+    # down nodes may need each other for a quorum, so they change together, and a lasting outage holds nobody back
+    first = [node for node in lane if node in down and may_change(ctx.decisions[node.id])]
+    installed_ids = {node.id for node in lane if not _is_absent(ctx, node)}
+    # validators without their ledger have an order of their own
+    free_ids = {node.id for node in lane} - ctx.proposal.returning.after.keys()
+    needs, after = chain_lane(_remove_needs(needs, free_ids, installed_ids), [node.id for node in first], turns)
+    ctx.schedule.after |= after
+    if turns and (installed := [node for node in first if node.id in installed_ids]):
+        text = f"Down, and therefore changed first: {join_names(installed)}. The others restart only while a quorum remains."
+        ctx.emit(Notice(level="warning", text=text))
+    return needs
+
+
+def _list_guarded_services(
+    ctx: RunContext, nodes: Sequence[LedgerNode], leaving: Sequence[LedgerNode], blocked_ids: Collection[str]
+) -> list[Service]:
+    """The services of the nodes that run now, and of those that may run during the turns. `blocked_ids` wait for a turn."""
+    now = [node for node in nodes if not _is_absent(ctx, node)]
+    meanwhile = [node for node in nodes if node in now or node.id not in blocked_ids]
+    return list(dict.fromkeys([*list_services(ctx.network, [*now, *leaving]), *list_services(ctx.network, meanwhile)]))
 
 
 def _list_leaving_nodes(proposal: Proposal) -> list[LedgerNode]:
@@ -130,8 +149,7 @@ def _list_dependants(needs: Needs, step_ids: Collection[str]) -> set[str]:
 async def wait_for_turn(ctx: RunContext, step: ReleaseStep) -> Result | None:
     """Wait until the release's node may stop. Return None then, else the result of the step. Raises BevelError."""
     stops = ctx.schedule.stops
-    node = stops.find_node(step.id) if stops and ctx.decisions[step.id].records else None
-    if stops is None or node is None:
+    if stops is None or not ctx.decisions[step.id].records or (node := stops.find_node(step.id)) is None:
         return None
     reasons: list[str] = []
     try:

@@ -11,6 +11,7 @@ from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.records.labels import network_labels
+from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.steps import ObjectRef, Password, PasswordsStep
 
 #: clients must be given each new certificate, so it lasts long
@@ -21,7 +22,7 @@ async def perform(ctx: RunContext, step: PasswordsStep) -> Result:
     """Create the Secret, or add the passwords that it lacks. Raises ApiError."""
     client = ctx.access(step).client
     secret = await client.get(ObjectRef("v1", "Secret", step.name, step.namespace))
-    data = dict((secret or {}).get("data") or {})
+    data = dict(KubeObject(secret).data)
     missing = [password for password in step.passwords if password.key not in data]
     if secret is not None and not missing:
         return Result("unchanged")
@@ -38,10 +39,10 @@ async def perform(ctx: RunContext, step: PasswordsStep) -> Result:
     new_secret = {"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "type": "Opaque", "data": data}
     if not await create_missing(client, new_secret):
         return await perform(ctx, step)
-    pod = await client.get(step.applied_by) if step.applied_by is not None else None
-    volumes = (pod or {}).get("spec", {}).get("volumes") or ()
-    if step.applied_by and any(volume.get("secret", {}).get("secretName") == step.name for volume in volumes):
-        await client.delete(step.applied_by)
+    if step.applied_by is not None:
+        volumes = Pod(await client.get(step.applied_by)).pod_spec.volumes
+        if any(volume.text("secret", "secretName") == step.name for volume in volumes):
+            await client.delete(step.applied_by)
     return Result("ok")
 
 

@@ -9,13 +9,11 @@ from typing import Literal, NamedTuple
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.diagnosis.logs.log_lines import remove_escape_codes, select_error_lines
-from bevel_tui.diagnosis.object_fields import containers
 from bevel_tui.operations.deploy.install.job_errors import JobErrors
-from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload, uid_of
-from bevel_tui.records.events import LogLine, Notice
+from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload
+from bevel_tui.records.events import LogLine
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.kubernetes.readiness import is_being_deleted
-from bevel_tui.records.objects import Object
+from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ObjectRef
 
@@ -96,28 +94,18 @@ class ReleaseLogs:
         ended_containers = []
         for pod in snapshot.of("Pod"):
             workload = find_workload(snapshot, pod, "Pod")
-            is_own_job = workload in own_workloads and workload[1] == "Job" and uid_of(pod) not in self.objects.history
-            for name, entry in containers(pod):
-                state, last_state = entry.get("state") or {}, entry.get("lastState") or {}
-                end = state.get("terminated") or last_state.get("terminated")
-                key = (uid_of(pod), name, int(entry.get("restartCount") or 0))
-                if not end or key in fetched:
-                    continue
+            is_own_job = workload in own_workloads and workload.kind == "Job" and pod.uid not in self.objects.history
+            for status in pod.all_statuses:
+                end, key = status.terminated or status.last_terminated, (pod.uid, status.name, status.restarts)
                 # a program that was ended together with its pod does not explain the failure
-                failed = bool(end.get("exitCode")) and not is_being_deleted(pod)
-                if not is_own_job and not (failed and workload in watched_workloads):
-                    continue
-                fetched.add(key)
-                ended_containers.append(
-                    _EndedContainer(
-                        namespace=pod["metadata"]["namespace"],
-                        pod=pod["metadata"]["name"],
-                        name=name,
-                        restarts=not state.get("terminated"),
-                        failed=failed,
-                        job=workload[2] if is_own_job else None,
+                failed = end.exit_code != 0 and not pod.is_being_deleted
+                matters = is_own_job or (failed and workload in watched_workloads)
+                if end and matters and key not in fetched:
+                    fetched.add(key)
+                    job, restarts = workload.name if is_own_job else None, not status.terminated
+                    ended_containers.append(
+                        _EndedContainer(str(pod.namespace), pod.name, status.name, restarts, failed, job)
                     )
-                )
         return ended_containers
 
     async def _follow_running(self, snapshot: ClusterSnapshot) -> None:
@@ -129,30 +117,29 @@ class ReleaseLogs:
         self._followed_at = now
         own_workloads = self.objects.own_workloads(hooks=True)
         for pod in snapshot.of("Pod"):
-            if find_workload(snapshot, pod, "Pod") not in own_workloads:
+            if find_workload(snapshot, pod, "Pod") in own_workloads:
+                await self._follow_pod(pod, is_watched=is_watched)
+
+    async def _follow_pod(self, pod: Pod, *, is_watched: bool) -> None:
+        step = self.objects.step
+        for status in pod.all_statuses:
+            if not status.running:
                 continue
-            meta = pod["metadata"]
-            for name, entry in containers(pod):
-                if (entry.get("state") or {}).get("running"):
-                    lines = await self._read(meta["namespace"], meta["name"], name)
-                    if is_watched:
-                        self._report(f"{meta['namespace']}/{meta['name']}/{name}", lines, "output")
-                    if step.waits_up_to and lines and lines[-1] != self._progress:
-                        self._progress = lines[-1]
-                        text = remove_escape_codes(lines[-1])
-                        self.objects.ctx.emit(
-                            Notice(step=step.id, cluster=step.cluster, text=text, code="job-progress")
-                        )
+            lines = await self._read(str(pod.namespace), pod.name, status.name)
+            if is_watched:
+                self._report(f"{pod.namespace}/{pod.name}/{status.name}", lines, "output")
+            if step.waits_up_to and lines and lines[-1] != self._progress:
+                self._progress = lines[-1]
+                self.objects.ctx.notify(step, remove_escape_codes(lines[-1]), code="job-progress")
 
     async def _has_restarted(self, container: _EndedContainer) -> bool:
         """Whether a container that had ended runs again. A kubelet restarts it at once after its first failure."""
         client = self.objects.ctx.access(self.objects.step).client
         try:
-            pod: Object | None = await client.get(ObjectRef("v1", "Pod", container.pod, container.namespace))
+            pod = Pod(await client.get(ObjectRef("v1", "Pod", container.pod, container.namespace)))
         except ApiError:
             return False
-        entries = containers(pod) if pod is not None else ()
-        return any(name == container.name and "running" in (entry.get("state") or {}) for name, entry in entries)
+        return any(status.name == container.name and "running" in status.part("state") for status in pod.all_statuses)
 
     async def _read(self, namespace: str, pod: str, container: str, *, previous: bool = False) -> tuple[str, ...]:
         try:

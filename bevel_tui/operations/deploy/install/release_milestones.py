@@ -7,22 +7,20 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
-from typing import Any, Literal
+from typing import Literal
 
 from bevel_tui.operations.deploy.run.task_scheduler import TaskHold
-from bevel_tui.records.kubernetes.readiness import is_being_deleted, judge_readiness
+from bevel_tui.records.kubernetes.readiness import judge_readiness
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef, StepNeed
 
 #: returns the last observed state of an object, or None
-Find = Callable[[ObjectRef], Mapping[str, Any] | None]
+Find = Callable[[ObjectRef], KubeObject | None]
 
 
 @dataclass(slots=True)
 class ReleaseParts:
-    """Reports each part in `wanted` once to `hold`.
-
-    If `wanted` is empty, other steps only wait for the end of the step.
-    """
+    """Reports each part in `wanted` once to `hold`. Without any, other steps only wait for the end of the step."""
 
     wanted: tuple[StepNeed, ...] = ()
     hold: TaskHold | None = None
@@ -38,7 +36,7 @@ class ReleaseParts:
     def remember(self, find: Find) -> None:
         """Record the objects that existed before this installation."""
         existing_objects = [find(ref) for need in self.wanted if need.until == "made" for ref in need.objects]
-        self._former = frozenset(str(obj["metadata"].get("uid")) for obj in existing_objects if obj is not None)
+        self._former = frozenset(obj.uid for obj in existing_objects if obj is not None)
 
     def reached(self, moment: Literal["begun", "applied"]) -> None:
         """Report that the installation begins, or that Helm has finished."""
@@ -53,11 +51,11 @@ class ReleaseParts:
     def _is_reached(self, need: StepNeed, find: Find) -> bool:
         for ref in need.objects:
             existing_object = find(ref)
-            if existing_object is None or is_being_deleted(existing_object):
+            if existing_object is None or existing_object.is_being_deleted:
                 return False
-            if set(self.later.get(ref, ())) - set(existing_object.get("data") or ()):
+            if set(self.later.get(ref, ())) - set(existing_object.data):
                 return False
-            if need.until == "made" and str(existing_object["metadata"].get("uid")) in self._former:
+            if need.until == "made" and existing_object.uid in self._former:
                 return False
             if need.until == "ready" and judge_readiness(ref.kind, existing_object).state != "ready":
                 return False

@@ -5,20 +5,26 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterable
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from bevel_tui.clusters.object_watches import ObjectCache
 from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.records.kubernetes.readiness import has_readiness_rule, is_complete
-from bevel_tui.records.objects import Object, get_namespace
+from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
-#: namespace, kind and name of a rendered object
-Workload = tuple[str | None, str, str]
-
 _ALWAYS = ("Pod", "Event", "Job", "StatefulSet", "PersistentVolumeClaim")
 _PRODUCED = ("Secret", "ConfigMap")
+
+
+class RenderedObject(NamedTuple):
+    """An object of a release's manifest."""
+
+    namespace: str | None
+    kind: str
+    name: str
 
 
 def awaited_objects(step: ReleaseStep, refs: Iterable[ObjectRef]) -> tuple[ObjectRef, ...]:
@@ -26,14 +32,13 @@ def awaited_objects(step: ReleaseStep, refs: Iterable[ObjectRef]) -> tuple[Objec
     return (*(ref for ref in refs if ref not in step.later), *step.awaits)
 
 
-def find_workload(snapshot: ClusterSnapshot, obj: Object, kind: str) -> Workload:
+def find_workload(snapshot: ClusterSnapshot, obj: KubeObject, kind: str) -> RenderedObject:
     """Return the rendered object to which an object belongs."""
-    return (get_namespace(obj), *workload_of(snapshot, obj, kind))
+    return RenderedObject(obj.namespace, *workload_of(snapshot, obj, kind))
 
 
-def uid_of(obj: Object) -> str:
-    """Return the uid of an object."""
-    return str(obj["metadata"].get("uid"))
+def _list_watched_kinds(refs: Iterable[ObjectRef], *, is_namespaced: bool) -> set[str]:
+    return {ref.kind for ref in refs if bool(ref.namespace) == is_namespaced and has_readiness_rule(ref.kind)}
 
 
 @dataclass(slots=True)
@@ -47,7 +52,7 @@ class ReleaseObjects:
     hooks: tuple[ObjectRef, ...] = ()
     #: uids of Jobs and Pods from before this step, whose failures are ignored
     history: frozenset[str] = frozenset()
-    _needed: dict[bool, frozenset[Workload]] = field(default_factory=dict)
+    _needed: dict[bool, frozenset[RenderedObject]] = field(default_factory=dict)
     #: the namespaces of needed releases
     _other_caches: tuple[ObjectCache, ...] = ()
 
@@ -75,14 +80,14 @@ class ReleaseObjects:
         `parts` are objects that other steps wait for.
         """
         parts = tuple(parts)
-        kinds = {ref.kind for ref in (*self.targets, *self.hooks) if ref.namespace and has_readiness_rule(ref.kind)}
-        kinds |= {product.ref.kind for product in self.step.produces if product.ref.kind in _PRODUCED}
-        cluster_kinds = {ref.kind for ref in self.targets if ref.namespace is None and has_readiness_rule(ref.kind)}
-        needs_classes = any(ref.kind in {"StatefulSet", "PersistentVolumeClaim"} for ref in self.targets)
-        needs_classes = needs_classes or any(ref.kind == "StorageClass" for ref in parts)
+        kinds = _list_watched_kinds((*self.targets, *self.hooks), is_namespaced=True)
+        kinds |= {product.ref.kind for product in self.step.produces}.intersection(_PRODUCED)
+        cluster_kinds = _list_watched_kinds(self.targets, is_namespaced=False)
+        has_claims = any(ref.kind in {"StatefulSet", "PersistentVolumeClaim"} for ref in self.targets)
+        needs_classes = has_claims or any(ref.kind == "StorageClass" for ref in parts)
         await asyncio.gather(
             self.object_cache.follow((*_ALWAYS, *kinds, *(ref.kind for ref in parts if ref.namespace))),
-            self.cluster_cache.follow((*cluster_kinds, *(("StorageClass",) if needs_classes else ()))),
+            self.cluster_cache.follow((*cluster_kinds, "StorageClass") if needs_classes else cluster_kinds),
         )
         for object_cache, needed_kinds in ((self.object_cache, kinds), (self.cluster_cache, cluster_kinds)):
             for kind in needed_kinds:
@@ -99,12 +104,17 @@ class ReleaseObjects:
 
     def remember_history(self) -> None:
         """Record the existing Jobs and Pods as history. Call this before changes."""
-        existing_objects = self.object_cache.objects()
-        self.history = frozenset(uid_of(obj) for kind in ("Job", "Pod") for obj in existing_objects.get(kind, ()))
+        existing = self.object_cache.objects()
+        self.history = frozenset(KubeObject(obj).uid for kind in ("Job", "Pod") for obj in existing.get(kind, ()))
 
-    def find(self, ref: ObjectRef) -> Object | None:
+    def list_pods(self) -> list[Pod]:
+        """Return the pods of the release's namespace."""
+        return [Pod(pod) for pod in self.object_cache.objects().get("Pod", ())]
+
+    def find(self, ref: ObjectRef) -> KubeObject | None:
         """Return the last observed state of an object, or None."""
-        return (self.cluster_cache if ref.namespace is None else self.object_cache).get(ref.kind, ref.name)
+        cache = self.cluster_cache if ref.namespace is None else self.object_cache
+        return KubeObject.maybe(cache.get(ref.kind, ref.name))
 
     def take_snapshot(self) -> ClusterSnapshot:
         """Return all watched objects, and the logs of failed containers."""
@@ -112,12 +122,12 @@ class ReleaseObjects:
         log_lines = self.ctx.failure_logs.get(self.step.cluster, {})
         return self.ctx.tools.watcher.snapshot(self.step.cluster, object_caches, log_lines)
 
-    def own_workloads(self, *, hooks: bool) -> frozenset[Workload]:
+    def own_workloads(self, *, hooks: bool) -> frozenset[RenderedObject]:
         """Return the objects of this release, with or without those of its hooks."""
         refs = (*self.targets, *self.hooks) if hooks else self.targets
-        return frozenset((ref.namespace, ref.kind, ref.name) for ref in refs)
+        return frozenset(RenderedObject(ref.namespace, ref.kind, ref.name) for ref in refs)
 
-    def needed_workloads(self, *, partly: bool) -> frozenset[Workload]:
+    def needed_workloads(self, *, partly: bool) -> frozenset[RenderedObject]:
         """Return the objects of the releases in this cluster that this one needs.
 
         With `partly`, this includes releases of which it needed only a part, and whose failure may not affect it.
@@ -125,7 +135,7 @@ class ReleaseObjects:
         if partly not in self._needed:
             refs = {item.ref for step in self._needed_releases(partly) for item in step.expects if not item.hook}
             self._needed[partly] = frozenset(
-                (ref.namespace, ref.kind, ref.name) for ref in refs if has_readiness_rule(ref.kind)
+                RenderedObject(ref.namespace, ref.kind, ref.name) for ref in refs if has_readiness_rule(ref.kind)
             )
         return self._needed[partly]
 

@@ -23,7 +23,6 @@ from bevel_tui.operations.deploy.run.task_scheduler import Result, TaskHold
 from bevel_tui.plan.decide import gateway_users, loss_gate
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.repair_table import TABLE, hooks_of
-from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.text.shell import helm
 
@@ -53,10 +52,8 @@ async def perform(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: fl
         waiting.parts = ReleaseParts(tuple(ctx.schedule.parts.get(step.id, ())), hold, later)
         waiting.parts.reached("begun")
     await waiting.follow()
-    if decision.action != "none":
-        failure = await _install(ctx, step, decision, waiting, deadline)
-        if failure is not None:
-            return failure
+    if decision.action != "none" and (failure := await _install(ctx, step, decision, waiting, deadline)):
+        return failure
     hold.release()
     waiting.parts.reached("applied")
     return await _wait_until_ready(ctx, step, decision, waiting)
@@ -112,7 +109,7 @@ async def _wait_until_ready(ctx: RunContext, step: ReleaseStep, decision: Decisi
         verdict = await wait_for_return(ctx, step, waiting)
     if verdict.cause is not None:
         finding = waiting.named(verdict.cause)
-        return Result("failed", problem=Problem(finding.cause, finding.remedy))
+        return Result.failed(finding.cause, finding.remedy)
     if not verdict.ready:
         return Result("cancelled", "stopped while waiting for its objects; Helm had finished")
     return Result("unchanged" if decision.action == "none" else "ok")
@@ -122,14 +119,9 @@ def _refusal_result(ctx: RunContext, step: ReleaseStep, decision: Decision) -> R
     context = ctx.access(step).context
     message = f"bevel-tui will not change release {step.namespace}/{step.release}: {decision.cause}."
     if decision.repair is not TABLE["unknown", "none"]:
-        return Result(
-            "failed", problem=Problem(message, "Change the preset as shown, then run the same command again.")
-        )
-    return Result(
-        "failed",
-        problem=Problem(
-            message,
-            f"Check the release status: {helm(context, step.namespace)} status {step.release}; "
-            "after ten minutes, bevel-tui treats a pending operation as interrupted.",
-        ),
+        return Result.failed(message, "Change the preset as shown, then run the same command again.")
+    return Result.failed(
+        message,
+        f"Check the release status: {helm(context, step.namespace)} status {step.release}; "
+        "after ten minutes, bevel-tui treats a pending operation as interrupted.",
     )

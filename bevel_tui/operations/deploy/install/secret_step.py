@@ -7,9 +7,8 @@ import time
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
-from bevel_tui.records.events import Notice
 from bevel_tui.records.labels import is_ours, network_labels
-from bevel_tui.records.objects import get_metadata, parse_time
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ObjectRef, SecretStep
 
@@ -24,35 +23,26 @@ async def perform(ctx: RunContext, step: SecretStep) -> Result:
     data = ctx.tools.secrets.data(step)
     existing_secret = await client.get(ObjectRef("v1", "Secret", step.name, step.namespace))
     if existing_secret is None:
+        metadata = {"name": step.name, "namespace": step.namespace, "labels": network_labels(ctx.plan.network_name)}
         new_secret = {
             "apiVersion": "v1",
             "kind": "Secret",
-            "metadata": {
-                "name": step.name,
-                "namespace": step.namespace,
-                "labels": network_labels(ctx.plan.network_name),
-            },
+            "metadata": metadata,
             "type": step.secret_type,
             "data": data,
         }
         if step.too_late_at:  # the pods go by the cluster's clock, which a dry run tells
-            server_time = parse_time(get_metadata(await client.try_create(new_secret)).get("creationTimestamp"))
+            server_time = KubeObject(await client.try_create(new_secret)).created_at
             if max(time.time(), server_time or 0) >= step.too_late_at:
                 return Result("failed", problem=_TOO_LATE)
         if not await create_missing(client, new_secret):
             return await perform(ctx, step)
         return Result("ok")
-    if (existing_secret.get("data") or {}) == data:
+    if KubeObject(existing_secret).data == data:
         return Result("unchanged")
     if not is_ours(existing_secret):
-        ctx.emit(
-            Notice(
-                level="warning",
-                cluster=step.cluster,
-                step=step.id,
-                text=f"Secret {step.namespace}/{step.name} exists, but bevel-tui did not create it and will not change it.",
-            )
-        )
+        text = f"Secret {step.namespace}/{step.name} exists, but bevel-tui did not create it and will not change it."
+        ctx.warn(step, text)
         return Result("unchanged")
     existing_secret["data"] = data
     existing_secret["metadata"].pop("managedFields", None)

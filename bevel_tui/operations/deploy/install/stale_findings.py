@@ -12,8 +12,9 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterable
 from dataclasses import dataclass, field
 
-from bevel_tui.diagnosis.object_fields import containers, events_about, last_seen, reports_back_off
+from bevel_tui.diagnosis.object_fields import events_about, reports_back_off
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.objects import KubeEvent, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: seconds after which an unchanged finding counts: kubelet and scheduler retry after 300 s at the latest, a controller
@@ -37,13 +38,9 @@ def failure_signs(snapshot: ClusterSnapshot, finding: Finding) -> Signs:
     obj = snapshot.find(finding.kind, finding.namespace, finding.name)
     if obj is None:
         return ()
-    event_counts = (
-        (str(event["metadata"].get("name")), event.get("count"), last_seen(event))
-        for event in events_about(snapshot, obj, finding.kind)
-        if not reports_back_off(event)
-    )
-    ends = ((container, entry.get("restartCount")) for container, entry in containers(obj))
-    return (obj["metadata"].get("uid"), *event_counts, *ends)
+    events = map(KubeEvent, events_about(snapshot, obj, finding.kind))
+    counts = ((event.name, event.count, event.last_seen_at) for event in events if not reports_back_off(event))
+    return (obj.uid, *counts, *((status.name, status.restarts) for status in Pod(obj).all_statuses))
 
 
 @dataclass(slots=True)

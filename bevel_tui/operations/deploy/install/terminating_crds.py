@@ -19,11 +19,10 @@ from typing import Literal
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.wait_until_gone import until_gone
-from bevel_tui.records.kubernetes.readiness import is_being_deleted
 from bevel_tui.records.labels import REMINDED
-from bevel_tui.records.objects import get_annotations
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
-from bevel_tui.tasks import gather_all
+from bevel_tui.tasks import gather_all, run_tasks
 
 #: seconds until the first change that triggers an attempt, and between two such changes
 PATIENCE = 5.0
@@ -33,7 +32,7 @@ async def definitions_being_deleted(client: ClusterClient, step: ReleaseStep) ->
     """Return the definitions of a release that are being deleted. Raises ApiError."""
     refs = [item.ref for item in step.expects if item.ref.kind == "CustomResourceDefinition"]
     definitions = await gather_all(client.get(ref) for ref in refs)
-    return tuple(ref for ref, obj in zip(refs, definitions, strict=True) if is_being_deleted(obj))
+    return tuple(ref for ref, obj in zip(refs, definitions, strict=True) if KubeObject(obj).is_being_deleted)
 
 
 async def wait_until_deleted(client: ClusterClient, refs: Iterable[ObjectRef]) -> Literal[True]:
@@ -43,12 +42,8 @@ async def wait_until_deleted(client: ClusterClient, refs: Iterable[ObjectRef]) -
 
 
 async def _wait_for_one(client: ClusterClient, ref: ObjectRef) -> None:
-    triggering = asyncio.create_task(_trigger_deletion(client, ref), name=f"remind {ref.name}")
-    try:
+    async with run_tasks(_trigger_deletion(client, ref)):
         await until_gone(client, ref)
-    finally:
-        triggering.cancel()
-        await asyncio.gather(triggering, return_exceptions=True)
 
 
 async def _trigger_deletion(client: ClusterClient, ref: ObjectRef) -> None:
@@ -56,8 +51,8 @@ async def _trigger_deletion(client: ClusterClient, ref: ObjectRef) -> None:
     while True:
         await asyncio.sleep(PATIENCE)
         with contextlib.suppress(ApiError):
-            definition = await client.get(ref)
-            if definition is None or not definition["metadata"].get("deletionTimestamp"):
+            definition = KubeObject(await client.get(ref))
+            if not definition.is_being_deleted:
                 return
-            annotations = {**get_annotations(definition), REMINDED: datetime.now(UTC).isoformat()}
-            await client.replace({**definition, "metadata": {**definition["metadata"], "annotations": annotations}})
+            annotations = {**definition.annotations, REMINDED: datetime.now(UTC).isoformat()}
+            await client.replace({**definition, "metadata": {**definition.meta, "annotations": annotations}})

@@ -17,8 +17,9 @@ from bevel_tui.operations.deploy.install.wait_until_ready import ReleaseWait
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide.steps.terminating_namespaces import is_deletion_blocked
-from bevel_tui.records.events import Notice, StepWaiting
-from bevel_tui.records.kubernetes.readiness import has_readiness_rule, is_being_deleted
+from bevel_tui.records.events import Notice
+from bevel_tui.records.kubernetes.readiness import has_readiness_rule
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import NamespaceStep, ObjectRef, ReleaseStep
 from bevel_tui.tasks import gather_all
 
@@ -45,27 +46,17 @@ async def wait_for_deleted_objects(ctx: RunContext, step: ReleaseStep, waiting: 
     `repaired` means that some of them may be of kinds that are not watched.
     """
     client = ctx.access(step).client
-    going = await terminating_crds.definitions_being_deleted(client, step)
-    planned_refs = [ref for ref in _objects_without_hooks(step) if ref.kind != "CustomResourceDefinition"]
-    doomed_refs = [
-        ref
-        for ref in planned_refs
-        if has_readiness_rule(ref.kind) and is_being_deleted(waiting.objects.object_cache.get(ref.kind, ref.name))
-    ]
-    unwatched_refs = [ref for ref in planned_refs if repaired and not has_readiness_rule(ref.kind)]
-    unwatched_objects = await gather_all(client.get(ref) for ref in unwatched_refs)
-    other_refs = (
-        *doomed_refs,
-        *(ref for ref, obj in zip(unwatched_refs, unwatched_objects, strict=True) if is_being_deleted(obj)),
-    )
-    if not going and not other_refs:
+    definitions = await terminating_crds.definitions_being_deleted(client, step)
+    planned = [item.ref for item in step.expects if not item.hook and item.ref.kind != "CustomResourceDefinition"]
+    cache = waiting.objects.object_cache
+    objects = {ref: cache.get(ref.kind, ref.name) for ref in planned if has_readiness_rule(ref.kind)}
+    if repaired:
+        unwatched = [ref for ref in planned if ref not in objects]
+        objects.update(zip(unwatched, await gather_all(map(client.get, unwatched)), strict=True))
+    others = [ref for ref, obj in objects.items() if KubeObject(obj).is_being_deleted]
+    if not definitions and not others:
         return
-    waiting_for = tuple(f"{ref.kind} {ref.name} to be deleted" for ref in (*going, *other_refs))
-    ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=waiting_for))
+    ctx.report_wait(step, *(f"{ref.kind} {ref.name} to be deleted" for ref in (*definitions, *others)))
     await gather_all(
-        [terminating_crds.wait_until_deleted(client, going), *(until_gone(client, ref) for ref in other_refs)]
+        [terminating_crds.wait_until_deleted(client, definitions), *(until_gone(client, ref) for ref in others)]
     )
-
-
-def _objects_without_hooks(step: ReleaseStep) -> Iterable[ObjectRef]:
-    return (item.ref for item in step.expects if not item.hook)

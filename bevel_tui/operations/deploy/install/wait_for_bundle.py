@@ -10,9 +10,9 @@ from bevel_tui.clusters.state.received_bundles import ReceivedContent
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.ownership import run_needs, senders
-from bevel_tui.records.events import StepWaiting
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.steps import HandoffStep, Step
+from bevel_tui.tasks import run_tasks
 
 
 async def perform(ctx: RunContext, step: Step) -> Result:
@@ -49,24 +49,16 @@ async def wait_for_content(ctx: RunContext, step: Step, there: Callable[[Receive
             return True
         if not reported:
             reported = True
-            ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=_describe_wait(ctx, step)))
+            ctx.report_wait(step, *_describe_wait(ctx, step))
         anyway = not await _wait_for_change(ctx, object_caches, stamps)
     return False
 
 
 async def _wait_for_change(ctx: RunContext, object_caches: Sequence[ObjectCache], stamps: tuple[int, ...]) -> bool:
     """Wait until a cache changes (True), or the run stops or `_PATIENCE` ends (False)."""
-    waits: list[asyncio.Future[object]] = [
-        asyncio.ensure_future(object_cache.changed(stamp, _PATIENCE))
-        for object_cache, stamp in zip(object_caches, stamps, strict=True)
-    ]
-    waits.append(asyncio.ensure_future(ctx.cancel.stopping.wait()))
-    try:
+    changes = [cache.changed(stamp, _PATIENCE) for cache, stamp in zip(object_caches, stamps, strict=True)]
+    async with run_tasks(*changes, ctx.cancel.stopping.wait()) as waits:
         await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
-    finally:
-        for wait in waits:
-            wait.cancel()
-        await asyncio.gather(*waits, return_exceptions=True)
     return tuple(object_cache.stamp for object_cache in object_caches) != stamps
 
 

@@ -7,19 +7,17 @@ from collections.abc import Iterable
 
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.jobs import replace_job
-from bevel_tui.clusters.nodes.node_roles import list_consensus_sets
 from bevel_tui.operations.deploy.install import mounted_objects, reset_raft_leader
 from bevel_tui.operations.deploy.probe.check_step import choose_retry_time
 from bevel_tui.operations.deploy.probe.newest_blocks import read_newest_blocks
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.steps.lost_objects import find_derived_objects
+from bevel_tui.plan.running.node_roles import list_consensus_sets
 from bevel_tui.plan.running.questions import NewestBlocks
 from bevel_tui.records.errors import Code
-from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.kubernetes.readiness import judge_readiness
 from bevel_tui.records.objects import Object
-from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import kubectl
 
@@ -42,9 +40,12 @@ async def take_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
             return ended
     if step.id in returning.lost.jobs:
         return await _repeat_jobs(ctx, step, returning.lost.jobs[step.id])
-    if step.id not in returning.after:
-        return None
-    earlier, height = returning.after[step.id], returning.height
+    return await _wait_for_blocks(ctx, step) if step.id in returning.after else None
+
+
+async def _wait_for_blocks(ctx: RunContext, step: ReleaseStep) -> Result | None:
+    """Wait until the earlier validators have reached the ledger's height. Each new block extends the wait."""
+    earlier, height = ctx.proposal.returning.after[step.id], ctx.proposal.returning.height
     question = NewestBlocks(tuple(validator.id for validator in earlier), ctx.network, ctx.plan.steps)
     loop = asyncio.get_running_loop()
     began = loop.time()
@@ -59,7 +60,7 @@ async def take_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
                 f"{validator.release} to download the ledger: block {newest.get(validator.id, 0)} of {height}"
                 for validator in late
             )
-            ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=tuple(progress)))
+            ctx.report_wait(step, *progress)
         if sum(newest.values()) > sum((reported_blocks or {}).values()):
             began = loop.time()
         reported_blocks = newest
@@ -74,8 +75,7 @@ async def _create_derived_objects(ctx: RunContext, step: ReleaseStep) -> None:
     for derived in await ctx.evaluate(lambda now: find_derived_objects(now.running, ctx.network.platform.type, step)):
         if await create_missing(ctx.access(step).client, derived.manifest()):
             name = f"{derived.ref.kind} {derived.ref.namespace}/{derived.ref.name}"
-            text = f"{name} was deleted. bevel-tui is recreating it from {derived.source}."
-            ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
+            ctx.notify(step, f"{name} was deleted. bevel-tui is recreating it from {derived.source}.")
 
 
 def _no_blocks_result(ctx: RunContext, late: list[ReleaseStep]) -> Result:
@@ -91,15 +91,12 @@ def _no_blocks_result(ctx: RunContext, late: list[ReleaseStep]) -> Result:
         if restarts
         else "ask the other operators to restart their nodes, then deploy again."
     )
-    return Result(
-        "failed",
-        problem=Problem(
-            f"{', '.join(node.release for node in late)} received no blocks from the nodes that have the ledger up to block "
-            f"{returning.height}. If one more validator started, the validators would create a new ledger.",
-            "Check whether the nodes can reach each other (bevel-tui check). A node never dials a peer whose name had no "
-            f"record when the node started. In that case, {retry_remedy}",
-            code=str(Code.DESTRUCTIVE),
-        ),
+    return Result.failed(
+        f"{', '.join(node.release for node in late)} received no blocks from the nodes that have the ledger up to block "
+        f"{returning.height}. If one more validator started, the validators would create a new ledger.",
+        "Check whether the nodes can reach each other (bevel-tui check). A node never dials a peer whose name had no "
+        f"record when the node started. In that case, {retry_remedy}",
+        code=Code.DESTRUCTIVE,
     )
 
 
@@ -116,16 +113,13 @@ async def _repeat_jobs(ctx: RunContext, step: ReleaseStep, names: Iterable[str])
         if job is None:
             continue
         text = f"Job {step.namespace}/{name} is running again because the volume that stored its result was lost."
-        ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
+        ctx.notify(step, text)
         await replace_job(client, ref, job)
         while (state := judge_readiness("Job", await read_job(ref)).state) != "ready":
             if state == "failed":
                 command = f"{kubectl(ctx.access(step).context, step.namespace)} logs job/{name} --all-containers"
-                return Result(
-                    "failed",
-                    problem=Problem(
-                        f"Job {name} failed when it was rerun", f"Find the cause, then deploy again: {command}"
-                    ),
+                return Result.failed(
+                    f"Job {name} failed when it was rerun", f"Find the cause, then deploy again: {command}"
                 )
             if await ctx.cancel.pause(_JOB_AGAIN):
                 return Result("cancelled", f"stopped while Job {name} was being rerun")

@@ -7,17 +7,12 @@ from collections.abc import Iterable
 
 from bevel_tui.clusters.nodes.node_control import read_pods
 from bevel_tui.clusters.nodes.node_pods import NodePods, judge_pod
-from bevel_tui.clusters.nodes.node_roles import (
-    find_consensus_container,
-    find_endorser,
-    list_consensus_sets,
-)
 from bevel_tui.operations.deploy.install.wait_until_ready import ReleaseWait, WaitResult
 from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.plan.running.node_roles import find_consensus_container, find_endorser, list_consensus_sets
 from bevel_tui.plan.running.running import Running, apply_to_each
-from bevel_tui.records.events import StepWaiting
 from bevel_tui.records.kubernetes.readiness import judge_readiness
-from bevel_tui.records.objects import get_name
+from bevel_tui.records.objects import Pod
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 #: seconds between two reads of a log
@@ -35,15 +30,11 @@ async def wait_for_return(ctx: RunContext, step: ReleaseStep, waiting: ReleaseWa
     while is_voter or find_endorser(step.chart) is not None:
         # the step itself does not wait for these; they are read first, so that the list has their new pods
         unready = await ctx.evaluate(lambda now: _list_unready_pods(now.running, step, sets))
-        # list the pods again, because the watch of pods can be later than that of StatefulSets
-        new_pods = [pod for pod in await read_pods(node) if str(pod["metadata"]["uid"]) not in waiting.objects.history]
-        waited = loop.time() - began
-        silent = unready or [get_name(pod) for pod in new_pods if await judge_pod(node, pod, waited) != "working"]
+        silent = await _list_silent_pods(node, waiting.objects.history, began, unready)
         if not silent:
             break
         if not is_reported:
-            awaited_pods = tuple(f"Pod {name} to {goal} again" for name in silent)
-            ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=awaited_pods))
+            ctx.report_wait(step, *(f"Pod {name} to {goal} again" for name in silent))
             is_reported = True
         if await ctx.cancel.pause(_AGAIN):
             return WaitResult()
@@ -53,6 +44,14 @@ async def wait_for_return(ctx: RunContext, step: ReleaseStep, waiting: ReleaseWa
     if ctx.schedule.stops is not None:
         ctx.schedule.stops.note_return(step.id)
     return WaitResult(ready=True)
+
+
+async def _list_silent_pods(node: NodePods, old_uids: frozenset[str], began: float, unready: list[str]) -> list[str]:
+    """Return the `unready` pods, or else the new ones that do not work yet."""
+    # list the pods again, because the watch of pods can be later than that of StatefulSets
+    new_pods = [pod for pod in map(Pod, await read_pods(node)) if pod.uid not in old_uids]
+    waited = asyncio.get_running_loop().time() - began
+    return unready or [pod.name for pod in new_pods if await judge_pod(node, pod, waited) != "working"]
 
 
 def _list_unready_pods(running: Running, step: ReleaseStep, sets: Iterable[ObjectRef]) -> list[str]:

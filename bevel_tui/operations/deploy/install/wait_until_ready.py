@@ -7,24 +7,25 @@ problem ends the wait, and the last log lines of the failed containers are repor
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
 
 from bevel_tui.operations.deploy.install.earlier_failures import EarlierFailures
 from bevel_tui.operations.deploy.install.outdated_pods import find_outdated_pods
 from bevel_tui.operations.deploy.install.release_logs import ReleaseLogs
 from bevel_tui.operations.deploy.install.release_milestones import ReleaseParts
-from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload, uid_of
+from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload
 from bevel_tui.operations.deploy.install.rerun_jobs_without_output import JobReruns
 from bevel_tui.operations.deploy.install.stale_findings import OldFindings
 from bevel_tui.operations.deploy.run.run_context import RunContext
-from bevel_tui.records.events import FindingRaised, ResourceChanged, StepWaiting
+from bevel_tui.records.events import FindingRaised, ResourceChanged
 from bevel_tui.records.findings import Finding, insert_context
 from bevel_tui.records.kubernetes.readiness import Readiness, has_readiness_rule, is_job_finishing, judge_readiness
-from bevel_tui.records.objects import Object, find_owner
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import kubectl
+from bevel_tui.tasks import run_tasks
 
 #: seconds for which changes are collected before the objects are checked again
 _DEBOUNCE = 0.05
@@ -111,7 +112,7 @@ class ReleaseWait:
                 return WaitResult(ready=True)
             if self.ctx.cancel.stopping.is_set():
                 return WaitResult()
-            jobs = [self.objects.find(ref) for ref in self.objects.targets if ref.kind == "Job"]
+            jobs = [job for ref in self.objects.targets if ref.kind == "Job" and (job := self.objects.find(ref))]
             await self.job_reruns.rerun_if_due(jobs, missing_products, asyncio.get_running_loop().time())
             problem = self._find_missing_result(is_ready, missing_products)
             if problem is not None:
@@ -129,17 +130,12 @@ class ReleaseWait:
 
     async def _wait_for_change(self, stamps: tuple[int, int], end_event: asyncio.Event) -> None:
         """Wait for a change or for `end_event`, but at most `_AGEING` seconds."""
-        waits = [
-            asyncio.ensure_future(self.objects.object_cache.changed(stamps[0], _AGEING)),
-            asyncio.ensure_future(self.objects.cluster_cache.changed(stamps[1], _AGEING)),
-            asyncio.ensure_future(end_event.wait()),
-        ]
-        try:
+        async with run_tasks(
+            self.objects.object_cache.changed(stamps[0], _AGEING),
+            self.objects.cluster_cache.changed(stamps[1], _AGEING),
+            end_event.wait(),
+        ) as waits:
             await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
-        finally:
-            for wait in waits:
-                wait.cancel()
-            await asyncio.gather(*waits, return_exceptions=True)
         if not end_event.is_set():
             await asyncio.sleep(_DEBOUNCE)
 
@@ -153,10 +149,10 @@ class ReleaseWait:
                 continue
             existing_object = self.objects.find(ref)
             is_hook = ref in self.objects.hooks
-            if is_hook and (existing_object is None or uid_of(existing_object) in self.objects.history):
+            if is_hook and (existing_object is None or existing_object.uid in self.objects.history):
                 continue
             state = judge_readiness(ref.kind, existing_object)
-            if ref.kind == "Job" and state.state == "progressing" and self._is_finishing(existing_object):
+            if state.state == "progressing" and self._is_finishing(ref, existing_object):
                 state = Readiness("ready", "complete")
             if state != self._states.get(ref):
                 self._record_state(ref, state)
@@ -165,12 +161,12 @@ class ReleaseWait:
         self.parts.report_existing(self.objects.find)
         return is_ready
 
-    def _is_finishing(self, job: Object | None) -> bool:
+    def _is_finishing(self, ref: ObjectRef, job: KubeObject | None) -> bool:
         """Whether later releases may start, although Kubernetes needs about three more seconds to complete the Job.
 
         The last releases wait for that, so that the next command finds their Jobs complete.
         """
-        if job is None or not is_job_finishing(job, self.objects.object_cache.objects().get("Pod", ())):
+        if ref.kind != "Job" or job is None or not is_job_finishing(job, self.objects.list_pods()):
             return False
         return any(isinstance(step, ReleaseStep) and self.step.id in step.needs for step in self.ctx.plan.steps)
 
@@ -230,19 +226,18 @@ class ReleaseWait:
         now = asyncio.get_running_loop().time()
         own_workloads = self.objects.own_workloads(hooks=hooks)
         needed_workloads = self.objects.needed_workloads(partly=now - self._state_changed_at > _STUCK_AFTER)
-        outdated_pods = find_outdated_pods(snapshot.objects)
+        outdated_pods = find_outdated_pods(snapshot.of("StatefulSet"), snapshot.of("Pod"))
         all_findings = apply_rules(snapshot, self.ctx.pending(self.step.cluster))
         for finding in self._old_findings.judge(snapshot, all_findings, now):
             obj = snapshot.find(finding.kind, finding.namespace, finding.name)
-            if obj is None or (finding.kind == "Pod" and uid_of(obj) in outdated_pods):
+            if obj is None or (finding.kind == "Pod" and obj.uid in outdated_pods):
                 continue
             if hooks and finding.code == "WL-ZERO":
                 continue  # Helm is about to restore the number of pods
             workload = find_workload(snapshot, obj, finding.kind)
-            is_old = uid_of(obj) in self.objects.history and (hooks or find_owner(obj) is None)
-            if (workload in own_workloads and not is_old) or (
-                workload in needed_workloads and finding.severity == "error"
-            ):
+            is_old = obj.uid in self.objects.history and (hooks or not obj.owner)
+            is_own = workload in own_workloads and not is_old
+            if is_own or (workload in needed_workloads and finding.severity == "error"):
                 yield self._derive_remedy(snapshot, finding)
 
     def _derive_remedy(self, snapshot: ClusterSnapshot, finding: Finding) -> Finding:
@@ -294,18 +289,21 @@ class ReleaseWait:
         """Report what the step waits for, if that has changed."""
         reasons = ["Helm to apply the release"] if helm else []
         reasons += [finding.cause for finding in findings if not finding.terminal]
-        for ref, state in self._states.items():
-            if helm and ref not in self.objects.hooks:
-                continue  # Helm is still applying the release, so only the objects of its hooks are expected
-            if state.state not in {"ready", "failed"}:
-                reasons.append(f"{ref.kind} {ref.name}" + (f": {state.message}" if state.message else ""))
-        if not helm:
-            reasons += [f"{ref.kind} {ref.name} to be created" for ref in self.objects.find_missing_products()]
+        reasons += self._list_awaited_objects(helm=helm)
         if len(reasons) > _WAITING_SHOWN:
             reasons = [*reasons[:_WAITING_SHOWN], f"and {len(reasons) - _WAITING_SHOWN} more"]
         if reasons and tuple(reasons) != self._reported_reasons:
             self._reported_reasons = tuple(reasons)
-            self.ctx.emit(StepWaiting(step=self.step.id, cluster=self.step.cluster, waiting_for=self._reported_reasons))
+            self.ctx.report_wait(self.step, *reasons)
+
+    def _list_awaited_objects(self, *, helm: bool) -> Iterator[str]:
+        for ref, state in self._states.items():
+            if helm and ref not in self.objects.hooks:
+                continue  # Helm is still applying the release, so only the objects of its hooks are expected
+            if state.state not in {"ready", "failed"}:
+                yield f"{ref.kind} {ref.name}" + (f": {state.message}" if state.message else "")
+        if not helm:
+            yield from (f"{ref.kind} {ref.name} to be created" for ref in self.objects.find_missing_products())
 
     def named(self, finding: Finding) -> Finding:
         """Return a copy of the finding with the real context in its commands."""

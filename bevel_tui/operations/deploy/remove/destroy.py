@@ -21,10 +21,8 @@ from typing import Literal
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.helm.driver import HelmDriver, HelmOperation, HelmOutcome
-from bevel_tui.clusters.kube.client import ApiError, ref_of
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.kube.guarded_client import may_identify_ledger
-from bevel_tui.clusters.observe import evaluate
-from bevel_tui.clusters.read_answers import begin_observation
 from bevel_tui.clusters.state import inventory, received_bundles, recorded_state
 from bevel_tui.clusters.stop_pause_retry import GRACE, Cancellation
 from bevel_tui.clusters.wait_until_gone import until_gone
@@ -46,23 +44,20 @@ from bevel_tui.plan.decide.steps.staying_releases import (
     find_records,
     list_installed_releases,
 )
-from bevel_tui.plan.removal_order import (
-    cluster_of,
-    in_order,
-    step_object,
-)
+from bevel_tui.plan.removal_order import cluster_of, in_order, step_object
 from bevel_tui.plan.running.running import Forbidden, NoAnswer
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, ReleaseApplied, StepWaiting
 from bevel_tui.records.kubernetes.permit import Permit
 from bevel_tui.records.labels import FOR_CONTRACTS, HOME, MANAGED_BY, NETWORK, US, is_ours
-from bevel_tui.records.problem import Problem
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
 from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import gather_all
 
 _HOOK_TIMEOUT = 120
+_RETRY = "Run the same command again. It skips objects that have already been removed."
 #: timeout in seconds for the API server to delete the objects of a kind
 DEFINITION_GONE = 120.0
 #: timeout in seconds for a deleted claim; longer than the grace period of its pod
@@ -71,8 +66,7 @@ CLAIM_GONE = 120.0
 
 async def found_releases(run: Run, steps: Sequence[Step]) -> InstalledReleases:
     """Return `list_installed_releases` from a new observation. Raises BevelError."""
-    fresh = begin_observation(run.network, run.clusters)
-    return await evaluate(lambda running: list_installed_releases(running, steps), fresh, run.clusters)
+    return await run.evaluate(lambda running: list_installed_releases(running, steps))
 
 
 async def delete_records(
@@ -171,12 +165,9 @@ class Removal:
         except ApiError as error:
             if error.status == 401:
                 self.run.progress.codes.add(Code.ACCESS_DENIED)
-            retry_remedy = "Run the same command again. It skips objects that have already been removed."
-            return Result(
-                "failed", problem=Problem(describe_error(access.context, error), remedy_for(error, retry_remedy))
-            )
+            return Result.failed(describe_error(access.context, error), remedy_for(error, _RETRY))
         except (Forbidden, NoAnswer) as error:
-            return Result("failed", problem=Problem(error.message, error.remedy, code=str(error.code)))
+            return Result.failed(error.message, error.remedy, code=error.code)
 
     async def _remove_by_kind(self, step: Step, access: ConnectedCluster) -> Result:
         if isinstance(step, ReleaseStep):
@@ -189,13 +180,9 @@ class Removal:
 
     async def _remove_release(self, step: ReleaseStep, access: ConnectedCluster) -> Result:
         records = find_records(step, self.found)
-        fresh = begin_observation(self.run.network, self.run.clusters)
-        applied = await evaluate(lambda now: find_applying_program(now, step, self.found), fresh, self.run.clusters)
-        if applied is not None or (records and not is_removable(self.run.proposal, step, records)):
+        if staying := await self._find_reason_to_stay(step, records):
             self._staying.add((step.cluster, str(step.namespace)))
-            if applied is not None:
-                return Result("unchanged", f"stays: {applied.program} applies it", kept_by=applied.program)
-            return Result("unchanged", "stays: bevel-tui did not create it")
+            return staying
         purge = self.permit.allows("delete", step.id)
         has_changed = False
         if records:
@@ -206,13 +193,18 @@ class Removal:
                 return failed
             await _delete_replaced_config_maps(step, access)
             has_changed = True
-        # Completed hooks are not removed with the release. A later installation must not find their old results.
-        hooks = [item.ref for item in step.expects if item.hook and item.ref.kind in {"Job", "Pod"}]
-        for hook in (*hooks, *step.earlier_hooks):
-            has_changed = await access.client.delete(hook) or has_changed
+        has_changed |= await _delete_hooks(step, access)
         if purge:
-            has_changed = await self._delete_data(step, access) or has_changed
+            has_changed |= await self._delete_data(step, access)
         return Result("ok" if has_changed else "unchanged")
+
+    async def _find_reason_to_stay(self, step: ReleaseStep, records: tuple[Record, ...]) -> Result | None:
+        applied = await self.run.evaluate(lambda now: find_applying_program(now, step, self.found))
+        if applied is not None:
+            return Result("unchanged", f"stays: {applied.program} applies it", kept_by=applied.program)
+        if records and not is_removable(self.run.proposal, step, records):
+            return Result("unchanged", "stays: bevel-tui did not create it")
+        return None
 
     def _needs_hooks(self, step: ReleaseStep, records: Iterable[Record]) -> bool:
         """Whether the removal hooks have work to do. Those of a release that never worked fail likewise, and Helm waits for them."""
@@ -230,26 +222,16 @@ class Removal:
     async def _uninstall_release(self, step: ReleaseStep, access: ConnectedCluster, *, hooks: bool) -> Result | None:
         outcome = check_response(await _run_helm(self.driver, self._uninstall_operation(step, access, hooks)))
         if not outcome.ok and hooks and outcome.reason not in {"cancelled", "killed"}:
-            self.run.emit(
-                Notice(
-                    level="warning",
-                    cluster=step.cluster,
-                    step=step.id,
-                    text=f"The removal hooks for {step.namespace}/{step.release} failed ({outcome.error}). bevel-tui "
-                    f"is removing the release without running its hooks.",
-                )
+            text = (
+                f"The removal hooks for {step.namespace}/{step.release} failed ({outcome.error}). bevel-tui "
+                f"is removing the release without running its hooks."
             )
+            self.run.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=text))
             outcome = check_response(await _run_helm(self.driver, self._uninstall_operation(step, access, False)))
         if not outcome.ok:
             if outcome.reason in {"cancelled", "killed"} and self.cancel.stopping.is_set():
                 return Result("cancelled", "stopped while Helm was running")
-            return Result(
-                "failed",
-                problem=Problem(
-                    f"Helm: {outcome.error}",
-                    "Run the same command again. It skips objects that have already been removed.",
-                ),
-            )
+            return Result.failed(f"Helm: {outcome.error}", _RETRY)
         self.run.emit(
             ReleaseApplied(
                 step=step.id,
@@ -281,8 +263,7 @@ class Removal:
     async def _delete_data(self, step: ReleaseStep, access: ConnectedCluster) -> bool:
         """Delete the volumes of the release's StatefulSets and all objects that its pods created."""
         has_changed = False
-        fresh = begin_observation(self.run.network, self.run.clusters)
-        for claim in await evaluate(lambda now: now.claims_of(step), fresh, self.run.clusters):
+        for claim in await self.run.evaluate(lambda now: now.claims_of(step)):
             has_changed = await access.client.delete(claim) or has_changed
             self._deleted_claims.add((step.cluster, claim))
         for product in step.produces:
@@ -324,7 +305,7 @@ class Removal:
         outcome: Literal["ok", "unchanged"] = "unchanged"
         for kind in ("Secret", "ConfigMap"):
             for obj in await access.client.list("v1", kind, step.namespace, labels=labels):
-                await access.client.delete(ref_of(obj))
+                await access.client.delete(KubeObject(obj).ref)
                 outcome = "ok"
         return Result(outcome)
 
@@ -347,13 +328,17 @@ class Removal:
         if self.cancel.stopping.is_set():
             return Result("cancelled", "stopped while definitions were being deleted")
         names = ", ".join(ref.name for ref in await terminating_crds.definitions_being_deleted(access.client, step))
-        return Result(
-            "failed",
-            problem=Problem(
-                f"CustomResourceDefinition {names} is still being deleted after {DEFINITION_GONE:.0f} s.",
-                "Check all namespaces for remaining objects of that kind (kubectl get), then run the same command again.",
-            ),
+        return Result.failed(
+            f"CustomResourceDefinition {names} is still being deleted after {DEFINITION_GONE:.0f} s.",
+            "Check all namespaces for remaining objects of that kind (kubectl get), then run the same command again.",
         )
+
+
+async def _delete_hooks(step: ReleaseStep, access: ConnectedCluster) -> bool:
+    """Completed hooks are not removed with the release. A later installation must not find their old results."""
+    hooks = [item.ref for item in step.expects if item.hook and item.ref.kind in {"Job", "Pod"}]
+    deletions = [await access.client.delete(hook) for hook in (*hooks, *step.earlier_hooks)]
+    return any(deletions)
 
 
 async def _delete_replaced_config_maps(step: ReleaseStep, access: ConnectedCluster) -> None:

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from itertools import compress
 
-from bevel_tui.clusters.observe import evaluate
-from bevel_tui.clusters.read_answers import begin_observation
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.running.running import apply_to_each
 from bevel_tui.records.effects import OTHERS_STAY
@@ -19,8 +17,9 @@ async def report(run: Run, steps: tuple[Step, ...], kept: frozenset[str]) -> Non
         run.emit(Notice(text=f"Nothing of {', '.join(others)} was removed.", code=OTHERS_STAY))
     await report_ledger_data(run, steps)
     for step in steps:
-        by_hand = isinstance(step, DnsStep) and step.managed and step.mode == "manual" and step.update is None
-        if isinstance(step, DnsStep) and by_hand and step.id not in kept:
+        if not isinstance(step, DnsStep) or step.id in kept:
+            continue
+        if step.managed and step.mode == "manual" and step.update is None:
             text = (
                 f"DNS: delete the records for {step.domain} that point to this network. "
                 "Otherwise, the next owner of the address could receive their traffic."
@@ -37,8 +36,7 @@ async def report_ledger_data(run: Run, steps: tuple[Step, ...]) -> None:
         for step in steps
         if isinstance(step, ReleaseStep) and step.managed and step.origin == "ledger" and step.cluster in run.clusters
     ]
-    now = begin_observation(run.network, run.clusters)
-    has_data = await evaluate(lambda running: apply_to_each(running.has_data, own_steps), now, run.clusters)
+    has_data = await run.evaluate(lambda running: apply_to_each(running.has_data, own_steps))
     names = dict.fromkeys(f"{step.cluster}/{step.namespace}" for step in compress(own_steps, has_data))
     if names:
         text = (

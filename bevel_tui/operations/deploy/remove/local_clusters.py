@@ -16,11 +16,8 @@ async def purge_local_clusters(run: Run) -> bool:
         return False
     others = await _list_other_networks(local)
     if others:
-        run.emit(
-            Notice(
-                level="warning", text=f"The local clusters stay, because they also have network {', '.join(others)}."
-            )
-        )
+        text = f"The local clusters stay, because they also have network {', '.join(others)}."
+        run.emit(Notice(level="warning", text=text))
         return False
     run.started(())
     await delete_clusters(local)

@@ -7,14 +7,11 @@ data stays. Upgraded and repaired releases stay as they are, because their previ
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.observe import evaluate
-from bevel_tui.clusters.read_answers import begin_observation
 from bevel_tui.clusters.state import inventory, recorded_state
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.operations.deploy.remove.destroy import Removal, delete_records, found_releases
@@ -27,7 +24,8 @@ from bevel_tui.plan.removal_order import removal_needs, removal_order
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice, RollbackStarted
 from bevel_tui.records.kubernetes.permit import Permit
-from bevel_tui.tasks import gather_all
+from bevel_tui.records.steps import Step
+from bevel_tui.tasks import gather_all, run_tasks
 
 
 async def roll_back(run: Run, ctx: RunContext, before: Mapping[str, Mapping[str, str] | None]) -> None:
@@ -37,42 +35,41 @@ async def roll_back(run: Run, ctx: RunContext, before: Mapping[str, Mapping[str,
     run finds the remaining objects. Raises BevelError for clusters that do not respond.
     """
     run.progress.rolled_back = True
-    created_steps = [step for step in run.plan.steps if step.id in ctx.progress.created]
-    order = removal_order(created_steps)
-    needs = removal_needs(run.plan.steps)
-    removed_ids = {step.id for step in order}
+    order = removal_order([step for step in run.plan.steps if step.id in ctx.progress.created])
     renamed = tuple(replace(step, id=PREFIX + step.id) for step in order)
-    renamed_needs = {
-        PREFIX + step.id: tuple(PREFIX + need for need in needs.get(step.id, ()) if need in removed_ids)
-        for step in order
-    }
-    for step in renamed:
-        run.progress.steps[step.id] = step
-    run.emit(RollbackStarted(steps=tuple(to_planned_step(replace(s, needs=renamed_needs[s.id])) for s in renamed)))
+    needs = _rename_needs(order, removal_needs(run.plan.steps))
+    run.progress.steps.update({step.id: step for step in renamed})
+    run.emit(RollbackStarted(steps=tuple(to_planned_step(replace(step, needs=needs[step.id])) for step in renamed)))
     if not renamed:
         run.emit(Notice(text="This run created nothing, so there is nothing to remove."))
     cancel = Cancellation()
-    forwarding = asyncio.create_task(_forward_abort(run.cancel, cancel))
-    try:
+    async with run_tasks(_forward_abort(run.cancel, cancel)):
         installed_releases = await found_releases(run, order)
-        inherited = {PREFIX + name for name in ctx.progress.inherited}
-        founded = {name for name, stored in run.proposal.running.records.items() if stored.founding}
-        changes = await evaluate(
-            lambda now: removals.list_for_rollback(replace(run.proposal, running=now), renamed, inherited, founded),
-            begin_observation(run.network, run.clusters),
-            run.clusters,
-        )
-        for text in loss_gate.describe_kept(loss_gate.judge(changes)):
-            run.emit(Notice(level="warning", text=text))
-        permit = loss_gate.issue_permit(changes)
-        removal = Removal(run, ctx.tools.driver, installed_releases, permit, cancel=cancel)
-        await removal.carry_out(renamed, renamed_needs)
-    finally:
-        forwarding.cancel()
-        await asyncio.gather(forwarding, return_exceptions=True)
+        permit = await _issue_permit(run, renamed)
+        await Removal(run, ctx.tools.driver, installed_releases, permit, cancel=cancel).carry_out(renamed, needs)
     if all(run.progress.results[step.id].outcome in {"ok", "unchanged"} for step in renamed):
         kept = recorded_state.select_inventory(run.proposal.running.records.values())
         await gather_all(_restore_inventory(ctx, name, data, permit, kept) for name, data in before.items())
+
+
+def _rename_needs(steps: Sequence[Step], needs: Mapping[str, tuple[str, ...]]) -> dict[str, tuple[str, ...]]:
+    """Return the needs among `steps`, with the ids that the steps have as removals."""
+    step_ids = [step.id for step in steps]
+    return {
+        PREFIX + name: tuple(PREFIX + need for need in needs.get(name, ()) if need in step_ids) for name in step_ids
+    }
+
+
+async def _issue_permit(run: Run, steps: tuple[Step, ...]) -> Permit:
+    """Return what the rollback may remove, and say what stays."""
+    inherited = {PREFIX + name for name in run.progress.inherited}
+    founded = {name for name, stored in run.proposal.running.records.items() if stored.founding}
+    changes = await run.evaluate(
+        lambda now: removals.list_for_rollback(replace(run.proposal, running=now), steps, inherited, founded)
+    )
+    for text in loss_gate.describe_kept(loss_gate.judge(changes)):
+        run.emit(Notice(level="warning", text=text))
+    return loss_gate.issue_permit(changes)
 
 
 async def _forward_abort(run_cancel: Cancellation, cancel: Cancellation) -> None:

@@ -11,7 +11,7 @@ import json
 import os
 import time
 from collections.abc import Callable, Iterable
-from typing import IO, Any
+from typing import IO
 
 from bevel_tui import locations
 from bevel_tui.records.events import EVENTS, AnyEvent, Notice
@@ -116,7 +116,7 @@ class Emitter:
             self._problem_reported = True
             self(Notice(level="warning", text=self._journal.problem))
 
-    def _mask_secrets(self, node: Any, field: str = "") -> Any:
+    def _mask_secrets(self, node: object, field: str = "") -> object:
         """Return the tree with secret values masked.
 
         Values of the event format stay, because a secret may be ``release``.

@@ -25,14 +25,7 @@ class Rounds:
     def of(cls, network: Network, steps: Iterable[Step]) -> Rounds:
         """Return the rounds of a plan for this operator."""
         steps = tuple(steps)
-        waits = {s.id for s in steps if isinstance(s, HandoffStep) and s.crossing == "import"} | set(
-            awaited_steps(steps)
-        )
-        needs = run_needs(steps)
-        awaited_by_step: dict[str, frozenset[str]] = {}
-        for step in steps:
-            awaited = frozenset().union(*(awaited_by_step[need] for need in needs[step.id]))
-            awaited_by_step[step.id] = awaited | {step.id} if step.id in waits else awaited
+        awaited_by_step = _list_awaited_bundles(steps)
         table: dict[tuple[str, frozenset[str]], set[str]] = {}
         for step in steps:
             if isinstance(step, HandoffStep) and step.crossing == "export":
@@ -52,6 +45,16 @@ class Rounds:
                 if not open_steps:
                     complete.append(key[0])
         return tuple(sorted(complete))
+
+
+def _list_awaited_bundles(steps: tuple[Step, ...]) -> dict[str, frozenset[str]]:
+    """Return for each step the steps that wait for a bundle before it can end."""
+    imports = {step.id for step in steps if isinstance(step, HandoffStep) and step.crossing == "import"}
+    waits, needs = imports.union(awaited_steps(steps)), run_needs(steps)
+    awaited: dict[str, frozenset[str]] = {}
+    for step in steps:
+        awaited[step.id] = frozenset(waits & {step.id}).union(*(awaited[need] for need in needs[step.id]))
+    return awaited
 
 
 @dataclass(slots=True)

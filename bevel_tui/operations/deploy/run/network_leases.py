@@ -59,13 +59,8 @@ async def hold_leases(run: Run, names: Iterable[str]) -> AsyncIterator[tuple[str
             raise asyncio.CancelledError  # nothing has been changed yet
         if former_holder:
             taken_over.append(access.name)
-            run.emit(
-                Notice(
-                    level="warning",
-                    cluster=access.name,
-                    text=f"Took over the Lease from {former_holder}, whose run has ended.",
-                )
-            )
+            text = f"Took over the Lease from {former_holder}, whose run has ended."
+            run.emit(Notice(level="warning", cluster=access.name, text=text))
 
     try:
         await gather_all(take(lease, run.clusters[name]) for lease, name in zip(leases, cluster_names, strict=True))

@@ -5,20 +5,18 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Any
 
-from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.state import inventory, recorded_state
 from bevel_tui.network.history import Past
+from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removals import list_home_clusters, records_id
 from bevel_tui.plan.running import cluster_identities
 from bevel_tui.plan.running.fingerprints import Fingerprint
 from bevel_tui.records.labels import HOME
-from bevel_tui.records.objects import ref_of
+from bevel_tui.records.objects import KubeObject, MutableObject
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,7 +27,7 @@ class FoundingRecord:
     fingerprints: Mapping[str, Fingerprint] = field(default_factory=dict)
 
 
-def make_founding_document(proposal: Proposal, record: FoundingRecord) -> dict[str, Any] | None:
+def make_founding_document(proposal: Proposal, record: FoundingRecord) -> MutableObject | None:
     """Return the ConfigMap of a founding record. None for a plan of the caller, which has no such record."""
     if record.state is None:
         return None
@@ -45,7 +43,7 @@ def _list_uids(proposal: Proposal) -> dict[str, str]:
 
 def find_outdated_records(
     proposal: Proposal, record: FoundingRecord, pending_mark: str | None
-) -> dict[str, list[dict[str, Any]]]:
+) -> dict[str, list[MutableObject]]:
     """Return the ConfigMaps that must be written, by cluster.
 
     While steps of an earlier plan are being removed, the inventory also contains the previous Network, which an
@@ -54,18 +52,18 @@ def find_outdated_records(
     from bevel_tui.network.save import dump_record
 
     founding = make_founding_document(proposal, record)
-    outdated: dict[str, list[dict[str, Any]]] = {}
+    outdated: dict[str, list[MutableObject]] = {}
     for cluster in proposal.running.clusters:
         new_inventory = _make_inventory(proposal, cluster, pending_mark)
         if proposal.removed and proposal.former_state is not None:
             new_inventory["data"][recorded_state.LEAVING_KEY] = dump_record(proposal.former_state.applied)
-        for document in filter(None, (new_inventory, founding)):
-            if not inventory.is_current(proposal.running.get(cluster, ref_of(document)), document["data"]):
+        for document in (new_inventory, founding) if founding else (new_inventory,):
+            if not inventory.is_current(proposal.running.get(cluster, KubeObject(document).ref), document["data"]):
                 outdated.setdefault(cluster, []).append(document)
     return outdated
 
 
-def are_facts_outdated(proposal: Proposal, outdated: dict[str, list[dict[str, Any]]]) -> bool:
+def are_facts_outdated(proposal: Proposal, outdated: dict[str, list[MutableObject]]) -> bool:
     """Whether later decisions depend on the records that `find_outdated_records` returned.
 
     An inventory that only has another version or other settings can wait for the next change.
@@ -76,7 +74,7 @@ def are_facts_outdated(proposal: Proposal, outdated: dict[str, list[dict[str, An
     return has_founding or not all(stored.inventory for stored in proposal.running.records.values())
 
 
-def _make_inventory(proposal: Proposal, cluster: str, pending_mark: str | None = None) -> dict[str, Any]:
+def _make_inventory(proposal: Proposal, cluster: str, pending_mark: str | None = None) -> MutableObject:
     from bevel_tui.network.save import dump_record
 
     document = inventory.document(
@@ -87,16 +85,14 @@ def _make_inventory(proposal: Proposal, cluster: str, pending_mark: str | None =
     return document
 
 
-async def write_records(access: ConnectedCluster, records: list[dict[str, Any]]) -> None:
+async def write_records(access: ConnectedCluster, records: list[MutableObject]) -> None:
     """Write the records of `find_outdated_records` to one cluster. Raises BevelError."""
-    try:
+    with explain_api_errors(access.client):
         for record in records:
             if inventory.NETWORK_KEY in record["data"]:
                 await inventory.write(access.client, record)
             else:
                 await recorded_state.write_config_map(access.client, record)
-    except ApiError as error:
-        raise cluster_error(access.client, error) from None
 
 
 async def write_final_inventory(run: Run, access: ConnectedCluster) -> None:
@@ -105,12 +101,10 @@ async def write_final_inventory(run: Run, access: ConnectedCluster) -> None:
     Raises BevelError.
     """
     name = run.plan.network_name
-    try:
+    with explain_api_errors(access.client):
         if access.name not in list_home_clusters(run.proposal):
             await inventory.remove(access.client, name)
             with run.proposal.permit.use(records_id(access.name), access.context, HOME):
                 await recorded_state.forget(access.client, name)
             return
         await inventory.write(access.client, _make_inventory(run.proposal, access.name))
-    except ApiError as error:
-        raise cluster_error(access.client, error) from None

@@ -7,7 +7,7 @@ from collections.abc import Hashable, Iterable, Mapping
 from dataclasses import replace
 from types import MappingProxyType
 
-from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result
 from bevel_tui.records.errors import EXIT, Code, ExitCode
 from bevel_tui.records.events import EndpointSummary, PlannedStep, RunOutcome
 from bevel_tui.records.steps import CheckStep, ReleaseStep, Step
@@ -25,26 +25,27 @@ def judge_run(
     codes: Iterable[str] = (),
 ) -> tuple[RunOutcome, ExitCode]:
     """Return the outcome and the exit code of a run. A stop after the last step has no effect on them."""
-    bad = {step: result for step, result in results.items() if result.outcome not in {"ok", "unchanged"}}
-    bad = {step: result for step, result in bad.items() if not _is_excused(result)}
+    bad = {step: result.outcome for step, result in results.items() if not _is_fine(result)}
     if not bad:
         return "ok", ExitCode.OK
     if interrupted:
         return "interrupted", ExitCode.INTERRUPTED
-    failed = [step for step, result in bad.items() if result.outcome == "failed"]
-    real = [step for step in failed if not isinstance(steps[step], CheckStep)]
-    if real:
-        exit_codes = [EXIT[Code(code)] for code in codes if code in set(Code)]
-        return "failed", exit_codes[0] if exit_codes else ExitCode.FAILED
-    if expired or any(result.outcome == "timed-out" for result in bad.values()):
+    failed = [steps[step] for step, outcome in bad.items() if outcome == "failed"]
+    if not all(isinstance(step, CheckStep) for step in failed):
+        return "failed", _choose_exit_code(codes)
+    if expired or "timed-out" in bad.values():
         return "timed-out", ExitCode.TIMEOUT
     if failed:
         return "unreachable", ExitCode.UNREACHABLE
     return "failed", ExitCode.FAILED
 
 
-def _is_excused(result: Result) -> bool:
-    return result.outcome == "skipped" and result.is_foreign
+def _is_fine(result: Result) -> bool:
+    return result.outcome in DONE or (result.outcome == "skipped" and result.is_foreign)
+
+
+def _choose_exit_code(codes: Iterable[str]) -> ExitCode:
+    return next((EXIT[Code(code)] for code in codes if code in set(Code)), ExitCode.FAILED)
 
 
 def count_outcomes(results: Mapping[str, Result]) -> dict[str, int]:

@@ -25,6 +25,7 @@ from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.producers import find_producer, list_private_keys
+from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step, StepNeed
 
 T = TypeVar("T")
@@ -88,6 +89,24 @@ class RunContext:
     def access(self, step: Step) -> ConnectedCluster:
         """Return the cluster in which a step acts."""
         return self.clusters[step.cluster]
+
+    def notify(self, step: Step, text: str, *, code: str | None = None) -> None:
+        """Send a notice about a step."""
+        self.emit(Notice(cluster=step.cluster, step=step.id, text=text, code=code))
+
+    def warn(self, step: Step, text: str, *, code: str | None = None) -> None:
+        """Send a warning about a step."""
+        self.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=text, code=code))
+
+    def report_wait(self, step: Step, *reasons: str) -> None:
+        """Say what a step waits for."""
+        self.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=reasons))
+
+    def record_change(self, step: Step) -> None:
+        """Note that a step has written its object. A rollback removes it if it is new."""
+        self.progress.changed.add(step.id)
+        if step.id in self.decisions and self.decisions[step.id].action == "create":
+            self.progress.created.add(step.id)
 
     def producer(self, source: ObjectRef, cluster: str) -> ReleaseStep | None:
         """Return the release that creates an object according to the plan."""

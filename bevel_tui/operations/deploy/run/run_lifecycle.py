@@ -7,12 +7,14 @@ import contextlib
 import secrets as random
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable
 from datetime import UTC, datetime
-from typing import Any, TypeVar, cast
+from typing import Any, NamedTuple, TypeVar, cast
 
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all, connect_some
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.read_answers import begin_observation
 from bevel_tui.clusters.state.lease import Lease
 from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl, TimeBudget
 from bevel_tui.network.model import Network
@@ -51,6 +53,7 @@ from bevel_tui.records.events import (
 )
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import CheckStep, Step
+from bevel_tui.tasks import stop_tasks
 
 
 class RunCallbacks:
@@ -92,6 +95,16 @@ class RunCallbacks:
 
 
 T = TypeVar("T")
+
+
+class _Ending(NamedTuple):
+    """How a run has ended, as RunFinished says it."""
+
+    outcome: RunOutcome
+    exit_code: ExitCode
+    message: str | None = None
+    remedy: str | None = None
+    code: str | None = None
 
 
 _UNVERIFIED = (
@@ -155,6 +168,10 @@ class Run:
         if self._started:
             self.emit_notices(proposal.notices)
 
+    async def evaluate(self, rule: Callable[[Running], T]) -> T:
+        """Return the result of a pure rule for what the clusters show now. Raises BevelError."""
+        return await evaluate(rule, begin_observation(self.network, self.clusters), self.clusters)
+
     def emit_notices(self, notices: Iterable[Notice]) -> None:
         """Send those of the notices that are new. A run can decide more than once."""
         for notice in notices:
@@ -177,8 +194,7 @@ class Run:
             if not task.done():  # the caller has stopped reading events
                 self.cancel.request()
                 self.cancel.request()
-                task.cancel()
-                await asyncio.gather(task, return_exceptions=True)
+                await stop_tasks(task)
 
     def started(self, chosen: Iterable[Step], helm: str | None = None) -> None:
         """Send RunStarted once. `helm` is the name of the Helm driver."""
@@ -249,66 +265,56 @@ class Run:
             crash = bug
         finally:
             budget.pause()
-            watch.cancel()
-            await asyncio.gather(watch, return_exceptions=True)
+            await stop_tasks(watch)
             self.started(self.progress.steps.values())
-            self._report_end(loop.time() - began, complete, error, crash)
+            self._report_end(loop.time() - began, self._judge_end(complete, error, crash))
             await close_connections(self.clusters.values())
             self.emit.close()
 
-    def _report_end(self, seconds: float, complete: bool, error: BevelError | None, crash: Exception | None) -> None:
-        outcome: RunOutcome
-        code: ExitCode
-        message: str | None = None
-        remedy: str | None = None
-        error_code: str | None = None
-        interrupted = self.cancel.stage > 0 and not self.cancel.expired
+    def _judge_end(self, complete: bool, error: BevelError | None, crash: Exception | None) -> _Ending:
         if error is not None:
-            outcome = "unusable" if error.exit_code == ExitCode.CLUSTER else "failed"
-            code, remedy, error_code = error.exit_code, error.remedy, str(error.code)
+            outcome: RunOutcome = "unusable" if error.exit_code == ExitCode.CLUSTER else "failed"
             message = "\n".join((error.message, *error.details))
-        elif crash is not None:
-            outcome, code = "failed", ExitCode.FAILED
-            message = f"Internal error: {type(crash).__name__}: {crash}"
+            return _Ending(outcome, error.exit_code, message, error.remedy, str(error.code))
+        if crash is not None:
             remedy = "This is a bug in bevel-tui; please report it and attach the journal for this run."
-        elif not complete and self.cancel.stopping.is_set():
-            outcome = "interrupted" if interrupted else "timed-out"
-            code = ExitCode.INTERRUPTED if interrupted else ExitCode.TIMEOUT
-            error_code = str(Code.INTERRUPTED if interrupted else Code.TIMEOUT)
-            message = "Stopped before anything was changed."
-        else:
-            outcome, code = judge_run(
-                self.progress.steps,
-                self.progress.results,
-                interrupted=interrupted,
-                expired=self.cancel.expired,
-                codes=self.progress.codes,
-            )
-            worst_step = find_worst_step(self.progress.steps, self.progress.results)
-            if (
-                self.progress.rolled_back and outcome == "ok"
-            ):  # the stop came after the last step, and the rollback has removed everything
-                outcome, code = "interrupted", ExitCode.INTERRUPTED
-            if outcome != "ok" and worst_step is not None:
-                step_id, result = worst_step
-                message = f"{step_id}: {result.reason}"
-                if result.problem is not None:
-                    remedy = result.problem.remedy or None
-            elif outcome == "interrupted":
-                message = "Interrupted."
+            return _Ending("failed", ExitCode.FAILED, f"Internal error: {type(crash).__name__}: {crash}", remedy)
+        interrupted = self.cancel.stage > 0 and not self.cancel.expired
+        if complete or not self.cancel.stopping.is_set():
+            return self._judge_steps(interrupted=interrupted)
+        message = "Stopped before anything was changed."
+        if interrupted:
+            return _Ending("interrupted", ExitCode.INTERRUPTED, message, code=str(Code.INTERRUPTED))
+        return _Ending("timed-out", ExitCode.TIMEOUT, message, code=str(Code.TIMEOUT))
+
+    def _judge_steps(self, *, interrupted: bool) -> _Ending:
+        progress = self.progress
+        outcome, exit_code = judge_run(
+            progress.steps, progress.results, interrupted=interrupted, expired=self.cancel.expired, codes=progress.codes
+        )
+        if progress.rolled_back and outcome == "ok":
+            # the stop came after the last step, and the rollback has removed everything
+            outcome, exit_code = "interrupted", ExitCode.INTERRUPTED
+        if outcome != "ok" and (worst := find_worst_step(progress.steps, progress.results)):
+            step_id, result = worst
+            remedy = result.problem.remedy if result.problem else None
+            return _Ending(outcome, exit_code, f"{step_id}: {result.reason}", remedy or None)
+        return _Ending(outcome, exit_code, "Interrupted." if outcome == "interrupted" else None)
+
+    def _report_end(self, seconds: float, ending: _Ending) -> None:
         self.emit(
             RunFinished(
-                outcome=outcome,
-                exit_code=int(code),
+                outcome=ending.outcome,
+                exit_code=int(ending.exit_code),
                 duration=seconds,
                 critical_path=critical_path(self.progress.needs, self.progress.results, self.progress.partial_needs),
                 steps=count_outcomes(self.progress.results),
                 endpoints=list_endpoints(self.plan.steps, self.progress.hosts, find_roles(self.network))
                 if self.command.name != "destroy"
                 else (),
-                error=message,
-                remedy=remedy,
-                code=error_code,
+                error=ending.message,
+                remedy=ending.remedy,
+                code=ending.code,
                 was_deployed=self.proposal.was_deployed,
             )
         )

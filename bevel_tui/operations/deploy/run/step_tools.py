@@ -7,15 +7,14 @@ from collections.abc import AsyncIterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.helm.driver import HelmDriver
 from bevel_tui.clusters.interfaces import ChartProvider
-from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.object_watches import Watcher
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
 from bevel_tui.clusters.state.received_bundles import Inbox
+from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.workdir import workdir
@@ -73,8 +72,6 @@ async def _open_inbox(plan: Plan, clusters: Mapping[str, ConnectedCluster]) -> I
     inbox = Inbox((access.client for access in clusters.values()), plan.network_name)
     has_imports = any(isinstance(step, HandoffStep) and step.crossing == "import" for step in plan.steps)
     if has_imports or awaited_steps(plan.steps):
-        try:
+        with explain_api_errors(next(iter(clusters.values())).client):
             await inbox.read()
-        except ApiError as error:
-            raise cluster_error(next(iter(clusters.values())).client, error) from None
     return inbox

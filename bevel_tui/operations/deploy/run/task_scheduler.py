@@ -9,8 +9,9 @@ from __future__ import annotations
 
 import asyncio
 import heapq
-from collections.abc import Awaitable, Callable, Hashable, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Collection, Hashable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import Literal, Protocol
 
 from bevel_tui.clusters.kube.logins import time_limit
@@ -64,6 +65,11 @@ class Result:
     blocked_by: str | None = None
     is_foreign: bool = False
     kept_by: str | None = None
+
+    @classmethod
+    def failed(cls, cause: str, remedy: str = "", *, code: str = "") -> Result:
+        """The result of a task that has failed."""
+        return cls("failed", problem=Problem(cause, remedy, code=str(code)))
 
     @property
     def reason(self) -> str | None:
@@ -211,32 +217,44 @@ class _Scheduler:
         while True:
             self.wake.clear()
             self._carry_out_orders()
-            paused = self.control is not None and self.control.paused
-            if not self.cancel.stopping.is_set() and not paused:
+            if self.control is None or not self.control.paused:
                 self._start_ready()
-            has_more = bool(paused and self.ready and not self.cancel.stopping.is_set())
-            is_held = not self.running and not has_more and self._should_wait_for_user()
-            if not self.running and not is_held and not has_more:
+            is_idle = not self.running and not self._has_paused_tasks()
+            is_held = is_idle and self._should_wait_for_user()
+            if is_idle and not is_held:
                 return
             if is_held:
                 self._report_held(self._failed_tasks())
-            wakes = {asyncio.create_task(self.wake.wait())}
-            if self.control is not None:
-                wakes.add(asyncio.create_task(self.control.ordered.wait()))
-            pending = {signal for signal in signals if not signal.done()}
-            ended_tasks, _ = await asyncio.wait({*self.running, *pending, *wakes}, return_when=asyncio.FIRST_COMPLETED)
-            for wake in wakes:
-                wake.cancel()
+            ended = await self._wait_for_change(signals)
             if is_held:
                 self._report_held(())
-            # in the graph's order, so that the order of simultaneous ends is deterministic
-            finished = [future for future in self.running if future in ended_tasks]
-            for future in sorted(finished, key=lambda f: self.order[self.running[f][0].id]):
-                task, hold = self.running.pop(future)
-                hold.release()
-                self._finish_task(task, future.result())
+            self._finish_ended_tasks(ended)
             if self.cancel.aborting.is_set():
                 return
+
+    def _has_paused_tasks(self) -> bool:
+        """Whether tasks will start at the end of a pause."""
+        is_paused = self.control is not None and self.control.paused
+        return is_paused and bool(self.ready) and not self.cancel.stopping.is_set()
+
+    async def _wait_for_change(self, signals: set[asyncio.Task[Literal[True]]]) -> Collection[object]:
+        """Wait for the end of a task, a free slot, an order or a stop request. Return the futures that have ended."""
+        wakes = {asyncio.create_task(self.wake.wait())}
+        if self.control is not None:
+            wakes.add(asyncio.create_task(self.control.ordered.wait()))
+        pending = {signal for signal in signals if not signal.done()}
+        ended, _ = await asyncio.wait({*self.running, *pending, *wakes}, return_when=asyncio.FIRST_COMPLETED)
+        for wake in wakes:  # without a wait, during which further tasks could end
+            wake.cancel()
+        return ended
+
+    def _finish_ended_tasks(self, ended: Collection[object]) -> None:
+        """They finish in the graph's order, so that the order of simultaneous ends is deterministic."""
+        finished = [future for future in self.running if future in ended]
+        for future in sorted(finished, key=lambda future: self.order[self.running[future][0].id]):
+            task, hold = self.running.pop(future)
+            hold.release()
+            self._finish_task(task, future.result())
 
     # ------------------------------------------------------------ orders of the user
 
@@ -269,24 +287,28 @@ class _Scheduler:
     def _retry_task(self, name: str | None) -> None:
         if name not in self._failed_tasks() or self.cancel.stopping.is_set():
             return
-        tasks_to_run = [self.tasks[self.order[name]]]
         del self.results[name]
         for dependant in self.dependants[name]:
             # dependants that still wait for other tasks wait for this one again
             if self.missing[dependant.id] and not self._is_part_done(name, dependant):
                 self.missing[dependant.id].add(name)
-        for task in self.tasks:  # needs come first; skipped tasks may run after all, unless another need failed
+        for task in (self.tasks[self.order[name]], *self._unskip_tasks()):
+            if self.attend is not None:
+                self.attend.requeued(task)
+            if task.id == name or not self.missing[task.id]:  # the others start when their last need ends
+                heapq.heappush(self.ready, self.order[task.id])
+
+    def _unskip_tasks(self) -> list[Task]:
+        """Delete the results of skipped tasks that no failed need blocks any more, and return these tasks."""
+        unskipped = []
+        for task in self.tasks:  # needs come first
             result = self.results.get(task.id)
             if result is None or result.blocked_by is None:
                 continue
             if all(self._allows_task(need, task) for need in (*task.needs, *task.after)):
                 del self.results[task.id]
-                tasks_to_run.append(task)
-        for task in tasks_to_run:
-            if self.attend is not None:
-                self.attend.requeued(task)
-            if task.id == name or not self.missing[task.id]:  # the others start when their last need ends
-                heapq.heappush(self.ready, self.order[task.id])
+                unskipped.append(task)
+        return unskipped
 
     def _allows_task(self, need: str, task: Task) -> bool:
         """Whether the state of `need` still allows the task to run."""
@@ -328,6 +350,8 @@ class _Scheduler:
     # ------------------------------------------------------------ running
 
     def _start_ready(self) -> None:
+        if self.cancel.stopping.is_set():
+            return
         waiting = []
         while self.ready:
             index = heapq.heappop(self.ready)
@@ -337,10 +361,7 @@ class _Scheduler:
                 continue
             for slot in task.slots:
                 self.free[slot] -= 1
-            hold = TaskHold(
-                lambda slots=task.slots: self._return_slots(slots),  # type: ignore[misc]
-                lambda part, name=task.id: self._mark_part_done(name, part),  # type: ignore[misc]
-            )
+            hold = TaskHold(partial(self._return_slots, task.slots), partial(self._mark_part_done, task.id))
             self.observe(task, None)
             self.running[asyncio.create_task(self._run_task(task, hold), name=task.id)] = (task, hold)
         for index in waiting:
@@ -363,7 +384,7 @@ class _Scheduler:
             if deadline.expired():
                 result = Result("timed-out", problem=Problem(f"not finished within {self.deadlines[task.id][1]:g} s"))
             else:
-                result = Result("failed", problem=Problem(str(error) or "no response in time"))
+                result = Result.failed(str(error) or "no response in time")
         except asyncio.CancelledError:
             current = asyncio.current_task()
             if self.cancel.aborting.is_set():
@@ -371,9 +392,9 @@ class _Scheduler:
             elif current is not None and current.cancelling():
                 raise
             else:  # an operation inside was cancelled, not the task
-                result = Result("failed", problem=Problem("another program cancelled an operation"))
+                result = Result.failed("another program cancelled an operation")
         except Exception as error:
-            result = Result("failed", problem=Problem(f"{type(error).__name__}: {error}"))
+            result = Result.failed(f"{type(error).__name__}: {error}")
         finally:
             self.deadlines.pop(task.id, None)
         return replace(result, started=started, finished=loop.time(), parts=hold.parts)

@@ -7,13 +7,12 @@ names the organizations that have keys, and their fingerprints.
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
-from bevel_tui.clusters.read_answers import begin_observation
 from bevel_tui.clusters.state import recorded_state
 from bevel_tui.network.history import Past, to_data
 from bevel_tui.network.model import Organization
@@ -30,14 +29,8 @@ from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import is_ours
-from bevel_tui.records.objects import (
-    get_name,
-    ref_of,
-)
-from bevel_tui.records.steps import (
-    ObjectRef,
-    ReleaseStep,
-)
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.tasks import gather_all
 
 
@@ -51,12 +44,10 @@ def begin_record(proposal: Proposal, running: Running, *, is_changing: bool) -> 
         return FoundingRecord(None)
     if not is_changing:
         state = _add_created(proposal, state, running)
-    changing_names = {step.organization for step in proposal.removals.early} | {
-        loss.organization for loss in proposal.losses
-    }
-    keys = {
-        name: each for name, each in _take_fingerprints(proposal, state, running).items() if name not in changing_names
-    }
+    changing_names = {step.organization for step in proposal.removals.early}
+    changing_names |= {loss.organization for loss in proposal.losses}
+    all_keys = _take_fingerprints(proposal, state, running)
+    keys = {name: fingerprint for name, fingerprint in all_keys.items() if name not in changing_names}
     if former is not None and former.is_complete:
         is_same = former.applied.model_dump() == state.applied.model_dump() and to_data(former) == to_data(state)
         if is_same or not is_changing:  # the run only repairs or checks a complete deployment
@@ -88,7 +79,7 @@ async def write_after_changes(run: Run, begun: FoundingRecord, *, is_complete: b
         return end_record(proposal, begun, running, is_complete=is_complete), running
 
     with contextlib.suppress(ApiError, BevelError):
-        record, running = await evaluate(observe_end, begin_observation(run.network, run.clusters), run.clusters)
+        record, running = await run.evaluate(observe_end)
         if is_complete:
             marks = await evaluate(lambda known: _list_missing_marks(proposal, record, known), running, run.clusters)
             await gather_all(_write_marks(run.clusters[cluster], own_marks) for cluster, own_marks in marks)
@@ -162,9 +153,10 @@ def _take_fingerprint(proposal: Proposal, organization: Organization) -> fingerp
         else []
     )
     refs = [ObjectRef("v1", "ConfigMap", name, namespace.name) for name in genesis]
-    config_maps = apply_to_each(lambda ref: proposal.running.get(organization.cluster, ref), refs)
+    answers = apply_to_each(lambda ref: proposal.running.get(organization.cluster, ref), refs)
+    config_maps = [config_map for config_map in answers if config_map]
     steps = [step for step in proposal.plan.steps if step.organization == organization.name]
-    return fingerprints.take_fingerprint([*namespace.secrets, *filter(None, config_maps)], steps, genesis)
+    return fingerprints.take_fingerprint([*namespace.secrets, *config_maps], steps, genesis)
 
 
 def _list_missing_marks(
@@ -179,27 +171,38 @@ def _list_missing_marks(
 def _list_marks(
     proposal: Proposal, organization: Organization, fingerprint: fingerprints.Fingerprint
 ) -> dict[ObjectRef, str]:
-    """An organization's keys and claims get a mark, and its namespace if bevel-tui created it. No pod restarts for this."""
+    """Return the marks that an organization's objects lack. No pod restarts for them."""
+    network, missing = proposal.network.name, {}
+    for obj, keys in _list_marked_objects(proposal, organization, fingerprint):
+        mark = fingerprints.read_mark(obj)
+        is_foreign = organization.state != "new" and not mark[0]  # another program created it
+        if keys and mark != (network, keys) and not is_foreign:
+            missing[obj.ref] = fingerprints.format_mark(network, keys)
+    return missing
+
+
+def _list_marked_objects(
+    proposal: Proposal, organization: Organization, fingerprint: fingerprints.Fingerprint
+) -> Iterator[tuple[KubeObject, fingerprints.Fingerprint]]:
+    """An organization's keys and claims get a mark, and its namespace if bevel-tui created it."""
     network, namespace = proposal.network, proposal.namespace_of(organization)
-    steps = [
-        step for step in proposal.plan.steps if isinstance(step, ReleaseStep) and step.organization == organization.name
-    ]
-    own_claims = {claim for step in steps for claim in proposal.running.claims_of(step)}
-    own_claims |= {item.ref for step in steps for item in step.expects}
-    marks = [(claim, fingerprint) for claim in namespace.claims if ref_of(claim) in own_claims]
-    places = [(each.cluster, namespace_of(network, each)) for each in network.organizations]
+    own_refs = _list_own_objects(proposal, organization)
+    yield from ((claim, fingerprint) for claim in map(KubeObject, namespace.claims) if claim.ref in own_refs)
+    places = [(member.cluster, namespace_of(network, member)) for member in network.organizations]
     is_alone = places.count((namespace.cluster, namespace.name)) == 1
     if namespace.manifest is not None and is_ours(namespace.manifest, network.name) and is_alone:
-        marks.append((namespace.manifest, fingerprint))
-    for secret in namespace.secrets:
-        prefix = f"Secret/{get_name(secret)}/"
-        marks.append((secret, {entry: digest for entry, digest in fingerprint.items() if entry.startswith(prefix)}))
-    return {
-        ref_of(obj): fingerprints.format_mark(network.name, keys)
-        for obj, keys in marks
-        if keys and fingerprints.read_mark(obj) != (network.name, keys)
-        if organization.state == "new" or fingerprints.read_mark(obj)[0]  # else another program created it
-    }
+        yield KubeObject(namespace.manifest), fingerprint
+    for secret in map(KubeObject, namespace.secrets):
+        prefix = f"Secret/{secret.name}/"
+        yield secret, {entry: digest for entry, digest in fingerprint.items() if entry.startswith(prefix)}
+
+
+def _list_own_objects(proposal: Proposal, organization: Organization) -> set[ObjectRef]:
+    refs: set[ObjectRef] = set()
+    for step in proposal.plan.steps:
+        if isinstance(step, ReleaseStep) and step.organization == organization.name:
+            refs.update(proposal.running.claims_of(step), (item.ref for item in step.expects))
+    return refs
 
 
 async def _write_marks(access: ConnectedCluster, marks: Mapping[ObjectRef, str]) -> None:

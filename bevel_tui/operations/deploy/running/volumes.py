@@ -5,15 +5,13 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Iterable
 
-from bevel_tui.clusters.kube.client import ApiError, ref_of
-from bevel_tui.clusters.observe import evaluate
-from bevel_tui.clusters.read_answers import begin_observation
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.running import volume_marks
 from bevel_tui.plan.running.node_volumes import NodeVolume, list_pod_images, list_volumes, plan_images, presume_mark
 from bevel_tui.plan.running.volume_marks import VolumeMark
 from bevel_tui.records.labels import RESTORED
-from bevel_tui.records.objects import get_annotations, has_ready_condition
+from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.steps import Step
 from bevel_tui.tasks import gather_all
 
@@ -43,18 +41,17 @@ async def mark_after_changes(run: Run, steps: Iterable[Step], *, is_stopping: bo
 
 async def _store_mark(run: Run, volume: NodeVolume, mark: VolumeMark) -> None:
     wanted: dict[str, str | None] = {volume_marks.ANNOTATION: volume_marks.format_mark(mark)}
-    if has_ready_condition(volume.pod or {}):  # the volume no longer has the content of a backup
+    claim = KubeObject(volume.claim)
+    if Pod(volume.pod).is_ready:  # the volume no longer has the content of a backup
         wanted[RESTORED] = None
-    if all(get_annotations(volume.claim).get(name) == text for name, text in wanted.items()):
+    if all(claim.annotations.get(name) == text for name, text in wanted.items()):
         return
     # without the permission or the claim, the next run treats the volume as unknown
     with contextlib.suppress(ApiError):
         patch = {"metadata": {"annotations": wanted}}
-        await run.clusters[volume.step.cluster].client.patch(ref_of(volume.claim), patch)
+        await run.clusters[volume.step.cluster].client.patch(claim.ref, patch)
 
 
 async def _read_volumes(run: Run, steps: Iterable[Step]) -> list[NodeVolume]:
     asked = tuple(steps)
-    return await evaluate(
-        lambda now: list_volumes(now, asked), begin_observation(run.network, run.clusters), run.clusters
-    )
+    return await run.evaluate(lambda now: list_volumes(now, asked))
