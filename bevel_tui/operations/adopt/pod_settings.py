@@ -7,7 +7,6 @@ the settings in which the network differs from Bevel's charts.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Any
 
 from pydantic import ValidationError
 
@@ -22,42 +21,44 @@ from bevel_tui.platforms.common.chart_values import text
 from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX, find_roles
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.objects import Object, get_name, get_pod_spec
+from bevel_tui.records.objects import ContainerSpec, PodSpec, Workload
 from bevel_tui.records.pods import RESOURCE_FIELDS, Pods, merge_trees
 from bevel_tui.records.steps import ReleaseStep
 
 #: a dotted path in `pods`, and its value in one place; None if a new release would get that value anyway
-Setting = tuple[str, Any]
+Setting = tuple[str, object]
 
 
-def describe_pods(network: Network, members: Iterable[AdoptedMember]) -> dict[str, Any]:
+def describe_pods(network: Network, members: Iterable[AdoptedMember]) -> dict[str, object]:
     """Return `pods` with each setting that all its places share, unless a new node would get it anyway."""
-    planned = {
-        (step.organization, step.release): step for step in build(network).steps if isinstance(step, ReleaseStep)
-    }
     roles = find_roles(network)
-    settings: list[Setting] = []
-    for organization, member in zip(network.organizations, members, strict=True):
-        installed = {release.name: release for release in member.place.releases}
-        for release in releases(network, organization):
-            step = planned.get((organization.name, release.name))
-            if step is not None and release.name in installed:
-                settings += _list_volumes(network, installed[release.name], step, release.role)
-                settings += _list_workload_settings(installed[release.name], step, roles.get(step.id))
-    values_by_path: dict[str, list[Any]] = {}
-    for path, value in settings:
+    values_by_path: dict[str, list[object]] = {}
+    for path, value in _list_settings(network, members, roles):
         values_by_path.setdefault(path, []).append(value)
     if set(roles.values()) == {"validator"}:  # a first member has the validators' chart, and no other example
         for field in ("volume", "resources"):
             values_by_path[f"roles.member.{field}"] = values_by_path.get(f"roles.validator.{field}", [None])
-    pods: dict[str, Any] = {}
+    pods: dict[str, object] = {}
     for path, (first, *others) in values_by_path.items():
         if first and all(other == first for other in others) and _is_valid(nest_value(path, first)):
             pods = merge_trees(pods, nest_value(path, first))
     return pods
 
 
-def _is_valid(pods: Mapping[str, Any]) -> bool:
+def _list_settings(network: Network, members: Iterable[AdoptedMember], roles: Mapping[str, str]) -> Iterator[Setting]:
+    planned = {
+        (step.organization, step.release): step for step in build(network).steps if isinstance(step, ReleaseStep)
+    }
+    for organization, member in zip(network.organizations, members, strict=True):
+        installed = {release.name: release for release in member.place.releases}
+        for release in releases(network, organization):
+            step = planned.get((organization.name, release.name))
+            if step is not None and release.name in installed:
+                yield from _list_volumes(network, installed[release.name], step, release.role)
+                yield from _list_workload_settings(installed[release.name], step, roles.get(step.id))
+
+
+def _is_valid(pods: Mapping[str, object]) -> bool:
     try:
         Pods.model_validate(pods)
     except ValidationError:
@@ -77,29 +78,35 @@ def _list_workload_settings(release: InstalledRelease, step: ReleaseStep, role: 
         yield f"roles.{role}.labels", _read_labels(release)
     # placeholder charts do not have the amounts of Bevel's charts
     has_own_resources = dict(_find_resources(release.values)) != dict(_find_resources(release.defaults))
-    planned_pods = {(obj["kind"], get_name(obj)): get_pod_spec(obj) for obj in manifests(step)}
+    planned_pods = {(obj.kind, obj.name): obj.pod_spec for obj in map(Workload, manifests(step))}
     for workload in _read_workloads(release):
-        pod, planned_pod = get_pod_spec(workload), planned_pods.get((workload["kind"], get_name(workload)))
-        if not planned_pod:
+        if planned_pod := planned_pods.get((workload.kind, workload.name)):
+            yield from _compare_pods(workload, planned_pod, role, has_own_resources=has_own_resources)
+
+
+def _compare_pods(
+    workload: Workload, planned_pod: PodSpec, role: str | None, *, has_own_resources: bool
+) -> Iterator[Setting]:
+    pod, is_node = workload.pod_spec, role is not None and workload.kind != "Job"
+    own_role = "transaction-manager" if workload.name.startswith(MANAGER_PREFIX) else role
+    if secrets := [secret["name"] for secret in pod.parts("imagePullSecrets") if secret.flag("name")]:
+        yield "pull_secret", secrets[0]
+    planned_images = {container.name: container.image for container in planned_pod.all_containers}
+    for container in pod.all_containers:
+        if container.name not in planned_images:
             continue
-        is_node = role is not None and workload["kind"] != "Job"
-        own_role = "transaction-manager" if get_name(workload).startswith(MANAGER_PREFIX) else role
-        if secrets := [secret["name"] for secret in pod.get("imagePullSecrets") or () if (secret or {}).get("name")]:
-            yield "pull_secret", secrets[0]
-        planned_containers = {container["name"]: container for container in pod_policy.list_containers(planned_pod)}
-        for container in pod_policy.list_containers(pod):
-            if (planned := planned_containers.get(container["name"])) is None:
-                continue
-            yield from _compare_images(str(container.get("image")), planned["image"])
-            purpose = pod_policy.find_purpose(pod, container["name"])
-            if is_node and purpose != "sidecar":
-                amounts = _read_amounts(container) if has_own_resources else None
-                yield f"roles.{own_role}.{RESOURCE_FIELDS[purpose]}", amounts
+        yield from _compare_images(container.image, planned_images[container.name])
+        purpose = pod_policy.find_purpose(pod, container.name)
+        if is_node and purpose != "sidecar":
+            yield (
+                f"roles.{own_role}.{RESOURCE_FIELDS[purpose]}",
+                _read_amounts(container) if has_own_resources else None,
+            )
 
 
-def _read_workloads(release: InstalledRelease) -> list[Object]:
+def _read_workloads(release: InstalledRelease) -> list[Workload]:
     try:
-        return [obj for obj in objects(release.manifest) if obj["kind"] in pod_policy.WORKLOADS]
+        return [Workload(obj) for obj in objects(release.manifest) if obj["kind"] in pod_policy.WORKLOADS]
     except ValueError:  # Helm's parser accepts more than ours
         return []
 
@@ -124,7 +131,7 @@ def _compare_images(image: str, planned_image: str) -> Iterator[Setting]:
     yield "images." + planned_repository.replace(".", "\\."), repository
 
 
-def _find_resources(values: Mapping[str, Any], path: str = "") -> Iterator[tuple[str, Any]]:
+def _find_resources(values: Mapping[str, object], path: str = "") -> Iterator[tuple[str, object]]:
     for key, value in values.items():
         if key == "resources":
             yield path, value
@@ -132,10 +139,9 @@ def _find_resources(values: Mapping[str, Any], path: str = "") -> Iterator[tuple
             yield from _find_resources(value, f"{path}.{key}")
 
 
-def _read_amounts(container: Object) -> dict[str, dict[str, str]]:
-    resources = container.get("resources") or {}
-    return {
-        bound: amounts
-        for bound in ("requests", "limits")
-        if (amounts := {k: str(v) for k, v in (resources.get(bound) or {}).items() if k in ("cpu", "memory") and v})
-    }
+def _read_amounts(container: ContainerSpec) -> dict[str, dict[str, str]]:
+    bounds = {}
+    for bound, stated in (("requests", container.requests), ("limits", container.limits)):
+        if amounts := {name: str(amount) for name, amount in stated.items() if name in ("cpu", "memory") and amount}:
+            bounds[bound] = amounts
+    return bounds

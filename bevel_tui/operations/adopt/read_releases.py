@@ -12,13 +12,14 @@ from contextlib import AsyncExitStack
 from dataclasses import dataclass, field, replace
 from functools import partial
 from types import MappingProxyType
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from bevel_tui.clusters.connect_clusters import Connect, cluster_error, connect_client
 from bevel_tui.clusters.interfaces import ClusterClient, Objects
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.operation import evaluate_in_context
 from bevel_tui.clusters.survey.providers import find_gateways
+from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.plan.decide.steps.gitops_releases import running_tags
 from bevel_tui.plan.running.argocd_applications import IN_CLUSTER, application_release, values_files
 from bevel_tui.plan.running.release_records import decode
@@ -29,7 +30,7 @@ from bevel_tui.platforms.common.module_protocols import Adoption
 from bevel_tui.platforms.registry import PLATFORMS, platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import NETWORK
-from bevel_tui.records.objects import Object, get_labels, get_spec
+from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.survey import FoundGateway
 from bevel_tui.tasks import gather_all
@@ -95,16 +96,14 @@ async def read_clusters(
         return [replace(cluster, source=sources.get(cluster.context)) for cluster in clusters]
 
 
-async def _read_applications(clients: Mapping[str, ClusterClient]) -> dict[str, list[Mapping[str, Any]]]:
+async def _read_applications(clients: Mapping[str, ClusterClient]) -> dict[str, list[KubeObject]]:
     """Argo CD's Applications, by the context of their destination cluster."""
-    applications_by_context: dict[str, list[Mapping[str, Any]]] = {context: [] for context in clients}
+    applications_by_context: dict[str, list[KubeObject]] = {context: [] for context in clients}
     for home, client in clients.items():
-        try:
-            listed_applications = await _list_applications(client)
-        except ApiError as error:
-            raise cluster_error(client, error) from None
-        for application in listed_applications:
-            target = get_spec(application).get("destination") or {}
+        with explain_api_errors(client):
+            applications = await _list_applications(client)
+        for application in map(KubeObject, applications):
+            target = application.spec.part("destination")
             destination = target.get("server") or target.get("name")
             for context, candidate in clients.items():
                 if context == home if destination in IN_CLUSTER else destination in (candidate.server, context):
@@ -113,47 +112,10 @@ async def _read_applications(clients: Mapping[str, ClusterClient]) -> dict[str, 
 
 
 async def _read_cluster(
-    context: str, client: ClusterClient, namespaces: Sequence[str], applied: Sequence[Mapping[str, Any]]
+    context: str, client: ClusterClient, namespaces: Sequence[str], applications: Sequence[KubeObject]
 ) -> ClusterContents:
     try:
-        # with HELM_DRIVER=configmap, the records are in ConfigMaps
-        homes = (*namespaces, *await _record_namespaces(client, namespaces))
-        stored = [await _list_objects(client, kind, homes, labels=_RECORDS) for kind in ("Secret", "ConfigMap")]
-        secrets = _select_current(record for records in stored for record in records)
-        managed = frozenset(str(labels[NETWORK]) for secret in secrets if NETWORK in (labels := get_labels(secret)))
-        theirs = [s for s in secrets if NETWORK not in get_labels(s)]
-        decoded = await asyncio.to_thread(lambda: [(secret, running(secret)) for secret in theirs])
-        decoded = [(secret, one) for secret, one in decoded if not namespaces or one.namespace in namespaces]
-        releases = [release for _, release in decoded]
-        charts = {chart: name for name, record in PLATFORMS.items() for chart in record.planner().behaviours}
-        incomplete: dict[str, str] = {}
-        for secret, installed in decoded:
-            status = secret["metadata"]["labels"]["status"]
-            if status == "deployed" or installed.chart not in charts:
-                continue
-            if await _is_in_cluster(client, secret):
-                consequence = ", but its objects exist; bevel-tui treats it as installed"
-            else:
-                consequence = " and has no objects; bevel-tui ignores it"
-                releases.remove(installed)
-            incomplete[f"{context}/{installed.namespace}/{installed.name}"] = (
-                f"has the status {status} in Helm{consequence}"
-            )
-        files: dict[str, Sequence[str]] = {}
-        for application in applied:
-            release = application_release(application)
-            if release and release.chart in charts and release.namespace in (namespaces or [release.namespace]):
-                releases.append(await _with_tags(client, release, platform(charts[release.chart]).adoption()))
-                if values_files(application):
-                    files[f"{context}/{release.namespace}/{release.name}"] = values_files(application)
-        return ClusterContents(
-            context=context,
-            places=await _group_by_namespace(context, client, releases, charts),
-            gateways=await _find_gateways(client),
-            managed=managed,
-            values_files=files,
-            incomplete=incomplete,
-        )
+        return await _ClusterReader(context, client, namespaces).read(applications)
     except ApiError as error:
         if error.status == 403 and not namespaces:
             raise BevelError(
@@ -166,24 +128,77 @@ async def _read_cluster(
         raise cluster_error(client, ApiError(200, "Unreadable", str(error))) from None
 
 
-async def _group_by_namespace(
-    context: str, client: ClusterClient, releases: Sequence[RevisionValues], charts: Mapping[str, str]
-) -> dict[str, list[AdoptedNamespace]]:
-    """The namespaces that have a ledger's releases, by platform. `charts` has the platform of each chart."""
-    places: dict[str, list[AdoptedNamespace]] = {}
-    for namespace in sorted({release.namespace for release in releases if release.chart in charts}):
-        own_releases = [release for release in releases if release.namespace == namespace]
-        platform_name = next(charts[release.chart] for release in own_releases if release.chart in charts)
-        config_maps = await client.list("v1", "ConfigMap", namespace)
-        places.setdefault(platform_name, []).append(
-            AdoptedNamespace(
-                cluster=context,
-                namespace=namespace,
-                releases=sorted(map(_convert_release, own_releases), key=lambda release: natural_key(release.name)),
-                config_maps={each["metadata"]["name"]: each.get("data") or {} for each in config_maps},
-            )
+class _ClusterReader:
+    """Collects the releases of one cluster, in `namespaces` or else in all. Raises ApiError and ValueError."""
+
+    def __init__(self, context: str, client: ClusterClient, namespaces: Sequence[str]) -> None:
+        self._context, self._client, self._namespaces = context, client, namespaces
+        #: the platform of each of Bevel's charts
+        self._platforms = {chart: name for name, record in PLATFORMS.items() for chart in record.planner().behaviours}
+        self._releases: list[RevisionValues] = []
+        self._incomplete: dict[str, str] = {}
+        self._values_files: dict[str, Sequence[str]] = {}
+
+    async def read(self, applications: Sequence[KubeObject]) -> ClusterContents:
+        homes = (*self._namespaces, *await _record_namespaces(self._client, self._namespaces))
+        # with HELM_DRIVER=configmap, the records are in ConfigMaps
+        stored = [await _list_objects(self._client, kind, homes, labels=_RECORDS) for kind in ("Secret", "ConfigMap")]
+        records = _select_current(KubeObject(record) for of_kind in stored for record in of_kind)
+        foreign = [record for record in records if NETWORK not in record.labels]
+        releases = await asyncio.to_thread(lambda: list(map(running, foreign)))
+        for record, release in zip(foreign, releases, strict=True):
+            await self._add_helm_release(record, release)
+        for application in applications:
+            await self._add_application(application)
+        return ClusterContents(
+            context=self._context,
+            places=await self._group_by_namespace(),
+            gateways=await _find_gateways(self._client),
+            managed=frozenset(record.labels[NETWORK] for record in records if NETWORK in record.labels),
+            values_files=self._values_files,
+            incomplete=self._incomplete,
         )
-    return places
+
+    def _is_wanted(self, release: RevisionValues) -> bool:
+        return not self._namespaces or release.namespace in self._namespaces
+
+    async def _add_helm_release(self, record: KubeObject, release: RevisionValues) -> None:
+        if not self._is_wanted(release):
+            return
+        status, key = record.labels["status"], f"{self._context}/{release.namespace}/{release.name}"
+        if status != "deployed" and release.chart in self._platforms:
+            problem = f"has the status {status} in Helm"
+            if not await _is_in_cluster(self._client, record):
+                self._incomplete[key] = f"{problem} and has no objects; bevel-tui ignores it"
+                return
+            self._incomplete[key] = f"{problem}, but its objects exist; bevel-tui treats it as installed"
+        self._releases.append(release)
+
+    async def _add_application(self, application: KubeObject) -> None:
+        release = application_release(application)
+        if release is None or release.chart not in self._platforms or not self._is_wanted(release):
+            return
+        adoption = platform(self._platforms[release.chart]).adoption()
+        self._releases.append(await _with_tags(self._client, release, adoption))
+        if files := values_files(application):
+            self._values_files[f"{self._context}/{release.namespace}/{release.name}"] = files
+
+    async def _group_by_namespace(self) -> dict[str, list[AdoptedNamespace]]:
+        """The namespaces that have a ledger's releases, by platform."""
+        places: dict[str, list[AdoptedNamespace]] = {}
+        for namespace in sorted({release.namespace for release in self._releases if release.chart in self._platforms}):
+            releases = [release for release in self._releases if release.namespace == namespace]
+            chart = next(release.chart for release in releases if release.chart in self._platforms)
+            config_maps = map(KubeObject, await self._client.list("v1", "ConfigMap", namespace))
+            places.setdefault(self._platforms[chart], []).append(
+                AdoptedNamespace(
+                    cluster=self._context,
+                    namespace=namespace,
+                    releases=sorted(map(_convert_release, releases), key=lambda release: natural_key(release.name)),
+                    config_maps={config_map.name: config_map.data for config_map in config_maps},
+                )
+            )
+        return places
 
 
 async def _record_namespaces(client: ClusterClient, namespaces: Sequence[str]) -> list[str]:
@@ -196,29 +211,27 @@ async def _record_namespaces(client: ClusterClient, namespaces: Sequence[str]) -
         if error.status in {403, 404}:
             return []
         raise
-    specs = [(get_spec(helm_release), str(helm_release["metadata"].get("namespace"))) for helm_release in helm_releases]
-    homes = {
-        str(spec.get("storageNamespace") or home) for spec, home in specs if spec.get("targetNamespace") in namespaces
-    }
+    targeting = [obj for obj in map(KubeObject, helm_releases) if obj.spec.text("targetNamespace") in namespaces]
+    homes = {obj.spec.text("storageNamespace") or str(obj.namespace) for obj in targeting}
     return sorted(homes - set(namespaces))
 
 
-def _select_current(records: Iterable[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
+def _select_current(records: Iterable[KubeObject]) -> list[KubeObject]:
     """The record of each release that describes its objects: the deployed revision, or else the newest one.
 
     Helm marks a release `failed` if its pods were not ready in time, and leaves them running.
     """
-    newest_records: dict[tuple[str, str], tuple[bool, int, Mapping[str, Any]]] = {}
+
+    def rank(record: KubeObject) -> tuple[bool, int]:
+        return record.labels.get("status") == "deployed", int(record.labels.get("version") or 0)
+
+    by_release: dict[tuple[str | None, str | None], list[KubeObject]] = {}
     for record in records:
-        labels = get_labels(record)
-        key = (str(record["metadata"].get("namespace")), str(labels.get("name")))
-        rank = (labels.get("status") == "deployed", int(labels.get("version") or 0))
-        if key not in newest_records or rank > newest_records[key][:2]:
-            newest_records[key] = (*rank, record)
-    return [record for _, _, record in newest_records.values()]
+        by_release.setdefault((record.namespace, record.labels.get("name")), []).append(record)
+    return [max(revisions, key=rank) for revisions in by_release.values()]
 
 
-async def _is_in_cluster(client: ClusterClient, record: Mapping[str, Any]) -> bool:
+async def _is_in_cluster(client: ClusterClient, record: KubeObject) -> bool:
     """Whether the objects of a release exist: one of its workloads, or any object if it has no workload."""
     release = decode(record)
     workloads = [ref for ref in release.refs() if ref.kind in {"StatefulSet", "Deployment"}]
@@ -242,7 +255,7 @@ async def _with_tags(client: ClusterClient, release: RevisionValues, adoption: A
         values=release.given,
     )
     paths = adoption.DECIDED.get(release.chart, ()) if adoption else ()
-    defaults: dict[str, Any] = {}
+    defaults: dict[str, object] = {}
     tags = await evaluate_in_context(client, lambda now: running_tags(step, paths, partial(now.get, client.context)))
     for path, tag in tags.items():
         defaults = merge_values(defaults, nest_value(path, tag))

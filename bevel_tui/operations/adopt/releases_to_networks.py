@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, get_args
+from typing import get_args
 
 from pydantic import ValidationError
 
@@ -126,10 +126,7 @@ def _describe_network(running: RunningNetwork, name: str | None) -> Adopted:
             remedy="Nothing was written. These commands do not need a preset: "
             f"bevel-tui status --context {quoted(places[0].cluster)}, bevel-tui diagnose --context {quoted(places[0].cluster)}",
         ) from None
-    names: dict[str, str] = {}
-    for cluster in clusters:
-        slug = _make_slug(cluster.context)
-        names[cluster.context] = slug if slug not in names.values() else f"{slug[:59]}-{len(names) + 1}"
+    names = _name_clusters(clusters)
     try:
         document, unknown = _build_document(kind, clusters, description, names, name)
     except ValidationError as error:
@@ -138,19 +135,20 @@ def _describe_network(running: RunningNetwork, name: str | None) -> Adopted:
     if pods := describe_pods(network, description.members):
         network = _validate_document({**document, "pods": pods})
     unknown = [(path, sentence) for path, sentence in unknown if not _is_needless(path, network)]
-    return Adopted(
-        network=network,
-        unknown=(
-            *description.unknown,
-            *unknown,
-            *_report_incomplete(clusters, places),
-            *_in_git(clusters, places),
-        ),
-        managers=running.managers,
-    )
+    unknown += _report_releases(clusters, places)
+    return Adopted(network=network, unknown=(*description.unknown, *unknown), managers=running.managers)
 
 
-def _validate_document(document: dict[str, Any]) -> Network:
+def _name_clusters(clusters: Sequence[ClusterContents]) -> dict[str, str]:
+    """A unique name in the preset for each context."""
+    names: dict[str, str] = {}
+    for cluster in clusters:
+        slug = _make_slug(cluster.context)
+        names[cluster.context] = slug if slug not in names.values() else f"{slug[:59]}-{len(names) + 1}"
+    return names
+
+
+def _validate_document(document: dict[str, object]) -> Network:
     """Return the Network. Raises BevelError(USAGE) with all reasons why the other commands would refuse its preset."""
     network, problems = validate_data(document)
     errors = [f"{format_path(problem.path)}: {problem.message}" for problem in problems if is_refusal(problem)]
@@ -182,25 +180,15 @@ def _is_needless(path: str, network: Network) -> bool:
     return not any(isinstance(s, ReleaseStep) and s.organization is None and s.cluster == cluster for s in steps)
 
 
-def _report_incomplete(
-    clusters: Sequence[ClusterContents], places: Sequence[AdoptedNamespace]
-) -> Iterator[tuple[str, str]]:
-    """Report the releases whose installation Helm did not complete."""
-    for cluster in clusters:
-        for name, sentence in cluster.incomplete.items():
-            if name.rpartition("/")[0] in map(str, places):
-                yield "organizations", f"release {name} {sentence}"
-
-
-def _in_git(clusters: Sequence[ClusterContents], places: Sequence[AdoptedNamespace]) -> Iterator[tuple[str, str]]:
-    """Report the releases whose Application takes values from files."""
+def _report_releases(clusters: Sequence[ClusterContents], places: Sequence[AdoptedNamespace]) -> list[tuple[str, str]]:
+    """Report the releases that Helm did not complete, and those whose Application takes values from files."""
+    sentences = [(name, f"release {name} {end}") for cluster in clusters for name, end in cluster.incomplete.items()]
     for cluster in clusters:
         for name, files in cluster.values_files.items():
-            if name.rpartition("/")[0] in map(str, places):
-                yield (
-                    "organizations",
-                    f"values of release {name} in {', '.join(files)} of the Git repository; compare them",
-                )
+            sentences.append(
+                (name, f"values of release {name} in {', '.join(files)} of the Git repository; compare them")
+            )
+    return [("organizations", text) for name, text in sentences if name.rpartition("/")[0] in map(str, places)]
 
 
 def _refuse_earlier_charts(record: Platform, places: Sequence[AdoptedNamespace]) -> None:
@@ -271,24 +259,13 @@ def _join_contexts(clusters: Sequence[ClusterContents]) -> str:
 
 def _build_document(
     kind: str, clusters: Sequence[ClusterContents], description: Description, names: Mapping[str, str], name: str | None
-) -> tuple[dict[str, Any], list[tuple[str, str]]]:
-    unknown: list[tuple[str, str]] = []
+) -> tuple[dict[str, object], list[tuple[str, str]]]:
     releases = [release for member in description.members for release in member.place.releases]
-    proxies = Counter(p for r in releases if (p := _read_proxy(r, "provider")) not in ("", "none"))
-    gateway = proxies.most_common(1)[0][0] if proxies else "none"
-    used = [cluster for cluster in clusters if any(m.place.cluster == cluster.context for m in description.members)]
-    entries = []
-    for position, cluster in enumerate(used):
-        cluster_releases = [
-            r for m in description.members if m.place.cluster == cluster.context for r in m.place.releases
-        ]
-        entry, open_questions = _build_cluster(cluster, cluster_releases, names[cluster.context], gateway)
-        entries.append({**entry, **description.clusters.get(cluster.context, {})})
-        unknown += [(f"clusters[{position}].{key}", sentence) for key, sentence in open_questions]
+    gateway = _find_gateway_type(releases)
+    entries, unknown = _build_clusters(clusters, description, names, gateway)
     vault, vault_questions = _describe_vault(releases)
-    unknown += vault_questions
     ports = [port for member in description.members for port in member.ports.values()]
-    document: dict[str, Any] = {
+    document: dict[str, object] = {
         "apiVersion": "bevel-tui/v1",
         "kind": "Network",
         "name": name or _make_slug(f"{description.members[0].name}-{kind}")[:40].strip("-"),
@@ -301,10 +278,32 @@ def _build_document(
         ],
         **({"vault": vault} if vault else {}),
     }
-    return document, unknown
+    return document, unknown + vault_questions
 
 
-def _build_organization(kind: str, member: AdoptedMember, names: Mapping[str, str]) -> dict[str, Any]:
+def _find_gateway_type(releases: Iterable[InstalledRelease]) -> str:
+    proxies = Counter(_read_proxy(release, "provider") for release in releases)
+    return next((proxy for proxy, _ in proxies.most_common() if proxy not in ("", "none")), "none")
+
+
+def _build_clusters(
+    clusters: Sequence[ClusterContents], description: Description, names: Mapping[str, str], gateway: str
+) -> tuple[list[dict[str, object]], list[tuple[str, str]]]:
+    """The entries of the clusters that have members, and their open questions."""
+    entries: list[dict[str, object]] = []
+    unknown = []
+    for cluster in clusters:
+        places = [member.place for member in description.members if member.place.cluster == cluster.context]
+        if not places:
+            continue
+        releases = [release for place in places for release in place.releases]
+        entry, open_questions = _build_cluster(cluster, releases, names[cluster.context], gateway)
+        unknown += [(f"clusters[{len(entries)}].{key}", sentence) for key, sentence in open_questions]
+        entries.append({**entry, **description.clusters.get(cluster.context, {})})
+    return entries, unknown
+
+
+def _build_organization(kind: str, member: AdoptedMember, names: Mapping[str, str]) -> dict[str, object]:
     record = platform(kind)
     conventional = member.place.namespace == f"{member.name}-{record.namespace_suffix}"
     return {
@@ -320,7 +319,7 @@ def _build_organization(kind: str, member: AdoptedMember, names: Mapping[str, st
 
 
 def _own_domain(
-    member: AdoptedMember, clusters: Iterable[Mapping[str, Any]], names: Mapping[str, str], gateway: str
+    member: AdoptedMember, clusters: Iterable[Mapping[str, object]], names: Mapping[str, str], gateway: str
 ) -> dict[str, str]:
     """The organization's key `domain`, if its hosts have another domain than most others in the cluster."""
     member_domain = _find_suffix(member.place.releases, gateway)
@@ -329,35 +328,23 @@ def _own_domain(
 
 
 def _build_cluster(
-    cluster: ClusterContents, releases: Iterable[InstalledRelease], name: str, gateway: str
-) -> tuple[dict[str, Any], list[tuple[str, str]]]:
-    releases = list(releases)
-    unknown: list[tuple[str, str]] = []
-    entry: dict[str, Any] = {"name": name, "context": cluster.context}
+    cluster: ClusterContents, releases: Sequence[InstalledRelease], name: str, gateway: str
+) -> tuple[dict[str, object], list[tuple[str, str]]]:
+    entry: dict[str, object] = {"name": name, "context": cluster.context}
     if cluster.source is not None:
         entry.update(context=cluster.source.context, kubeconfig=cluster.source.kubeconfig)
     if provider := _find_provider(releases):
         entry["provider"] = provider
     if gateway == "none":
-        return entry, unknown
-    suffix = _find_suffix(releases, gateway)
-    if suffix:
+        return entry, []
+    if suffix := _find_suffix(releases, gateway):
         entry["domain"] = suffix
-    matching_gateways = [candidate for candidate in cluster.gateways or () if candidate.kind == gateway]
-    if matching_gateways:
-        entry["existing_gateway"] = {
-            "namespace": matching_gateways[0].namespace,
-            "service": matching_gateways[0].service,
-        }
-    else:
-        reason = "Services cannot be read" if cluster.gateways is None else f"no Service for {gateway} was recognised"
-        unknown.append(
-            (
-                "existing_gateway",
-                f"{reason}; specify the gateway's Service, or a deployment will install another gateway",
-            )
-        )
-    return entry, unknown
+    for candidate in cluster.gateways or ():
+        if candidate.kind == gateway:
+            return {**entry, "existing_gateway": {"namespace": candidate.namespace, "service": candidate.service}}, []
+    reason = "Services cannot be read" if cluster.gateways is None else f"no Service for {gateway} was recognised"
+    sentence = f"{reason}; specify the gateway's Service, or a deployment will install another gateway"
+    return entry, [("existing_gateway", sentence)]
 
 
 def _find_provider(releases: Iterable[InstalledRelease]) -> str | None:
@@ -385,12 +372,12 @@ def _find_suffix(releases: Iterable[InstalledRelease], gateway: str) -> str:
     return counts.most_common(1)[0][0] if counts else ""
 
 
-def _describe_vault(releases: Iterable[InstalledRelease]) -> tuple[dict[str, Any] | None, list[tuple[str, str]]]:
+def _describe_vault(releases: Iterable[InstalledRelease]) -> tuple[dict[str, object] | None, list[tuple[str, str]]]:
     for release in releases:
         address = release.text("global.vault.address")
         if release.text("global.vault.type", "hashicorp") != "hashicorp" or not address:
             continue
-        vault = {
+        vault: dict[str, object] = {
             "address": address,
             "token": {"env": VAULT_TOKEN},
             "secret_engine": release.text("global.vault.secretEngine", "secretsv2"),

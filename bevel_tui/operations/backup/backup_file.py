@@ -17,6 +17,7 @@ from pydantic import BaseModel, Field, TypeAdapter
 
 from bevel_tui.operations.backup.key_files import parse_recipients, private_keys
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.text import text_files
 from bevel_tui.records.text.bounded_parsers import load_json
 
@@ -41,8 +42,8 @@ class SavedVolume:
     """
 
     release: str
-    claim: dict[str, Any]
-    storage_class: dict[str, Any] | None = None
+    claim: MutableObject
+    storage_class: MutableObject | None = None
     file: str = ""
     size: int = 0
     digest: str = ""
@@ -64,10 +65,10 @@ class Backup:
     cluster: str
     context: str
     taken: str
-    objects: tuple[dict[str, Any], ...]
+    objects: tuple[MutableObject, ...]
     volumes: tuple[SavedVolume, ...] = ()
     #: the organization's secrets in HashiCorp Vault, by path
-    vault: dict[str, dict[str, Any]] = field(default_factory=dict)
+    vault: dict[str, dict[str, object]] = field(default_factory=dict)
 
     def __repr__(self) -> str:
         return f"<backup of {self.organization}, {len(self.objects)} objects>"  # never their content
@@ -101,9 +102,7 @@ def seal(backup: Backup, recipients: Iterable[str]) -> bytes:
     import pyrage
 
     keys = parse_recipients(recipients)
-    header: dict[str, Any] = {
-        name: getattr(backup, name) for name in ("network", "organization", "cluster", "context", "taken")
-    }
+    header = {name: getattr(backup, name) for name in ("network", "organization", "cluster", "context", "taken")}
     header["format"] = FORMAT
     if backup.volumes or backup.vault:
         volumes = [asdict(volume) for volume in backup.volumes]

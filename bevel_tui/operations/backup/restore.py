@@ -31,9 +31,8 @@ from bevel_tui.operations.backup.decide.decide_restore import (
 )
 from bevel_tui.plan.running.running import Running
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.kubernetes.readiness import is_being_deleted
 from bevel_tui.records.labels import HOME, RESTORED
-from bevel_tui.records.objects import Object
+from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.text.shell import kubectl
 
@@ -74,7 +73,9 @@ async def execute(proposal: RestoreProposal, access: ConnectedCluster, backup: B
     """Create the missing objects and Vault's secrets, and return their number. Raises BevelError and ApiError."""
     written = await _restore_into_vault(backup, vault)
     with proposal.permit.use(backup.organization, access.context):
-        created = [await create_missing(access.client, _mark_restored(obj, backup)) for obj in proposal.missing]
+        created = [
+            await create_missing(access.client, _mark_restored(KubeObject(obj), backup)) for obj in proposal.missing
+        ]
     if not all(created):  # a controller of the cluster has created objects meanwhile, which may contradict the backup
         await evaluate_in(access, partial(list_missing_objects, backup), backup.network)
     return sum(created) + written
@@ -84,7 +85,9 @@ async def _wait_for_deletion(access: ConnectedCluster, backup: Backup) -> None:
     """Wait until a namespace of the backup is gone if it is being deleted. Raises BevelError and ApiError."""
     for name in list_namespaces(backup):
         ref = ObjectRef("v1", "Namespace", name)
-        if not is_being_deleted(await evaluate_in(access, partial(Running.get, cluster=access.name, ref=ref))):
+        if not KubeObject(
+            await evaluate_in(access, partial(Running.get, cluster=access.name, ref=ref))
+        ).is_being_deleted:
             continue
         try:
             async with asyncio.timeout(_DELETION):
@@ -131,9 +134,8 @@ def find_saved_kubeconfig(backup: Backup) -> str | None:
     return None
 
 
-def _mark_restored(obj: Object, backup: Backup) -> Object:
+def _mark_restored(obj: KubeObject, backup: Backup) -> Object:
     """An object as it is created. Records of the network are marked, because other clusters may have newer ones."""
-    meta = obj["metadata"]
-    if meta.get("namespace") != HOME:
-        return obj
-    return {**obj, "metadata": {**meta, "annotations": {**(meta.get("annotations") or {}), RESTORED: backup.taken}}}
+    if obj.namespace != HOME:
+        return obj.json
+    return {**obj, "metadata": {**obj.meta, "annotations": {**obj.annotations, RESTORED: backup.taken}}}

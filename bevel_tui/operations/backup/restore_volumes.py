@@ -28,7 +28,7 @@ from bevel_tui.operations.backup.volume_encryption import compute_digest, decryp
 from bevel_tui.operations.backup.volume_pod import CONCURRENT_PODS, delete_leftover_pods, run_volume_pod
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import RESTORED, UNFINISHED, network_labels
-from bevel_tui.records.objects import ref_of
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef, SecretStep
 from bevel_tui.tasks import gather_all
 
@@ -93,7 +93,7 @@ async def execute(proposal: RestoredVolumes, access: ConnectedCluster, network: 
     await _restore_volumes(access, network, source, proposal.missing)
     for temporary_class in proposal.temporary_classes:  # after an error, they stay for the next restore
         with contextlib.suppress(ApiError):  # the deployment then uses the class as it is
-            await access.client.delete(ref_of(temporary_class))
+            await access.client.delete(KubeObject(temporary_class).ref)
 
 
 async def _restore_volumes(
@@ -104,19 +104,7 @@ async def _restore_volumes(
     # create all claims first, because they show a deployment that volumes are not filled yet
     for volume in missing:
         await _create_claim(access, volume)
-    available = [volume for volume in missing if not volume.snapshot]
-    lost: list[BevelError] = []  # complete the other volumes first
-    for volume in missing:
-        if volume.snapshot:
-            source.tell(f"{volume.name}: waiting for its snapshot")
-            try:
-                await volume_snapshots.import_snapshot(
-                    access, _namespace_of(volume), volume.snapshot, network_labels(network.name)
-                )
-            except BevelError as error:
-                lost.append(error)
-            else:
-                available.append(volume)
+    available, lost = await _import_snapshots(access, network, source, missing)
     places = asyncio.Semaphore(CONCURRENT_PODS)
 
     async def fill_release(release: str) -> None:
@@ -125,15 +113,34 @@ async def _restore_volumes(
             await _fill_volumes(access, network, source, of_release)
 
     await gather_all(fill_release(release) for release in dict.fromkeys(volume.release for volume in available))
-    if lost:
+    if lost:  # only now, so that the other volumes are complete
         raise lost[0]
 
 
+async def _import_snapshots(
+    access: ConnectedCluster, network: Network, source: _BackupSource, volumes: Sequence[SavedVolume]
+) -> tuple[list[SavedVolume], list[BevelError]]:
+    """Return the volumes whose content is available, and the errors of the others."""
+    available, lost = [volume for volume in volumes if not volume.snapshot], []
+    for volume in volumes:
+        if not volume.snapshot:
+            continue
+        source.tell(f"{volume.name}: waiting for its snapshot")
+        try:
+            await volume_snapshots.import_snapshot(
+                access, _namespace_of(volume), volume.snapshot, network_labels(network.name)
+            )
+        except BevelError as error:
+            lost.append(error)
+        else:
+            available.append(volume)
+    return available, lost
+
+
 async def _create_claim(access: ConnectedCluster, volume: SavedVolume) -> None:
-    claim = volume_snapshots.claim_from(volume.claim, volume.snapshot) if volume.snapshot else volume.claim
-    meta = claim["metadata"]
-    labels = {**(meta.get("labels") or {}), UNFINISHED: "unfinished"}
-    await create_missing(access.client, {**claim, "metadata": {**meta, "labels": labels}})
+    claim = KubeObject(volume_snapshots.claim_from(volume.claim, volume.snapshot) if volume.snapshot else volume.claim)
+    labels = {**claim.labels, UNFINISHED: "unfinished"}
+    await create_missing(access.client, {**claim, "metadata": {**claim.meta, "labels": labels}})
 
 
 async def _mark_complete(access: ConnectedCluster, volume: SavedVolume, backup: Backup) -> None:

@@ -12,28 +12,18 @@ from pathlib import Path
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_some
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.nodes.node_control import (
-    StartedByOthers,
-    run_while_stopped,
-    start_node,
-    wait_until_working,
-)
+from bevel_tui.clusters.nodes.node_control import StartedByOthers, run_while_stopped, start_node, wait_until_working
 from bevel_tui.clusters.nodes.node_pods import NodePods
-from bevel_tui.clusters.nodes.node_roles import find_endorser
 from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.operation import NetworkOperation, StopSignal
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup import volume_snapshots
 from bevel_tui.operations.backup.backup_file import Backup, SavedVolume, file_stem, rename_new
-from bevel_tui.operations.backup.decide.decide_volumes import (
-    Method,
-    NodeCopy,
-    VolumeProposal,
-    decide_volumes,
-)
+from bevel_tui.operations.backup.decide.decide_volumes import Method, NodeCopy, VolumeProposal, decide_volumes
 from bevel_tui.operations.backup.decide.volume_nodes import VolumeNode, advise_pause
 from bevel_tui.operations.backup.volume_encryption import encrypt
 from bevel_tui.operations.backup.volume_pod import CONCURRENT_PODS, delete_leftover_pods, run_volume_pod
+from bevel_tui.plan.running.node_roles import find_endorser
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.records.errors import BevelError, Code
@@ -118,14 +108,7 @@ async def save(
             async with NetworkOperation(network, clusters).hold(rule, stop_signal) as proposal:
                 settings = _SaveSettings(proposal.network, recipients, folder, tell, clusters, stop_signal)
                 await execute(settings, proposal, homes, results)
-        for name, result in results.items():
-            if result.error is None:
-                with result.record_error():
-                    result.volumes = await _wait_for_snapshots(result.volumes, *homes[name], tell)
-            if result.error is not None:
-                if on_failure is None:
-                    raise result.error
-                on_failure(name, result.error)
+        await _finish_organizations(results, homes, tell, on_failure)
         is_finished = True
     except ApiError as error:
         raise cluster_error(None, error) from None
@@ -135,6 +118,23 @@ async def save(
                 await _delete_saved_volumes(result, *homes[name], folder)
         await close_connections(clusters.values())
     return tuple(replace(result.backup, volumes=tuple(result.volumes)) for result in results.values())
+
+
+async def _finish_organizations(
+    results: Mapping[str, _SavedVolumes],
+    homes: Mapping[str, tuple[ConnectedCluster, str]],
+    tell: ReportProgress,
+    on_failure: Callable[[str, BevelError], None] | None,
+) -> None:
+    """Wait for each organization's snapshots, and report or raise its error."""
+    for name, result in results.items():
+        if result.error is None:
+            with result.record_error():
+                result.volumes = await _wait_for_snapshots(result.volumes, *homes[name], tell)
+        if result.error is not None:
+            if on_failure is None:
+                raise result.error
+            on_failure(name, result.error)
 
 
 async def execute(
@@ -149,12 +149,7 @@ async def execute(
         if result.error is None:
             with result.record_error():
                 await delete_leftover_pods(*homes[name], settings.network.name)
-    left_stopped = [node for node in proposal.nodes if node.is_left_stopped]
-    for node in left_stopped:  # all at once, because they may need each other for a quorum
-        await start_node(settings.find_pods(node))
-    for node in left_stopped:
-        await wait_until_working(settings.find_pods(node))
-        settings.tell(f"An earlier backup left {node.release} stopped. The node is now running again.")
+    await _start_left_nodes(settings, [node for node in proposal.nodes if node.is_left_stopped])
     copies = {copy.node.id: copy for copy in proposal.copies}
     stops = NodeStops(settings.network, proposal.steps, settings.clusters)
     places = asyncio.Semaphore(CONCURRENT_PODS)
@@ -171,6 +166,14 @@ async def execute(
         await gather_all(map(save_lane, lanes))
 
 
+async def _start_left_nodes(settings: _SaveSettings, nodes: Sequence[VolumeNode]) -> None:
+    for node in nodes:  # all at once, because they may need each other for a quorum
+        await start_node(settings.find_pods(node))
+    for node in nodes:
+        await wait_until_working(settings.find_pods(node))
+        settings.tell(f"An earlier backup left {node.release} stopped. The node is now running again.")
+
+
 async def plan_rounds(
     nodes: Sequence[VolumeNode], stops: NodeStops
 ) -> tuple[list[list[VolumeNode]], list[list[VolumeNode]]]:
@@ -183,10 +186,10 @@ async def plan_rounds(
     lanes = [[by_ledger_node[ledger_node] for ledger_node in lane] for lane in ledger_lanes]
     other_lanes: dict[str, list[VolumeNode]] = {}
     for node in nodes:
-        if stops.find_node(node.id) is None:
+        if node not in by_ledger_node.values():
             other_lanes.setdefault(node.organization, []).append(node)
     peer_lanes = [lane for lane in lanes if find_endorser(lane[0].chart) is not None]
-    return peer_lanes, [*(lane for lane in lanes if find_endorser(lane[0].chart) is None), *other_lanes.values()]
+    return peer_lanes, [*(lane for lane in lanes if lane not in peer_lanes), *other_lanes.values()]
 
 
 async def _delete_saved_volumes(result: _SavedVolumes, access: ConnectedCluster, namespace: str, folder: Path) -> None:

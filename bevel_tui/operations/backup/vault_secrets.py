@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     import aiohttp
 
 #: paths below the organization's prefix, each with its keys and values
-Found = Mapping[str, Mapping[str, Any]]
+Found = Mapping[str, Mapping[str, object]]
 #: timeout in seconds for one request
 _ANSWER = 30.0
 #: value of `address` that leaves out Vault
@@ -39,7 +39,9 @@ _TRUST = "Add the certificate of the CA that signed Vault's certificate to the p
 _TOKEN = "Set vault.token in the preset to a token that can read and write this path."  # noqa: S105 - a sentence
 
 
-async def read(network: Network, organization: Organization, address: str | None = None) -> dict[str, dict[str, Any]]:
+async def read(
+    network: Network, organization: Organization, address: str | None = None
+) -> dict[str, dict[str, object]]:
     """Read all secrets of an organization. Returns none for a network without Vault. `address` is the one at which
     this machine reaches Vault.
 
@@ -132,19 +134,19 @@ class _Vault:
             secret_paths += await self.paths(folder + key) if key.endswith("/") else [folder + key]
         return secret_paths
 
-    async def get(self, path: str) -> dict[str, Any] | None:
+    async def get(self, path: str) -> dict[str, object] | None:
         """The newest version of a secret. None if it does not exist or was deleted."""
         answer = await self._send_request("GET", f"data/{self._prefix}/{path}")
-        return (answer or {}).get("data")
+        return None if answer is None else answer.get("data")
 
-    async def put(self, path: str, data: Mapping[str, Any]) -> None:
+    async def put(self, path: str, data: Mapping[str, object]) -> None:
         """Write a secret."""
         await self._send_request("POST", f"data/{self._prefix}/{path}", {"data": dict(data)})
 
     def error(self, why: str, remedy: str = _REACH) -> BevelError:
         return BevelError(Code.STEP_FAILED, f"{self.place} {why}.", remedy=remedy)
 
-    async def _send_request(self, method: str, path: str, body: Any = None) -> dict[str, Any] | None:
+    async def _send_request(self, method: str, path: str, body: object = None) -> dict[str, Any] | None:
         import aiohttp
 
         try:

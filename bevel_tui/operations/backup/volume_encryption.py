@@ -88,7 +88,7 @@ class _Loop:
         self._stopped = False
         self.error: BaseException | None = None
 
-    def wait(self, work: Coroutine[Any, Any, T]) -> T:
+    def wait(self, work: Coroutine[object, object, T]) -> T:
         self._waiting = asyncio.run_coroutine_threadsafe(work, self._loop)
         if self._stopped:
             self._waiting.cancel()
@@ -106,7 +106,7 @@ class _Loop:
             self._waiting.cancel()
 
 
-async def _in_thread(loop: _Loop, work: Callable[..., None], *arguments: Any) -> None:
+async def _in_thread(loop: _Loop, work: Callable[..., None], *arguments: object) -> None:
     thread = asyncio.ensure_future(asyncio.to_thread(work, *arguments))
     try:
         await asyncio.shield(thread)

@@ -6,10 +6,9 @@ The content only passes through the streams of `kubectl exec`, never through a l
 from __future__ import annotations
 
 import contextlib
-from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Iterator, Sequence
 from contextlib import AbstractAsyncContextManager, asynccontextmanager
 from dataclasses import dataclass
-from typing import Any
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import JobFailed, delete_leftover_jobs, name_job, start_job
@@ -19,6 +18,7 @@ from bevel_tui.plan.pod_settings import apply_to_job, has_restricted_pods
 from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import network_labels
+from bevel_tui.records.objects import MutableObject, Object, PodSpec
 from bevel_tui.records.restricted_job import KEPT
 from bevel_tui.records.text.shell import kubectl
 
@@ -72,7 +72,7 @@ def _folder_of(claim: str) -> str:
 
 @asynccontextmanager
 async def run_volume_pod(
-    access: ConnectedCluster, network: Network, namespace: str, claims: Sequence[str], like: Mapping[str, Any]
+    access: ConnectedCluster, network: Network, namespace: str, claims: Sequence[str], like: Object
 ) -> AsyncIterator[VolumePod]:
     """Run a pod that mounts these volumes. `like` is the spec of the node's own pods, from which it takes scheduling
     and the registry's login.
@@ -107,13 +107,13 @@ def _explain_failure(access: ConnectedCluster, namespace: str) -> Iterator[None]
 
 
 def build_job(
-    name: str, cluster: str, namespace: str, network: Network, claims: Sequence[str], like: Mapping[str, Any]
-) -> dict[str, Any]:
+    name: str, cluster: str, namespace: str, network: Network, claims: Sequence[str], like: Object
+) -> MutableObject:
     """The Job whose pod mounts the volumes. `like` is as in `run_volume_pod`."""
     labels = {**network_labels(network.name), ROLE: ROLE_COPY}
     scheduling = {key: like[key] for key in ("imagePullSecrets", "nodeSelector", "tolerations") if like.get(key)}
-    as_node = bool((like.get("securityContext") or {}).get("runAsNonRoot")) if like else True
-    spec: dict[str, Any] = {
+    as_node = not like or PodSpec(like).flag("securityContext", "runAsNonRoot")
+    spec = {
         "restartPolicy": "Never",
         "automountServiceAccountToken": False,
         "enableServiceLinks": False,

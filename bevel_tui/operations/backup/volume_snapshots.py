@@ -18,10 +18,7 @@ from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.operations.backup.decide.decide_volumes import SNAPSHOTS
 from bevel_tui.plan.running.running import Running
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.objects import (
-    MutableObject,
-    get_status,
-)
+from bevel_tui.records.objects import JsonView, KubeObject, MutableObject
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.text.quantities import quantity
 from bevel_tui.records.text.shell import kubectl
@@ -67,7 +64,7 @@ async def wait_until_stored(access: ConnectedCluster, namespace: str, names: Seq
         ref = ObjectRef(_VERSION, "VolumeSnapshotContent", str(status["boundVolumeSnapshotContentName"]))
         content = await access.client.patch(ref, {"spec": {"deletionPolicy": "Retain"}})
         described = {"name": name, "driver": content["spec"]["driver"], "handle": content["status"]["snapshotHandle"]}
-        snapshots.append({**described, "size": str(status.get("restoreSize") or "0")})
+        snapshots.append({**described, "size": status.text("restoreSize") or "0"})
     return snapshots
 
 
@@ -78,16 +75,15 @@ async def delete_snapshots(access: ConnectedCluster, namespace: str, names: Iter
         with contextlib.suppress(ApiError, BevelError):
             ref = ObjectRef(_VERSION, "VolumeSnapshot", name, namespace)
             snapshot = await evaluate_in(access, partial(Running.get, cluster=access.name, ref=ref))
-            status = get_status(snapshot or {})
-            if content := status.get("boundVolumeSnapshotContentName"):
+            if content := KubeObject(snapshot).status.text("boundVolumeSnapshotContentName"):
                 policy = {"spec": {"deletionPolicy": "Delete"}}
-                await access.client.patch(ObjectRef(_VERSION, "VolumeSnapshotContent", str(content)), policy)
+                await access.client.patch(ObjectRef(_VERSION, "VolumeSnapshotContent", content), policy)
             await access.client.delete(ref)
 
 
 async def _wait_for_status(
     access: ConnectedCluster, namespace: str, name: str, field: str, seconds: float, patience: float
-) -> MutableObject:
+) -> JsonView:
     """Wait until a field of a snapshot's status is set, and return the status. An error may persist for `patience`
     seconds."""
     loop = asyncio.get_running_loop()
@@ -97,10 +93,10 @@ async def _wait_for_status(
             async for _, snapshot in access.client.watch(
                 _VERSION, "VolumeSnapshot", namespace, fields=f"metadata.name={name}"
             ):
-                status = dict(get_status(snapshot or {}))
-                if status.get(field):
+                status = KubeObject(snapshot).status
+                if status.flag(field):
                     return status
-                last_error, error = error, str((status.get("error") or {}).get("message") or "")
+                last_error, error = error, status.text("error", "message")
                 if bool(error) != bool(last_error):
                     limit.reschedule(min(end, loop.time() + patience) if error else end)
     except TimeoutError:

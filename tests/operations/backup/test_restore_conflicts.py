@@ -13,20 +13,23 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding
 
 from bevel_tui.operations.backup.decide.restore_conflicts import OrganizationIdentity, contradicts, is_of_controller
+from bevel_tui.records.objects import KubeObject
 
 IDENTITY = OrganizationIdentity(genesis=("net-genesis",), private={"node-keys": ("nodekey",)})
 
 
-def secret(name: str, **data: str | bytes) -> dict[str, Any]:
+def secret(name: str, **data: str | bytes) -> KubeObject:
     encoded = {
         key: base64.b64encode(value.encode() if isinstance(value, str) else value).decode()
         for key, value in data.items()
     }
-    return {"kind": "Secret", "metadata": {"name": name, "namespace": "org"}, "data": encoded}
+    return KubeObject({"kind": "Secret", "metadata": {"name": name, "namespace": "org"}, "data": encoded})
 
 
-def config_map(name: str, value: str, namespace: str = "org", **meta: Any) -> dict[str, Any]:
-    return {"kind": "ConfigMap", "metadata": {"name": name, "namespace": namespace, **meta}, "data": {"value": value}}
+def config_map(name: str, value: str, namespace: str = "org", **meta: Any) -> KubeObject:
+    return KubeObject(
+        {"kind": "ConfigMap", "metadata": {"name": name, "namespace": namespace, **meta}, "data": {"value": value}}
+    )
 
 
 def certificate(key: ec.EllipticCurvePrivateKey, days: int) -> bytes:

@@ -5,17 +5,20 @@ from __future__ import annotations
 from typing import Any
 
 from bevel_tui.operations.backup.decide.volume_nodes import list_volume_nodes
+from bevel_tui.records.objects import Workload
 
 
-def deployment(name: str, *volumes: dict[str, Any]) -> dict[str, Any]:
+def deployment(name: str, *volumes: dict[str, Any]) -> Workload:
     labels = {"app": name}
     pod = {"containers": [{"name": "main", "image": "image"}], "volumes": list(volumes)}
-    return {
-        "apiVersion": "apps/v1",
-        "kind": "Deployment",
-        "metadata": {"name": name, "namespace": "default"},
-        "spec": {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}},
-    }
+    return Workload(
+        {
+            "apiVersion": "apps/v1",
+            "kind": "Deployment",
+            "metadata": {"name": name, "namespace": "default"},
+            "spec": {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}},
+        }
+    )
 
 
 def test_releases_without_volumes_keep_running() -> None:

@@ -14,7 +14,7 @@ from bevel_tui.plan.running.stored_records import read_facts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.network_record import founding_name
-from bevel_tui.records.objects import get_name
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import KeysStep, ObjectRef, Produced, ReleaseStep, Step
 
 
@@ -48,10 +48,7 @@ def missing_objects(network: Network, backup: Backup) -> tuple[ObjectRef, ...]:
 
     In a network with HashiCorp Vault, its secrets replace those of the cluster, so only ConfigMaps are considered.
     """
-    saved = {
-        (obj["kind"], obj["metadata"].get("namespace"), obj["metadata"]["name"]): obj.get("data") or {}
-        for obj in backup.objects
-    }
+    saved = {(obj.kind, obj.namespace, obj.name): obj.data for obj in map(KubeObject, backup.objects)}
     missing: dict[ObjectRef, None] = {}
     for produced in produced_objects(plan_steps(_resolve_as_recorded(network, backup), backup.organization)):
         ref = produced.ref
@@ -67,32 +64,34 @@ def missing_objects(network: Network, backup: Backup) -> tuple[ObjectRef, ...]:
 
 def _resolve_as_recorded(network: Network, backup: Backup) -> Network:
     """The network with the defaults and exposure that the backup has recorded, because an open organization has no passwords to save."""
-    for obj in backup.objects:
-        if obj["kind"] == "ConfigMap" and get_name(obj) == founding_name(backup.network):
+    for obj in map(KubeObject, backup.objects):
+        if obj.kind == "ConfigMap" and obj.name == founding_name(backup.network):
             with contextlib.suppress(ValueError, KeyError, TypeError, AttributeError, BevelError):
-                return resolve_network(network, read_facts(obj.get("data") or {}))
+                return resolve_network(network, read_facts(obj.data))
     return network
 
 
 def unsaved_volumes(network: Network, backup: Backup) -> tuple[VolumeContent, ...]:
     """The volumes that the backup lacks although no node of another organization, or in another cluster, has their
     content."""
-    contents = platform(network.platform.type).only_in_volumes
     saved = {volume.release for volume in backup.volumes}
     is_ledger_unsaved = not saved and _is_ledger_in_one_cluster(network)
-    unsaved = []
-    for step in plan_steps(network, backup.organization):
-        if not isinstance(step, ReleaseStep) or step.release in saved:
-            continue
-        workloads = [item.ref.name for item in step.expects if item.ref.kind in {"StatefulSet", "Deployment"}]
-        for part, content in contents.get(step.chart, {}).items():
-            if any(part in name for name in workloads):
-                unsaved.append(VolumeContent(step.release, content))
-        if workloads and is_ledger_unsaved:
-            unsaved.append(
-                VolumeContent(step.release, f"the ledger, which exists only on nodes in cluster {step.cluster}")
-            )
-    return tuple(unsaved)
+    steps = [step for step in plan_steps(network, backup.organization) if isinstance(step, ReleaseStep)]
+    return tuple(
+        VolumeContent(step.release, content)
+        for step in steps
+        if step.release not in saved
+        for content in _list_unique_contents(network, step, is_ledger_unsaved=is_ledger_unsaved)
+    )
+
+
+def _list_unique_contents(network: Network, step: ReleaseStep, *, is_ledger_unsaved: bool) -> Iterator[str]:
+    workloads = [item.ref.name for item in step.expects if item.ref.kind in {"StatefulSet", "Deployment"}]
+    for part, content in platform(network.platform.type).only_in_volumes.get(step.chart, {}).items():
+        if any(part in name for name in workloads):
+            yield content
+    if workloads and is_ledger_unsaved:
+        yield f"the ledger, which exists only on nodes in cluster {step.cluster}"
 
 
 def _is_ledger_in_one_cluster(network: Network) -> bool:

@@ -23,7 +23,7 @@ from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.permit import Permit
 from bevel_tui.records.labels import HOME, NETWORK
-from bevel_tui.records.objects import Object, get_labels, get_name, get_status, ref_of
+from bevel_tui.records.objects import KubeObject, Object, Workload
 from bevel_tui.records.text.shell import kubectl
 
 
@@ -63,16 +63,17 @@ def decide_restore(backup: Backup, allowed: Collection[str], running: Running) -
 
 def list_missing_objects(backup: Backup, running: Running) -> list[Object]:
     """The objects that the cluster lacks, without replaced passwords. Raises BevelError if others contradict the backup."""
-    found = apply_to_each(lambda obj: running.get(backup.cluster, ref_of(obj)), backup.objects)
+    objects = [KubeObject(obj) for obj in backup.objects]
+    answers = apply_to_each(lambda obj: running.get(backup.cluster, obj.ref), objects)
     history, identity = running.records_in(backup.cluster), _read_identity(backup)
     recorded = _read_recorded_keys(backup, history)
     missing: list[Object] = []
     effects = []
-    for obj, present in zip(backup.objects, found, strict=True):
+    for obj, present in zip(objects, answers, strict=True):
         if present is None and not fingerprints.is_replaced(recorded, obj):  # the next deployment generates another one
-            missing.append(obj)
-        elif present is not None and contradicts(obj, present, identity):
-            subject = f"{obj['kind']} {obj['metadata'].get('namespace')}/{get_name(obj)}"
+            missing.append(obj.json)
+        elif present is not None and contradicts(obj, KubeObject(present), identity):
+            subject = f"{obj.kind} {obj.namespace}/{obj.name}"
             effects.append(replace(_describe_restore(backup, running), subject=subject, facts=Fact.OTHER_CONTENT))
     loss_gate.enforce(loss_gate.judge(effects))
     return missing
@@ -88,15 +89,15 @@ def read_deployed_network(backup: Backup) -> Network:
 
 def list_namespaces(backup: Backup) -> list[str]:
     """The names of the namespaces in a backup."""
-    return [get_name(obj) for obj in backup.objects if obj["kind"] == "Namespace"]
+    return [obj.name for obj in map(KubeObject, backup.objects) if obj.kind == "Namespace"]
 
 
 def find_former_nodes(backup: Backup, running: Running) -> FormerNodes:
     """The answer to `NodesInFormerCluster`, from an observation of that cluster."""
     identity, kubeconfig = running.identity(backup.cluster), running.clusters[backup.cluster].kubeconfig
     for namespace in list_namespaces(backup):
-        sets = running.list(backup.cluster, "apps/v1", "StatefulSet", namespace)
-        if names := tuple(get_name(each) for each in sets if get_status(each).get("readyReplicas")):
+        sets = map(Workload, running.list(backup.cluster, "apps/v1", "StatefulSet", namespace))
+        if names := tuple(stateful_set.name for stateful_set in sets if stateful_set.ready_replicas):
             return FormerNodes(identity, namespace, names, kubeconfig)
     return FormerNodes()
 
@@ -156,10 +157,8 @@ def _compare_history(backup: Backup, history: StoredHistory) -> Iterator[str]:
             yield "the backup has other keys or another genesis"
     elif history.inventory and not history.inventory_backup:
         # Earlier versions recorded no fingerprints. A backup that shares no cluster with the network is of another one.
-        saved, present = (
-            set(cluster_identities.recorded_uids([each.inventory]).values())
-            for each in (_read_saved_records(backup), history)
-        )
+        saved = set(cluster_identities.recorded_uids([_read_saved_records(backup).inventory]).values())
+        present = set(cluster_identities.recorded_uids([history.inventory]).values())
         if saved and present and saved.isdisjoint(present):
             yield "the backup is of a network in other clusters"
 
@@ -167,9 +166,9 @@ def _compare_history(backup: Backup, history: StoredHistory) -> Iterator[str]:
 def _compare_marks(backup: Backup, running: Running) -> Iterator[str]:
     """The namespaces and claims whose fingerprints have other keys than the backup."""
     for namespace in (running.namespace(backup.cluster, name) for name in list_namespaces(backup)):
-        for obj in (namespace.manifest or {}, *namespace.claims):
+        for obj in map(KubeObject, (namespace.manifest, *namespace.claims)):
             if fingerprints.contradicts(fingerprints.read_mark(obj)[1], backup.objects):
-                yield f"{obj['kind']} {get_name(obj)} was used with other keys"
+                yield f"{obj.kind} {obj.name} was used with other keys"
 
 
 def _compare_neighbours(backup: Backup, running: Running) -> Iterator[str]:
@@ -192,14 +191,13 @@ def _compare_neighbours(backup: Backup, running: Running) -> Iterator[str]:
 
 def _find_owners(backup: Backup, running: Running) -> Iterator[tuple[str, str]]:
     """Pairs (namespace, network) for each inventory that has an organization of that name in the backup's namespace."""
-    for record in running.list(backup.cluster, "v1", "ConfigMap", HOME, labels=NETWORK):
-        data = record.get("data") or {}
+    for record in map(KubeObject, running.list(backup.cluster, "v1", "ConfigMap", HOME, labels=NETWORK)):
         try:
-            other = parse_stored(data[NETWORK_KEY], source=get_name(record))
+            other = parse_stored(record.data[NETWORK_KEY], source=record.name)
         except (KeyError, BevelError):  # another kind of record, or a network of a newer version
             continue
         for organization in other.organizations:
             namespace = namespace_of(other, organization)
-            is_here = organization.cluster == data.get("cluster") and namespace in list_namespaces(backup)
+            is_here = organization.cluster == record.data.get("cluster") and namespace in list_namespaces(backup)
             if is_here and organization.name == backup.organization:
-                yield namespace, get_labels(record)[NETWORK]
+                yield namespace, record.labels[NETWORK]

@@ -12,7 +12,7 @@ from bevel_tui.plan.running.running import Running, UnknownKind, apply_to_each
 from bevel_tui.platforms.common.release_steps import secret_steps
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import RESTORED, UNFINISHED
-from bevel_tui.records.objects import Object, get_annotations, get_labels, ref_of
+from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ObjectRef, SecretStep
 
 
@@ -32,9 +32,9 @@ def decide_restored_volumes(
 ) -> RestoredVolumes:
     """`storage_class` is the class that the user names. Raises BevelError if the cluster cannot create the volumes."""
     cluster, missing, notes = backup.cluster, [], []
-    claims = apply_to_each(lambda volume: running.get(cluster, ref_of(volume.claim)), backup.volumes)
-    for volume, claim in zip(backup.volumes, claims, strict=True):
-        if claim is None or UNFINISHED in get_labels(claim):
+    claims = apply_to_each(lambda volume: running.get(cluster, KubeObject(volume.claim).ref), backup.volumes)
+    for volume, claim in zip(backup.volumes, map(KubeObject, claims), strict=True):
+        if not claim or UNFINISHED in claim.labels:
             missing.append(volume)
         else:
             notes.append(_describe_existing_volume(volume, claim))
@@ -59,8 +59,8 @@ def list_pull_secrets(network: Network, organization: str) -> list[SecretStep]:
     return [step for step in secret_steps(network, org) if step.name == network.registry.pull_secret]
 
 
-def _describe_existing_volume(volume: SavedVolume, claim: Object) -> str:
-    if RESTORED in get_annotations(claim):
+def _describe_existing_volume(volume: SavedVolume, claim: KubeObject) -> str:
+    if RESTORED in claim.annotations:
         return f"{volume.name} was already restored and is left unchanged"
     return (
         f"{volume.name} already exists and keeps its content, which differs from the backup. To use the backup's content, "

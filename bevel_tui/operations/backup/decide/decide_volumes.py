@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
 from functools import partial
-from typing import Any, Literal
+from itertools import chain
+from typing import Literal
 
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.operations.backup.backup_file import SavedVolume
@@ -16,7 +17,7 @@ from bevel_tui.plan.running.rights import MissingRights, Permission, describe_ne
 from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.objects import Object, get_annotations, get_name, get_spec
+from bevel_tui.records.objects import KubeObject, MutableObject, Object, Workload
 from bevel_tui.records.steps import ObjectRef, Step
 
 #: with ``snapshot``, files are copied if the storage driver has no snapshots
@@ -61,17 +62,16 @@ def decide_volumes(
 ) -> VolumeProposal:
     """Decide for these organizations; with `releases`, only for these nodes. Raises BevelError for what concerns all."""
     running, own = proposal.running, proposal.own_organizations
-    nodes = [node for found in apply_to_each(partial(_find_nodes, proposal), own) for node in found]
+    nodes = list(chain.from_iterable(apply_to_each(partial(_find_nodes, proposal), own)))
     available = {node.release for node in nodes}
     if unknown := sorted(set(releases) - available):
         message = f"Your organizations have no release {', '.join(unknown)} with volumes."
         raise BevelError(Code.USAGE, message, remedy=f"Name one of: {', '.join(sorted(available))}")
+    wanted = releases or available
     failures: dict[str, BevelError] = {}
 
     def plan_copies(organization: Organization) -> list[NodeCopy]:
-        chosen = [
-            one for one in nodes if one.organization == organization.name and (not releases or one.release in releases)
-        ]
+        chosen = [node for node in nodes if node.organization == organization.name and node.release in wanted]
         try:
             require_rights(running, organization.cluster, namespace_of(proposal.network, organization), method)
             return apply_to_each(partial(_plan_copy, running, method), chosen)
@@ -79,8 +79,8 @@ def decide_volumes(
             failures[organization.name] = error
             return []
 
-    found = apply_to_each(plan_copies, [each for each in own if each.name in organizations])
-    copies = tuple(copy for own_copies in found for copy in own_copies)
+    saving = [organization for organization in own if organization.name in organizations]
+    copies = tuple(chain.from_iterable(apply_to_each(plan_copies, saving)))
     return VolumeProposal(proposal.network, proposal.plan.steps, tuple(nodes), copies, failures)
 
 
@@ -89,7 +89,7 @@ def _find_nodes(proposal: Proposal, organization: Organization) -> list[VolumeNo
     found = apply_to_each(
         lambda kind: proposal.running.list(cluster, "apps/v1", kind, namespace), ("StatefulSet", "Deployment")
     )
-    workloads = [workload for of_kind in found for workload in of_kind]
+    workloads = [Workload(workload) for of_kind in found for workload in of_kind]
     return list_volume_nodes(organization.name, cluster, namespace, workloads, proposal.plan.steps)
 
 
@@ -102,9 +102,8 @@ def require_rights(running: Running, cluster: str, namespace: str, method: Metho
             Permission(namespace, SNAPSHOTS, "volumesnapshots", verb)
             for verb in ("create", "get", "list", "watch", "delete")
         }
-        required.add(
-            Permission(None, SNAPSHOTS, "volumesnapshotcontents", "patch")
-        )  # to keep them when their cluster is gone
+        # to keep them when their cluster is gone
+        required.add(Permission(None, SNAPSHOTS, "volumesnapshotcontents", "patch"))
         useful.add(Permission(None, "", "persistentvolumes", "get"))  # without it, files are copied
     denied = running.answer(MissingRights(cluster, frozenset(required | useful)))
     if not required.isdisjoint(denied):
@@ -126,11 +125,11 @@ def _plan_copy(running: Running, method: Method, node: VolumeNode) -> NodeCopy:
     return NodeCopy(node, volumes, {name: by_driver[driver] for name, driver in drivers.items()})
 
 
-def _find_claim(running: Running, node: VolumeNode, name: str) -> Object:
+def _find_claim(running: Running, node: VolumeNode, name: str) -> KubeObject:
     claim = running.get(node.cluster, ObjectRef("v1", "PersistentVolumeClaim", name, node.namespace))
     if claim is None:
         raise BevelError(Code.STEP_FAILED, f"PersistentVolumeClaim {node.namespace}/{name} is missing.")
-    return claim
+    return KubeObject(claim)
 
 
 def _find_snapshot_classes(running: Running, cluster: str) -> dict[str, str]:
@@ -139,56 +138,42 @@ def _find_snapshot_classes(running: Running, cluster: str) -> dict[str, str]:
         classes = running.list_if_allowed(cluster, f"{SNAPSHOTS}/v1", "VolumeSnapshotClass")
     except UnknownKind:
         return {}
-    default_last = sorted(classes, key=lambda each: get_annotations(each).get(_DEFAULT) == "true")
-    return {str(each["driver"]): get_name(each) for each in default_last}
+    default_last = sorted(map(KubeObject, classes), key=lambda obj: obj.annotations.get(_DEFAULT) == "true")
+    return {obj.text("driver"): obj.name for obj in default_last}
 
 
-def _get_if_allowed(running: Running, cluster: str, ref: ObjectRef) -> Object | None:
+def _get_if_allowed(running: Running, cluster: str, ref: ObjectRef) -> KubeObject:
+    """Empty if the object is absent, or if the user may not read it."""
     try:
-        return running.get(cluster, ref)
+        return KubeObject(running.get(cluster, ref))
     except Forbidden:
-        return None
+        return KubeObject()
 
 
-def _find_driver(running: Running, cluster: str, claim: Object) -> str:
+def _find_driver(running: Running, cluster: str, claim: KubeObject) -> str:
     """The CSI driver of a claim's volume. Empty if it has none, or if the user may not read PersistentVolumes."""
-    volume = _get_if_allowed(
-        running, cluster, ObjectRef("v1", "PersistentVolume", str(get_spec(claim).get("volumeName")))
-    )
-    return str((get_spec(volume or {}).get("csi") or {}).get("driver") or "")
+    ref = ObjectRef("v1", "PersistentVolume", str(claim.spec.get("volumeName")))
+    return _get_if_allowed(running, cluster, ref).spec.text("csi", "driver")
 
 
-def _describe_volume(running: Running, node: VolumeNode, claim: Object) -> SavedVolume:
+def _describe_volume(running: Running, node: VolumeNode, claim: KubeObject) -> SavedVolume:
     """The claim without its binding to a volume or a machine, so that it can be created again, and its class."""
-    spec, metadata = get_spec(claim), _select_metadata(claim)
-    mark = volume_marks.read_mark(
-        claim, volume_marks.find_pod(claim, running.namespace(node.cluster, node.namespace).pods)
-    )
+    metadata, pods = _select_metadata(claim), running.namespace(node.cluster, node.namespace).pods
+    mark = volume_marks.read_mark(claim, volume_marks.find_pod(claim, pods))
     if mark is not None:  # a restored volume must tell which versions can read it
         metadata.setdefault("annotations", {})[volume_marks.ANNOTATION] = volume_marks.format_mark(mark)
-    kept = _select_fields(spec, ("accessModes", "resources", "storageClassName", "volumeMode"))
-    name = spec.get("storageClassName")
-    storage_class = _get_if_allowed(running, node.cluster, ObjectRef(_CLASS, "StorageClass", name)) if name else None
-    return SavedVolume(
-        release=node.release,
-        claim={"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata, "spec": kept},
-        storage_class=None
-        if storage_class is None
-        else {
-            **storage_class,
-            "apiVersion": _CLASS,
-            "kind": "StorageClass",
-            "metadata": _select_metadata(storage_class),
-        },
-    )
+    spec = _select_fields(claim.spec, ("accessModes", "resources", "storageClassName", "volumeMode"))
+    saved_claim = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata, "spec": spec}
+    name, saved_class = claim.spec.text("storageClassName"), None
+    if name and (live := _get_if_allowed(running, node.cluster, ObjectRef(_CLASS, "StorageClass", name))):
+        saved_class = {**live, "apiVersion": _CLASS, "kind": "StorageClass", "metadata": _select_metadata(live)}
+    return SavedVolume(release=node.release, claim=saved_claim, storage_class=saved_class)
 
 
-def _select_fields(fields: Object, names: Iterable[str]) -> dict[str, Any]:
+def _select_fields(fields: Object, names: Iterable[str]) -> MutableObject:
     return {name: fields[name] for name in names if fields.get(name)}
 
 
-def _select_metadata(obj: Object) -> dict[str, Any]:
-    annotations = {key: text for key, text in get_annotations(obj).items() if key.startswith(_KEPT_ANNOTATIONS)}
-    return _select_fields(
-        {**obj["metadata"], "annotations": annotations}, ("name", "namespace", "labels", "annotations")
-    )
+def _select_metadata(obj: KubeObject) -> MutableObject:
+    annotations = {key: text for key, text in obj.annotations.items() if key.startswith(_KEPT_ANNOTATIONS)}
+    return _select_fields({**obj.meta, "annotations": annotations}, ("name", "namespace", "labels", "annotations"))

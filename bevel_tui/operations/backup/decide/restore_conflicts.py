@@ -18,7 +18,7 @@ from bevel_tui.plan.running.fingerprints import list_password_secrets
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, USER_STATE
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.labels import HOME
-from bevel_tui.records.objects import Object, get_annotations
+from bevel_tui.records.objects import KubeObject
 
 _CERTIFICATE = re.compile(rb"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
 #: prefixes of labels and annotations on objects that a controller writes into every namespace and repairs there: Istio,
@@ -35,6 +35,12 @@ class OrganizationIdentity:
     private: Mapping[str, Collection[str]] = field(default_factory=dict)
     passwords: Collection[str] = ()
 
+    def includes(self, obj: KubeObject) -> bool:
+        """Whether an object of a backup can identify the organization or its ledger."""
+        if obj.kind == "ConfigMap":
+            return obj.name in self.genesis
+        return obj.kind != "Secret" or obj.name not in self.passwords
+
 
 def identity_of(network: Network, organization: str) -> OrganizationIdentity:
     """The identifying objects of an organization, by name."""
@@ -46,37 +52,32 @@ def identity_of(network: Network, organization: str) -> OrganizationIdentity:
     )
 
 
-def is_of_controller(obj: Object) -> bool:
+def is_of_controller(obj: KubeObject) -> bool:
     """Whether a controller of the cluster writes the object and would write it again."""
-    meta = obj["metadata"]
-    names = (*(meta.get("labels") or ()), *(meta.get("annotations") or ()))
-    return bool(meta.get("ownerReferences")) or any(name.startswith(_CONTROLLERS) for name in names)
+    return bool(obj.owners) or any(name.startswith(_CONTROLLERS) for name in (*obj.labels, *obj.annotations))
 
 
-def contradicts(saved: Object, present: Object, identity: OrganizationIdentity | None) -> bool:
+def contradicts(saved: KubeObject, present: KubeObject, identity: OrganizationIdentity | None) -> bool:
     """Whether `present` holds another private key or another genesis than `saved`.
 
     Without an `identity`, all data must be the same, except for renewed certificates.
     """
-    meta = saved["metadata"]
-    if meta.get("namespace") == HOME or is_of_controller(present):
+    if saved.namespace == HOME or is_of_controller(present):
         return False
-    if USER_STATE in get_annotations(present):  # a user's keys can be replaced
+    if USER_STATE in present.annotations:  # a user's keys can be replaced
         return False
-    if identity is not None and saved["kind"] == "ConfigMap" and meta["name"] not in identity.genesis:
-        return False
-    if identity is not None and saved["kind"] == "Secret" and meta["name"] in identity.passwords:
+    if identity is not None and not identity.includes(saved):
         return False
     old, new = _read_comparable_values(saved), _read_comparable_values(present)
-    compared = identity.private.get(meta["name"]) if identity is not None and saved["kind"] == "Secret" else None
+    compared = identity.private.get(saved.name) if identity is not None and saved.kind == "Secret" else None
     return any(old.get(key) != new.get(key) for key in compared or {*old, *new})
 
 
-def _read_comparable_values(obj: Object) -> dict[str, bytes]:
+def _read_comparable_values(obj: KubeObject) -> dict[str, bytes]:
     """The data of a Secret or ConfigMap, with the public key in place of each certificate."""
-    values = {key: _decode_value(text) for key, text in (obj.get("binaryData") or {}).items()}
-    for key, text in (obj.get("data") or {}).items():
-        values[key] = _decode_value(text) if obj["kind"] == "Secret" else text.encode()
+    values = {key: _decode_value(text) for key, text in obj.mapping("binaryData").items()}
+    for key, text in obj.data.items():
+        values[key] = _decode_value(text) if obj.kind == "Secret" else text.encode()
     return {key: _CERTIFICATE.sub(_public_key, value) for key, value in values.items() if not key.endswith(BEFORE)}
 
 

@@ -3,9 +3,8 @@ content."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from datetime import UTC, datetime
-from typing import Any
 
 from bevel_tui.network.model import Organization
 from bevel_tui.operations.backup.backup_file import Backup
@@ -16,11 +15,11 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, MANAGED_BY, PART_OF, RESTORED
 from bevel_tui.records.network_record import CREATED
-from bevel_tui.records.objects import Object, get_labels
+from bevel_tui.records.objects import KubeObject, MutableObject
 from bevel_tui.records.steps import ReleaseStep, SecretStep, Step
 from bevel_tui.records.text.shell import quoted
 
-_META = ("name", "namespace", "labels", "annotations")
+_FIELDS = ("apiVersion", "kind", "type", "data", "binaryData", "immutable")
 #: prefixes of annotations that are left out, because kubectl, Helm or bevel-tui write them again
 _THEIRS = ("kubectl.kubernetes.io/", "meta.helm.sh/", "bevel-tui.dev/owed", RESTORED)
 _TYPES = frozenset({"helm.sh/release.v1", "kubernetes.io/service-account-token"})
@@ -46,23 +45,12 @@ def select_backup(org: Organization, proposal: Proposal) -> Backup:
     loss_gate.enforce(refusal for refusal in proposal.refusals if refusal.effect.cluster == org.cluster)
     network, running, content = proposal.network, proposal.running, proposal.namespace_of(org)
     namespace, context = content.name, running.clusters[org.cluster].context
-    home, secrets = content.manifest, [obj for obj in content.secrets if obj.get("type") not in _TYPES]
+    home, secrets = content.manifest, content.secrets
     maps = running.list(org.cluster, "v1", "ConfigMap", namespace)
     records = running.list(org.cluster, "v1", "ConfigMap", HOME, labels=f"{PART_OF}={network.name}")
-    recreated_objects = {ref for step in proposal.plan.steps for ref in _list_recreated_objects(step)}
-    needed = {
-        item.ref.name for item in produced_objects(tuple(s for s in proposal.plan.steps if s.organization == org.name))
-    }
-    saved_objects = [
-        obj
-        for obj in (*secrets, *maps)
-        if not _is_of_helm(obj)
-        and obj["metadata"]["name"] not in _MADE_AGAIN
-        and (obj["kind"], namespace, obj["metadata"]["name"]) not in recreated_objects
-        and (obj["metadata"]["name"] in needed or not is_of_controller(obj))
-    ]
-    if home is None or not any(obj["kind"] == "Secret" for obj in saved_objects):
-        if any(f"{CREATED}{org.name}" in get_labels(record) for record in records):
+    saved_objects = list(_select_irreplaceable(map(KubeObject, (*secrets, *maps)), org, proposal.plan.steps))
+    if home is None or not any(obj.kind == "Secret" for obj in saved_objects):
+        if any(f"{CREATED}{org.name}" in KubeObject(record).labels for record in records):
             raise BevelError(
                 Code.STEP_FAILED,
                 f"The keys of {org.name} are missing from namespace {namespace} in cluster {org.cluster}.",
@@ -76,21 +64,32 @@ def select_backup(org: Organization, proposal: Proposal) -> Backup:
         cluster=org.cluster,
         context=context,
         taken=datetime.fromtimestamp(running.time, UTC).strftime("%Y-%m-%dT%H:%M:%SZ"),
-        objects=tuple(_strip_object(obj) for obj in (home, *saved_objects, *records)),
+        objects=tuple(_strip_object(KubeObject(obj)) for obj in (home, *saved_objects, *records)),
     )
 
 
-def _is_of_helm(obj: Object) -> bool:
-    return get_labels(obj).get(MANAGED_BY) == "Helm"
-
-
-def _strip_object(obj: Object) -> dict[str, Any]:
-    """An object without the fields that would prevent its creation in another cluster."""
-    meta = {key: obj["metadata"][key] for key in _META if obj["metadata"].get(key)}
-    annotations = {k: v for k, v in (meta.pop("annotations", None) or {}).items() if not k.startswith(_THEIRS)}
-    if annotations:
-        meta["annotations"] = annotations
-    main_fields = {
-        key: obj[key] for key in ("apiVersion", "kind", "type", "data", "binaryData", "immutable") if obj.get(key)
+def _select_irreplaceable(
+    objects: Iterable[KubeObject], org: Organization, steps: Sequence[Step]
+) -> Iterator[KubeObject]:
+    recreated = {ref for step in steps for ref in _list_recreated_objects(step)}
+    needed = {
+        item.ref.name for item in produced_objects(tuple(step for step in steps if step.organization == org.name))
     }
-    return {**main_fields, "metadata": meta}
+    for obj in objects:
+        if _is_of_system(obj) or (obj.kind, obj.namespace, obj.name) in recreated:
+            continue
+        if obj.name in needed or not is_of_controller(obj):
+            yield obj
+
+
+def _is_of_system(obj: KubeObject) -> bool:
+    """Whether Helm or the cluster itself writes the object."""
+    return obj.text("type") in _TYPES or obj.name in _MADE_AGAIN or obj.labels.get(MANAGED_BY) == "Helm"
+
+
+def _strip_object(obj: KubeObject) -> MutableObject:
+    """An object without the fields that would prevent its creation in another cluster."""
+    meta = {key: obj.meta[key] for key in ("name", "namespace", "labels") if obj.meta.flag(key)}
+    if annotations := {key: text for key, text in obj.annotations.items() if not key.startswith(_THEIRS)}:
+        meta["annotations"] = annotations
+    return {**{key: obj[key] for key in _FIELDS if obj.flag(key)}, "metadata": meta}

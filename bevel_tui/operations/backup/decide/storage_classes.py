@@ -9,22 +9,33 @@ provides the volumes, and is deleted when they are bound.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
-from typing import Any
 
 from bevel_tui.clusters.cluster_values import DEFAULT_CLASS
 from bevel_tui.operations.backup.backup_file import SavedVolume
 from bevel_tui.plan.running.running import Forbidden, Running
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Storage
-from bevel_tui.records.objects import Object, get_annotations, get_labels
+from bevel_tui.records.objects import JsonField, JsonView, KubeObject, Object
 
 _VERSION = "storage.k8s.io/v1"
 #: label of a temporary class
 _TEMPORARY = "bevel-tui.dev/restore"
 #: the parts of a class that decide how and where a volume is created
 _SETTINGS = ("provisioner", "parameters", "allowedTopologies", "mountOptions", "volumeBindingMode")
+
+
+class _StorageClass(KubeObject):
+    provisioner = JsonField(JsonView.text, "provisioner")
+
+    @property
+    def is_default(self) -> bool:
+        return self.annotations.get(DEFAULT_CLASS) == "true"
+
+    @property
+    def settings(self) -> Object:
+        return {key: self[key] for key in _SETTINGS if self.flag(key)}
 
 
 def assign_cluster_classes(
@@ -41,36 +52,43 @@ def assign_cluster_classes(
         return [_with_class(volume, chosen) if chosen else volume for volume in volumes]
     assigned = []
     for volume in volumes:
-        own_name = volume.claim["spec"].get("storageClassName")
-        if _has_release_class(volume) or not (own_name or chosen):
+        if _has_release_class(volume) or not (_get_class_name(volume) or chosen):
             assigned.append(volume)
             continue
-        driver = volume.snapshot["driver"] if volume.snapshot else None
-        of_driver = [item for item in classes if item.get("provisioner") == driver]
-        usable = of_driver or classes  # a class of Kubernetes' former drivers has another provisioner than its volumes
-        others = [item["metadata"]["name"] for item in usable if of_driver or _is_default(item)]
-        names = [chosen] if chosen else [own_name, storage.class_name if storage else None, *others]
-        name = next((name for name in names if name and _find_class(usable, name=name)), None)
+        usable, fallbacks = _list_usable_classes(volume, classes)
+        names = [chosen] if chosen else [_get_class_name(volume), storage.class_name if storage else None, *fallbacks]
+        name = next((name for name in names if name in usable), None)
         if name is None:
-            message = f"The cluster in context {running.clusters[cluster].context!r} has no StorageClass {names[0]} for {volume.name}."
-            raise _unsuitable_class_error(message, usable)
+            raise _unsuitable_class_error(running, cluster, f"StorageClass {names[0]} for {volume.name}", usable)
         assigned.append(_with_class(volume, name))
     return assigned
 
 
+def _list_usable_classes(volume: SavedVolume, classes: Sequence[_StorageClass]) -> tuple[list[str], list[str]]:
+    """The names of the classes that can provide a volume, and of those that are used without being named."""
+    if volume.snapshot and (names := [item.name for item in classes if item.provisioner == volume.snapshot["driver"]]):
+        return names, names
+    # a class of Kubernetes' former drivers has another provisioner than its volumes
+    return [item.name for item in classes], [item.name for item in classes if item.is_default]
+
+
+def _get_class_name(volume: SavedVolume) -> str:
+    return KubeObject(volume.claim).spec.text("storageClassName")
+
+
 def _has_release_class(volume: SavedVolume) -> bool:
     """Whether a chart has created the volume's class. [bevel-storageclass/templates/_helpers.tpl]"""
-    return str(volume.claim["spec"].get("storageClassName")).endswith(f"storage-{volume.release}")
+    return _get_class_name(volume).endswith(f"storage-{volume.release}")
 
 
 def _with_class(volume: SavedVolume, name: str) -> SavedVolume:
     return replace(volume, claim={**volume.claim, "spec": {**volume.claim["spec"], "storageClassName": name}})
 
 
-def _order_classes(classes: Iterable[Object]) -> list[Object]:
+def _order_classes(classes: Iterable[Object]) -> list[_StorageClass]:
     """The default classes first, and the newest first among equals, because Kubernetes uses the newest default class."""
-    by_age = sorted(classes, key=lambda item: str(item["metadata"].get("creationTimestamp") or ""), reverse=True)
-    return sorted(by_age, key=lambda item: not _is_default(item))
+    by_age = sorted(map(_StorageClass, classes), key=lambda item: item.meta.text("creationTimestamp"), reverse=True)
+    return sorted(by_age, key=lambda item: not item.is_default)
 
 
 def list_temporary_classes(
@@ -84,25 +102,20 @@ def list_temporary_classes(
     volumes = [volume for volume in volumes if _has_release_class(volume)]
     if not volumes:
         return []
-    present = running.list(cluster, _VERSION, "StorageClass")
-    lasting = [item for item in present if _TEMPORARY not in get_labels(item)]
-    names = {item["metadata"]["name"] for item in lasting}
-    if chosen is not None and chosen not in names:
-        raise _unsuitable_class_error(
-            f"The cluster in context {running.clusters[cluster].context!r} has no StorageClass {chosen}.", lasting
-        )
+    present = map(_StorageClass, running.list(cluster, _VERSION, "StorageClass"))
+    lasting = {item.name: item for item in present if _TEMPORARY not in item.labels}
+    if chosen is not None and chosen not in lasting:
+        raise _unsuitable_class_error(running, cluster, f"StorageClass {chosen}", lasting)
     temporary: dict[str, Object] = {}
     for volume in volumes:
-        name = str(volume.claim["spec"].get("storageClassName") or "")
-        if name and name not in names and name not in temporary:
-            settings = settings_for(volume, storage, lasting, chosen)
-            if settings is None:
-                raise _unsuitable_class_error(
-                    f"The cluster in context {running.clusters[cluster].context!r} has no default StorageClass for volume {volume.name}.",
-                    lasting,
-                )
-            meta = {"name": name, "labels": {_TEMPORARY: "unfinished"}}
-            temporary[name] = {"apiVersion": _VERSION, "kind": "StorageClass", "metadata": meta, **settings}
+        name = _get_class_name(volume)
+        if name in lasting or name in temporary:
+            continue
+        settings = settings_for(volume, storage, list(lasting.values()), chosen)
+        if settings is None:
+            raise _unsuitable_class_error(running, cluster, f"default StorageClass for volume {volume.name}", lasting)
+        meta = {"name": name, "labels": {_TEMPORARY: "unfinished"}}
+        temporary[name] = {"apiVersion": _VERSION, "kind": "StorageClass", "metadata": meta, **settings}
     return list(temporary.values())
 
 
@@ -114,43 +127,30 @@ def settings_for(
     The first that exists is used: the class that the user names; for a snapshot, a class with its driver; the class or
     driver that the preset names; the default class; a class with the driver of the lost cluster.
     """
-    saved = volume.storage_class or {}
-    reclaim_policy = {"reclaimPolicy": saved["reclaimPolicy"]} if "reclaimPolicy" in saved else {}
-    ordered = _order_classes(classes)
+    saved, ordered = _StorageClass(volume.storage_class), _order_classes(classes)
+    by_name = {item.name: item.settings for item in ordered}
+    by_driver = {item.provisioner: item.settings for item in reversed(ordered)}
     if chosen is not None:
-        return {**_select_settings(_find_class(ordered, name=chosen) or {}), **reclaim_policy}
-    if volume.snapshot:
+        settings = by_name.get(chosen, {})
+    elif volume.snapshot:
         driver = volume.snapshot["driver"]
-        fallback = {"provisioner": driver, "volumeBindingMode": "WaitForFirstConsumer"}
-        return {**_select_settings(_find_class(ordered, provisioner=driver) or fallback), **reclaim_policy}
-    if storage is not None and storage.class_name and (preset_class := _find_class(ordered, name=storage.class_name)):
-        return {**_select_settings(preset_class), **reclaim_policy}
-    if (
-        storage is not None
-        and storage.provisioner
-        and (same_driver_class := _find_class(ordered, provisioner=storage.provisioner))
-    ):
-        return {**_select_settings(same_driver_class), "parameters": dict(storage.parameters), **reclaim_policy}
-    default = ordered[0] if ordered and _is_default(ordered[0]) else None
-    source = default or _find_class(ordered, provisioner=str(saved.get("provisioner")))
-    return None if source is None else {**_select_settings(source), **reclaim_policy}
+        settings = by_driver.get(driver, {"provisioner": driver, "volumeBindingMode": "WaitForFirstConsumer"})
+    elif storage and storage.class_name in by_name:
+        settings = by_name[storage.class_name]
+    elif storage and storage.provisioner in by_driver:
+        settings = {**by_driver[storage.provisioner], "parameters": dict(storage.parameters)}
+    elif ordered and ordered[0].is_default:
+        settings = ordered[0].settings
+    elif saved.provisioner in by_driver:
+        settings = by_driver[saved.provisioner]
+    else:
+        return None
+    return {**settings, "reclaimPolicy": saved["reclaimPolicy"]} if "reclaimPolicy" in saved else settings
 
 
-def _find_class(classes: Iterable[Object], *, name: str | None = None, provisioner: str | None = None) -> Object | None:
-    for storage_class in classes:
-        if storage_class["metadata"]["name"] == name or storage_class.get("provisioner") == provisioner:
-            return storage_class
-    return None
-
-
-def _is_default(storage_class: Mapping[str, Any]) -> bool:
-    return get_annotations(storage_class).get(DEFAULT_CLASS) == "true"
-
-
-def _select_settings(storage_class: Mapping[str, Any]) -> Object:
-    return {key: storage_class[key] for key in _SETTINGS if storage_class.get(key)}
-
-
-def _unsuitable_class_error(message: str, classes: Iterable[Object]) -> BevelError:
-    names = ", ".join(sorted(item["metadata"]["name"] for item in classes)) or "no StorageClass"
-    return BevelError(Code.USAGE, message, remedy=f"Specify a StorageClass with --storage-class. Available: {names}")
+def _unsuitable_class_error(running: Running, cluster: str, missing: str, names: Iterable[str]) -> BevelError:
+    message = f"The cluster in context {running.clusters[cluster].context!r} has no {missing}."
+    available = ", ".join(sorted(names)) or "no StorageClass"
+    return BevelError(
+        Code.USAGE, message, remedy=f"Specify a StorageClass with --storage-class. Available: {available}"
+    )

@@ -9,7 +9,7 @@ from bevel_tui.plan.running.running_values import FLUX_NAME
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.argocd import application_of
 from bevel_tui.records.labels import STOPPED
-from bevel_tui.records.objects import Object, get_annotations, get_labels, get_name, get_pod_spec
+from bevel_tui.records.objects import Object, Workload
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 from bevel_tui.records.text.shell import kubectl, quoted
 
@@ -27,7 +27,7 @@ class VolumeNode:
     namespace: str
     release: str
     chart: str
-    workloads: tuple[Object, ...]
+    workloads: tuple[Workload, ...]
 
     @property
     def id(self) -> str:
@@ -43,23 +43,23 @@ class VolumeNode:
     def replicas(self) -> dict[ObjectRef, int]:
         """The number of pods of each workload while the node runs."""
         return {
-            ObjectRef("apps/v1", str(workload["kind"]), get_name(workload), self.namespace): _count_pods(workload)
+            ObjectRef("apps/v1", workload.kind, workload.name, self.namespace): _count_pods(workload)
             for workload in self.workloads
         }
 
     @property
     def pod_spec(self) -> Object:
         """The spec of the first workload's pods."""
-        return get_pod_spec(self.workloads[0])
+        return self.workloads[0].pod_spec.json
 
     @property
     def is_left_stopped(self) -> bool:
         """Whether an interrupted backup has stopped the node."""
-        return any(STOPPED in get_labels(workload) for workload in self.workloads)
+        return any(STOPPED in workload.labels for workload in self.workloads)
 
 
 def list_volume_nodes(
-    organization: str, cluster: str, namespace: str, workloads: Iterable[Object], steps: Sequence[Step]
+    organization: str, cluster: str, namespace: str, workloads: Iterable[Workload], steps: Sequence[Step]
 ) -> list[VolumeNode]:
     """The nodes among a namespace's StatefulSets and Deployments, in reverse order of installation.
 
@@ -68,9 +68,9 @@ def list_volume_nodes(
     releases = [s for s in steps if isinstance(s, ReleaseStep) and (s.cluster, s.namespace) == (cluster, namespace)]
     order = {step.release: number for number, step in enumerate(releases)}
     charts = {step.release: step.chart for step in releases}
-    by_release: dict[str, list[Object]] = {}
+    by_release: dict[str, list[Workload]] = {}
     for workload in workloads:
-        by_release.setdefault(get_annotations(workload).get(_OF_RELEASE) or get_name(workload), []).append(workload)
+        by_release.setdefault(workload.annotations.get(_OF_RELEASE) or workload.name, []).append(workload)
     nodes = [
         VolumeNode(cluster, organization, namespace, release, charts.get(release, ""), tuple(by_release[release]))
         for release in sorted(by_release, key=lambda release: order.get(release, -1), reverse=True)
@@ -78,24 +78,23 @@ def list_volume_nodes(
     return [node for node in nodes if node.claims]
 
 
-def _list_claims(workload: Object) -> Iterable[str]:
-    for template in workload["spec"].get("volumeClaimTemplates") or ():
+def _list_claims(workload: Workload) -> Iterable[str]:
+    for template in workload.claim_templates:
         for number in range(_count_pods(workload)):
-            yield f"{get_name(template)}-{get_name(workload)}-{number}"
-    for volume in get_pod_spec(workload).get("volumes") or ():
-        if claim := volume.get("persistentVolumeClaim"):
-            yield str(claim["claimName"])
+            yield f"{template.name}-{workload.name}-{number}"
+    for volume in workload.pod_spec.volumes:
+        if name := volume.text("persistentVolumeClaim", "claimName"):
+            yield name
 
 
-def _count_pods(workload: Object) -> int:
-    count = get_labels(workload).get(STOPPED) or workload["spec"].get("replicas")
-    return 1 if count is None else int(count)
+def _count_pods(workload: Workload) -> int:
+    return int(workload.labels.get(STOPPED) or workload.replicas)
 
 
 def advise_pause(node: VolumeNode, context: str) -> str:
     """How to pause the program that applies the node. Argo CD and Flux start a stopped node again within seconds."""
     workload = node.workloads[0]
-    labels = get_labels(workload)
+    labels = workload.labels
     if application := application_of(workload):
         command = f"argocd app set {quoted(application)} --sync-policy none"
         return f"Disable automated sync for the Application, and re-enable it after the backup: {command}"
@@ -104,5 +103,5 @@ def advise_pause(node: VolumeNode, context: str) -> str:
         return f"Suspend the HelmRelease, and resume it after the backup: flux suspend helmrelease {target}"
     return (
         "Pause the program that sets the number of replicas. To find its name, run: "
-        f"{kubectl(context, node.namespace)} get {workload['kind'].lower()} {get_name(workload)} --show-managed-fields -o yaml"
+        f"{kubectl(context, node.namespace)} get {workload.kind.lower()} {workload.name} --show-managed-fields -o yaml"
     )
