@@ -7,7 +7,6 @@ some. An Application that needs a manual step first (`holds`) is not synced auto
 from __future__ import annotations
 
 import re
-from typing import Any
 
 from bevel_tui.operations.export import prerequisites
 from bevel_tui.operations.export.flux import build_handoff_secrets
@@ -52,7 +51,7 @@ def build_application(
 ) -> MutableObject:
     """The Application of a release. `held`: the user starts its sync."""
     plain, _ = export_values(step)
-    sync: dict[str, Any] = {
+    sync: dict[str, object] = {
         "syncOptions": ["CreateNamespace=true", "ServerSideApply=true", "RespectIgnoreDifferences=true"]
     }
     if not held:
@@ -94,9 +93,9 @@ def _build_root(export_plan: ExportPlan, repository: str, branch: str) -> Mutabl
 
 
 def _build_manifest(
-    title: str, wave: int | None, source: dict[str, Any], destination: dict[str, Any], sync: dict[str, Any]
+    title: str, wave: int | None, source: dict[str, object], destination: dict[str, object], sync: dict[str, object]
 ) -> MutableObject:
-    metadata: dict[str, Any] = {"name": title, "namespace": NAMESPACE}
+    metadata: dict[str, object] = {"name": title, "namespace": NAMESPACE}
     if wave is not None:
         metadata["annotations"] = {WAVE: str(wave)}
     return {

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
-from typing import Any
 
 from bevel_tui.clusters.public_material import Place
 from bevel_tui.network.model import Network
@@ -43,11 +42,11 @@ def render_files(network: Network, plan: Plan, texts: Mapping[Place, str]) -> di
     return contents
 
 
-def _to_json(value: Any) -> str:
+def _to_json(value: object) -> str:
     return json.dumps(value, indent=2, ensure_ascii=False) + "\n"
 
 
-def _list_endpoints(network: Network, plan: Plan) -> dict[str, Any]:
+def _list_endpoints(network: Network, plan: Plan) -> dict[str, object]:
     return {
         "network": network.name,
         "platform": network.platform.type,

@@ -61,7 +61,7 @@ def _build_source(export_plan: ExportPlan, repository: str, branch: str) -> Muta
 def build_release(export_plan: ExportPlan, step: ReleaseStep, *, held: bool) -> MutableObject:
     """The HelmRelease of a release. `held`: suspended until the user resumes it."""
     plain, _ = export_values(step)
-    spec: dict[str, Any] = {
+    spec: dict[str, object] = {
         "interval": "10m",
         "timeout": TIMEOUT,
         "releaseName": step.release,
@@ -111,7 +111,7 @@ def _leave_out_list(plain: dict[str, Any], gap: MissingValue) -> None:
         place = place.get(part) or {}
 
 
-def _limit_waiting(step: ReleaseStep) -> dict[str, Any]:
+def _limit_waiting(step: ReleaseStep) -> dict[str, object]:
     """Settings that keep Flux from waiting for objects that become ready only after a later release."""
     return {"disableWait": True} if step.later else {}
 

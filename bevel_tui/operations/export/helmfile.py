@@ -7,6 +7,7 @@ Secret values are templates: helmfile reads them from the environment or from fi
 from __future__ import annotations
 
 import json
+from collections.abc import Iterator
 from itertools import pairwise
 from typing import Any
 
@@ -14,7 +15,7 @@ from bevel_tui.operations.export import prerequisites
 from bevel_tui.operations.export.handoffs import slug
 from bevel_tui.operations.export.releases import ExportPlan, export_values, release_folder
 from bevel_tui.operations.export.yaml_text import dump_document
-from bevel_tui.records.steps import HandoffStep, ReleaseStep, SecretValue
+from bevel_tui.records.steps import ReleaseStep, SecretValue
 
 #: in seconds; equal to bevel-tui's timeout
 TIMEOUT = 900
@@ -49,8 +50,8 @@ def values_path(step: ReleaseStep) -> str:
     return f"values/{release_folder(step)}.yaml" + (".gotmpl" if prerequisites.secret_gaps(step) else "")
 
 
-def _build_release(export_plan: ExportPlan, step: ReleaseStep) -> dict[str, Any]:
-    release_entry: dict[str, Any] = {
+def _build_release(export_plan: ExportPlan, step: ReleaseStep) -> dict[str, object]:
+    release_entry: dict[str, object] = {
         "name": step.release,
         "namespace": step.namespace,
         "kubeContext": export_plan.context(step.cluster),
@@ -58,28 +59,26 @@ def _build_release(export_plan: ExportPlan, step: ReleaseStep) -> dict[str, Any]
         "values": [values_path(step)],
         "labels": {"part": "gateway" if step in export_plan.gateways else "ledger"},
     }
-    needs = [
-        f"{export_plan.context(earlier_release.cluster)}/{earlier_release.namespace}/{earlier_release.release}"
-        for earlier_release in export_plan.before(step)
-    ]
-    if needs:
+    if needs := [
+        f"{export_plan.context(need.cluster)}/{need.namespace}/{need.release}" for need in export_plan.before(step)
+    ]:
         release_entry["needs"] = needs
     if step.later:
         release_entry |= {"wait": False, "waitForJobs": False}
-    carried = [handoff for handoff in export_plan.waits_for(step) if handoff.crossing is None]
-    hooks = [_build_hook(handoff) for handoff in carried]
-    # the other operator's file must exist, because Helm would install the chart without it
-    awaited = [
-        f"charts/{release_folder(step)}/{h.target_file}" for h in export_plan.files_for(step) if h.crossing == "import"
-    ]
-    hooks += [{"events": ["presync"], "command": "test", "args": ["-s", path]} for path in awaited]
-    if hooks:
+    if hooks := list(_list_hooks(export_plan, step)):
         release_entry["hooks"] = hooks
     return release_entry
 
 
-def _build_hook(handoff: HandoffStep) -> dict[str, Any]:
-    return {"events": ["presync"], "showlogs": True, "command": "sh", "args": [f"./handoffs/{slug(handoff)}.sh"]}
+def _list_hooks(export_plan: ExportPlan, step: ReleaseStep) -> Iterator[dict[str, object]]:
+    for handoff in export_plan.waits_for(step):
+        if handoff.crossing is None:
+            yield {"events": ["presync"], "showlogs": True, "command": "sh", "args": [f"./handoffs/{slug(handoff)}.sh"]}
+    # the other operator's file must exist, because Helm would install the chart without it
+    for handoff in export_plan.files_for(step):
+        if handoff.crossing == "import":
+            path = f"charts/{release_folder(step)}/{handoff.target_file}"
+            yield {"events": ["presync"], "command": "test", "args": ["-s", path]}
 
 
 def _render_values(step: ReleaseStep) -> str:

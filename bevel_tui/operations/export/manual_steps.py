@@ -40,15 +40,8 @@ def find_holds(export_plan: ExportPlan, engine: str, store: str | None) -> dict[
     for step in export_plan.releases:
         handoffs = tuple(handoff for handoff in export_plan.waits_for(step) if handoff.id in manual)
         # dependsOn of Flux works only within a cluster
-        other_releases = (
-            tuple(
-                earlier_release
-                for earlier_release in export_plan.before(step)
-                if earlier_release.cluster != step.cluster
-            )
-            if engine == "flux"
-            else ()
-        )
+        earlier = export_plan.before(step) if engine == "flux" else ()
+        other_releases = tuple(release for release in earlier if release.cluster != step.cluster)
         keys = export_plan.keys_for(step)
         if handoffs or keys or other_releases:
             holds_by_step[step.id] = ReleaseHold(step, handoffs, keys, other_releases)

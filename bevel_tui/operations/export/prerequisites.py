@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Mapping
-from typing import Any
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import partial
 
 from bevel_tui.operations.export.handoffs import external_secret
 from bevel_tui.operations.export.releases import FILL_IN, ExportPlan, MissingValue, export_values
@@ -50,9 +50,14 @@ def list_keys(export_plan: ExportPlan) -> list[KeysStep]:
     ]
 
 
-def list_passwords(export_plan: ExportPlan) -> list[PasswordsStep]:
-    """The Secrets with passwords, which bevel-tui generates in a deployment."""
-    return [step for step in export_plan.plan.steps if isinstance(step, PasswordsStep) and step.managed]
+def list_passwords(export_plan: ExportPlan, cluster: str | None = None) -> list[PasswordsStep]:
+    """The Secrets with passwords, which bevel-tui generates in a deployment: those of one cluster, or of all."""
+    steps = [step for step in export_plan.plan.steps if isinstance(step, PasswordsStep) and step.managed]
+    return [step for step in steps if cluster in (None, step.cluster)]
+
+
+def _list_releases_with_secrets(export_plan: ExportPlan, cluster: str) -> list[ReleaseStep]:
+    return [release for release in export_plan.releases if release.cluster == cluster and secret_gaps(release)]
 
 
 def secret_gaps(step: ReleaseStep) -> tuple[MissingValue, ...]:
@@ -65,64 +70,69 @@ def secret_part(step: ReleaseStep, write: Callable[[MissingValue], str]) -> str:
 
     Lists are included completely, because Helm replaces lists and does not merge them.
     """
-    return _render_part(step.values, (), write, whole=False) or "{}"
+    return _render_part(step.values, (), write, whole=False)
 
 
 def _render_part(
-    value: Any, path: tuple[str | int, ...], write: Callable[[MissingValue], str], *, whole: bool
-) -> str | None:
+    value: object, path: tuple[str | int, ...], write: Callable[[MissingValue], str], *, whole: bool
+) -> str:
     if isinstance(value, SecretValue):
         return write(MissingValue(path, value))
     if isinstance(value, Mapping):
-        parts = ((str(key), _render_part(item, (*path, str(key)), write, whole=whole)) for key, item in value.items())
-        fields = [f"{json.dumps(key)}: {text}" for key, text in parts if text is not None]
-        return f"{{{', '.join(fields)}}}" if fields or whole else None
+        fields = [
+            f"{json.dumps(str(key))}: {_render_part(item, (*path, str(key)), write, whole=whole)}"
+            for key, item in value.items()
+            if whole or _holds_secret(item)
+        ]
+        return f"{{{', '.join(fields)}}}"
     if isinstance(value, list | tuple):
-        if not whole and not _holds_secret(value):
-            return None
-        return f"[{', '.join(_render_part(item, (*path, i), write, whole=True) or '' for i, item in enumerate(value))}]"
-    return json.dumps(FILL_IN if isinstance(value, ClusterFact | ObjectValue) else value) if whole else None
+        return f"[{', '.join(_render_part(item, (*path, i), write, whole=True) for i, item in enumerate(value))}]"
+    return json.dumps(FILL_IN if isinstance(value, ClusterFact | ObjectValue) else value)
 
 
-def _holds_secret(value: Any) -> bool:
-    parts = value.values() if isinstance(value, Mapping) else value if isinstance(value, list | tuple) else ()
-    return isinstance(value, SecretValue) or any(map(_holds_secret, parts))
+def _holds_secret(value: object) -> bool:
+    if isinstance(value, Mapping):
+        return any(map(_holds_secret, value.values()))
+    if isinstance(value, list | tuple):
+        return any(map(_holds_secret, value))
+    return isinstance(value, SecretValue)
 
 
 def build_external_secrets(export_plan: ExportPlan, cluster: str, store: str) -> list[MutableObject]:
     """ExternalSecrets for all of them, from a ClusterSecretStore. Remote keys have the names of the references."""
-    manifests = []
-    for step in list_secrets(export_plan, cluster):
-        remote_keys = {key: _remote_key(value) for key, value in step.data if isinstance(value, SecretValue)}
-        manifest = external_secret(step.name, str(step.namespace), store, remote_keys)
-        if step.secret_type != "Opaque":  # noqa: S105 - a type
-            manifest["spec"]["target"]["template"] = _build_login(step)
-        elif remote_keys:
-            manifest["spec"]["target"]["template"] = {
-                "type": step.secret_type,
-                "data": {
-                    key: _template_value(key) if isinstance(value, SecretValue) else value for key, value in step.data
-                },
-            }
-        manifests.append(manifest)
-    for keys_step in (step for step in list_keys(export_plan) if step.cluster == cluster):
-        remote_keys = {name: (keys_remote(keys_step), name) for name in node_keys(keys_step.keys).NAMES}
-        manifests.append(external_secret(keys_step.name, str(keys_step.namespace), store, remote_keys))
-    for passwords_step in (step for step in list_passwords(export_plan) if step.cluster == cluster):
-        remote_keys = {
-            password.key: (keys_remote(passwords_step), password.key) for password in passwords_step.passwords
-        }
-        manifests.append(external_secret(passwords_step.name, str(passwords_step.namespace), store, remote_keys))
-    for release in (release for release in export_plan.releases if release.cluster == cluster):
-        gaps = secret_gaps(release)
-        if gaps:
-            remote_keys = {key_of(gap): _remote_key(gap.value) for gap in gaps if isinstance(gap.value, SecretValue)}
-            name = VALUES_SECRET.format(release.release)
-            manifest = external_secret(name, str(release.namespace), store, remote_keys)
-            text = secret_part(release, lambda gap: f'{{{{ index . "{key_of(gap)}" | toJson }}}}')
-            manifest["spec"]["target"]["template"] = {"data": {VALUES_KEY: text}}
-            manifests.append(manifest)
-    return manifests
+    manifests = [_build_given_secret(step, store) for step in list_secrets(export_plan, cluster)]
+    for step in list_keys(export_plan):
+        if step.cluster == cluster:
+            manifests.append(_build_generated_secret(step, node_keys(step.keys).NAMES, store))
+    for step in list_passwords(export_plan, cluster):
+        manifests.append(_build_generated_secret(step, [password.key for password in step.passwords], store))
+    return manifests + [
+        _build_values_secret(release, store) for release in _list_releases_with_secrets(export_plan, cluster)
+    ]
+
+
+def _build_given_secret(step: SecretStep, store: str) -> MutableObject:
+    remote_keys = {key: _remote_key(value) for key, value in step.data if isinstance(value, SecretValue)}
+    manifest = external_secret(step.name, str(step.namespace), store, remote_keys)
+    if step.secret_type != "Opaque":  # noqa: S105 - a type
+        manifest["spec"]["target"]["template"] = _build_login(step)
+    elif remote_keys:
+        data = {key: _template_value(key) if key in remote_keys else value for key, value in step.data}
+        manifest["spec"]["target"]["template"] = {"type": step.secret_type, "data": data}
+    return manifest
+
+
+def _build_generated_secret(step: KeysStep, keys: Iterable[str], store: str) -> MutableObject:
+    return external_secret(step.name, str(step.namespace), store, {key: (keys_remote(step), key) for key in keys})
+
+
+def _build_values_secret(release: ReleaseStep, store: str) -> MutableObject:
+    gaps = secret_gaps(release)
+    remote_keys = {key_of(gap): _remote_key(gap.value) for gap in gaps if isinstance(gap.value, SecretValue)}
+    manifest = external_secret(VALUES_SECRET.format(release.release), str(release.namespace), store, remote_keys)
+    text = secret_part(release, lambda gap: f'{{{{ index . "{key_of(gap)}" | toJson }}}}')
+    manifest["spec"]["target"]["template"] = {"data": {VALUES_KEY: text}}
+    return manifest
 
 
 def keys_remote(step: KeysStep) -> str:
@@ -144,7 +154,7 @@ def _template_value(key: str) -> str:
     return f'{{{{ index . "{key}" }}}}'
 
 
-def _build_login(step: SecretStep) -> dict[str, Any]:
+def _build_login(step: SecretStep) -> dict[str, object]:
     data = dict(step.data)
     server = data["server"]
     login = (
@@ -159,27 +169,23 @@ def _build_login(step: SecretStep) -> dict[str, Any]:
 
 def list_commands(export_plan: ExportPlan) -> list[str]:
     """Commands that create the same Secrets. They read values from variables and files, never from arguments."""
-    command_lines = []
+    commands = []
     for cluster in export_plan.clusters():
-        for step in list_secrets(export_plan, cluster):
-            kubectl = shell.kubectl(export_plan.context(cluster), step.namespace)
-            command_lines.append(_build_command(kubectl, step))
-        for passwords_step in (step for step in list_passwords(export_plan) if step.cluster == cluster):
-            kubectl = shell.kubectl(export_plan.context(cluster), passwords_step.namespace)
-            command_lines.append(_build_passwords_command(kubectl, passwords_step))
-        for release in (release for release in export_plan.releases if release.cluster == cluster):
-            gaps = secret_gaps(release)
-            if gaps:
-                kubectl = shell.kubectl(export_plan.context(cluster), release.namespace)
-                name = VALUES_SECRET.format(release.release)
-                order = {gap.path: f"env.v{i}" for i, gap in enumerate(gaps)}
-                text = secret_part(release, lambda gap, order=order: order[gap.path])  # type: ignore[misc]
-                command_lines.append(
-                    _build_secret_command(
-                        kubectl, name, [gap.value for gap in gaps], f'"{VALUES_KEY}": ({text} | tojson | @base64)'
-                    )
-                )
-    return command_lines
+        kubectl = partial(shell.kubectl, export_plan.context(cluster))
+        for secret in list_secrets(export_plan, cluster):
+            commands.append(_build_command(kubectl(secret.namespace), secret))
+        for passwords in list_passwords(export_plan, cluster):
+            commands.append(_build_passwords_command(kubectl(passwords.namespace), passwords))
+        for release in _list_releases_with_secrets(export_plan, cluster):
+            commands.append(_build_values_command(kubectl(release.namespace), release))
+    return commands
+
+
+def _build_values_command(kubectl: str, release: ReleaseStep) -> str:
+    gaps = secret_gaps(release)
+    variables = {gap.path: f"env.v{i}" for i, gap in enumerate(gaps)}
+    fields = f'"{VALUES_KEY}": ({secret_part(release, lambda gap: variables[gap.path])} | tojson | @base64)'
+    return _build_secret_command(kubectl, VALUES_SECRET.format(release.release), [gap.value for gap in gaps], fields)
 
 
 def _build_command(kubectl: str, step: SecretStep) -> str:
@@ -229,19 +235,19 @@ def _build_certificate_command(kubectl: str, name: str, host: str) -> str:
     return f'{kubectl} get secret {name} > /dev/null 2>&1 || ({key} && v1=$(echo "$v0" | {request}) && {create})'
 
 
-def _build_generic_command(kubectl: str, name: str, data: dict[str, Any]) -> str:
+def _build_generic_command(kubectl: str, name: str, data: Mapping[str, object]) -> str:
     """Create a Secret from JSON on standard input, because all users of the machine can see arguments."""
     fields = ", ".join(f'"{key}": (env.v{i} | @base64)' for i, key in enumerate(data))
     return _build_secret_command(kubectl, name, list(data.values()), fields)
 
 
-def _build_secret_command(kubectl: str, name: str, values: list[Any], fields: str) -> str:
+def _build_secret_command(kubectl: str, name: str, values: Sequence[object], fields: str) -> str:
     exports = " ".join(f"v{i}={_quote_value(value)}" for i, value in enumerate(values))
     secret_text = f'{{apiVersion: "v1", kind: "Secret", metadata: {{name: "{name}"}}, data: {{{fields}}}}}'
     return f"{exports} jq -n {shell.quoted(secret_text)} | {kubectl} apply -f -"
 
 
-def _quote_value(value: Any) -> str:
+def _quote_value(value: object) -> str:
     if not isinstance(value, SecretValue):
         return shell.quoted(value)
     return f'"${{{value.env}:?}}"' if value.env else f'"$(cat {shell.quoted(value.file)})"'

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from bevel_tui.operations.export.releases import ExportPlan
 from bevel_tui.operations.export.yaml_text import dump_document
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.objects import JsonView, KubeObject
+from bevel_tui.records.steps import ReleaseStep
 
 
 def render_rule_files(export_plan: ExportPlan) -> dict[str, str]:
@@ -15,17 +15,12 @@ def render_rule_files(export_plan: ExportPlan) -> dict[str, str]:
 
     The files differ, because a rule about a missing node may only be in the Prometheus that reads the node's cluster.
     """
-    groups: dict[str, dict[str, list[dict[str, Any]]]] = {}
+    groups: dict[str, dict[str, list[object]]] = {}
     for step in export_plan.releases:
-        if step.origin != "own":
-            continue
-        for manifest in manifests(step):
-            if manifest["kind"] != "PrometheusRule":
-                continue
-            for group in manifest["spec"]["groups"]:
-                rules = groups.setdefault(step.cluster, {}).setdefault(group["name"], [])
-                # all organizations have the rules about the whole ledger
-                rules += [rule for rule in group["rules"] if rule not in rules]
+        for group in _list_rule_groups(step):
+            rules = groups.setdefault(step.cluster, {}).setdefault(group["name"], [])
+            # all organizations have the rules about the whole ledger
+            rules += [rule for rule in group["rules"] if rule not in rules]
     if not groups:
         raise BevelError(
             Code.USAGE,
@@ -38,3 +33,8 @@ def render_rule_files(export_plan: ExportPlan) -> dict[str, str]:
         )
         for cluster, by_name in groups.items()
     }
+
+
+def _list_rule_groups(step: ReleaseStep) -> list[JsonView]:
+    objects = map(KubeObject, manifests(step) if step.origin == "own" else ())
+    return [group for obj in objects if obj.kind == "PrometheusRule" for group in obj.spec.parts("groups")]

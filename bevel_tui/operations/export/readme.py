@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from bevel_tui.operations.export import argocd, prerequisites
 from bevel_tui.operations.export.handoffs import outgoing_file, slug
 from bevel_tui.operations.export.manual_steps import by_hand, find_holds
@@ -139,51 +141,55 @@ def _explain_gaps(export_plan: ExportPlan) -> list[str]:
 
 
 def _explain_secrets(export_plan: ExportPlan, engine: str, store: str | None) -> list[str]:
-    keys_steps = prerequisites.list_keys(export_plan)
-    commands = prerequisites.list_commands(export_plan)
-    lines: list[str] = []
-    if commands and store is not None:
-        lines += [
-            f"ExternalSecrets read the secret values from the ClusterSecretStore `{store}`, using the variable names as keys.\n"
-        ]
-    elif commands and engine == "helmfile":
-        lines += ["helmfile reads secret values from the environment when it runs. First, set the variables and run:\n"]
-        lines += [
-            f"    {kubectl(export_plan.context(cluster))} create namespace {space['metadata']['name']}"
-            for cluster in export_plan.clusters()
-            for space in prerequisites.build_namespaces(export_plan, cluster)
-        ]
-        lines += [f"    {command}" for command in commands if "bevel-tui-values-" not in command]
-        lines += [""]
-    elif commands:
-        lines += [
-            "Make sure that the namespaces exist, then set the variables and run:\n",
-            *(f"    {command}" for command in commands),
-            "",
-        ]
-    if engine == "argocd":
-        lost = [(step, gap) for step in export_plan.releases for gap in prerequisites.secret_gaps(step)]
-        if lost:
-            lines += [
-                "Argo CD cannot insert data from a Secret into Helm values. Use a plugin such as argocd-vault-plugin for these values:\n"
-            ]
-            lines += [f"- {release_folder(step)}: `{gap.dotted}`: {gap.value}" for step, gap in lost] + [""]
-    passwords_steps = prerequisites.list_passwords(export_plan)
-    if passwords_steps and store is not None:
-        lines += ["Add a random password of letters and digits to the store for each of these properties:\n"]
-        for step in passwords_steps:
-            names = ", ".join(password.key for password in step.passwords)
-            lines.append(f"- `{prerequisites.keys_remote(step)}`: {names}")
-        lines += [""]
-    if passwords_steps:
-        lines += [
-            "These releases use random passwords, and the gateways publish no administration. If bevel-tui 0.2.0 or earlier "
-            "exported the running network, applying them restarts each node and changes its passwords. docs/exposure.md of "
-            "bevel-tui lists the changes.\n"
-        ]
-    if keys_steps:
+    lines = [
+        *_explain_commands(export_plan, engine, store),
+        *(_explain_argocd_values(export_plan) if engine == "argocd" else ()),
+        *_explain_passwords(export_plan, store),
+    ]
+    if keys_steps := prerequisites.list_keys(export_plan):
         lines += [*_node_keys(export_plan, keys_steps, store), ""]
     return ["## Secrets\n", *lines, ""] if lines else []
+
+
+def _explain_commands(export_plan: ExportPlan, engine: str, store: str | None) -> list[str]:
+    commands = [f"    {command}" for command in prerequisites.list_commands(export_plan)]
+    if not commands:
+        return []
+    if store is not None:
+        return [
+            f"ExternalSecrets read the secret values from the ClusterSecretStore `{store}`, using the variable names as keys.\n"
+        ]
+    if engine != "helmfile":
+        return ["Make sure that the namespaces exist, then set the variables and run:\n", *commands, ""]
+    lines = ["helmfile reads secret values from the environment when it runs. First, set the variables and run:\n"]
+    for cluster in export_plan.clusters():
+        for space in prerequisites.build_namespaces(export_plan, cluster):
+            lines.append(f"    {kubectl(export_plan.context(cluster))} create namespace {space['metadata']['name']}")
+    return [*lines, *(command for command in commands if "bevel-tui-values-" not in command), ""]
+
+
+def _explain_argocd_values(export_plan: ExportPlan) -> list[str]:
+    gaps = [(step, gap) for step in export_plan.releases for gap in prerequisites.secret_gaps(step)]
+    if not gaps:
+        return []
+    head = "Argo CD cannot insert data from a Secret into Helm values. Use a plugin such as argocd-vault-plugin for these values:\n"
+    return [head, *(f"- {release_folder(step)}: `{gap.dotted}`: {gap.value}" for step, gap in gaps), ""]
+
+
+def _explain_passwords(export_plan: ExportPlan, store: str | None) -> Iterator[str]:
+    steps = prerequisites.list_passwords(export_plan)
+    if not steps:
+        return
+    if store is not None:
+        yield "Add a random password of letters and digits to the store for each of these properties:\n"
+        for step in steps:
+            yield f"- `{prerequisites.keys_remote(step)}`: {', '.join(password.key for password in step.passwords)}"
+        yield ""
+    yield (
+        "These releases use random passwords, and the gateways publish no administration. If bevel-tui 0.2.0 or earlier "
+        "exported the running network, applying them restarts each node and changes its passwords. docs/exposure.md of "
+        "bevel-tui lists the changes.\n"
+    )
 
 
 def _node_keys(export_plan: ExportPlan, keys_steps: list[KeysStep], store: str | None) -> list[str]:
@@ -212,13 +218,11 @@ def _node_keys(export_plan: ExportPlan, keys_steps: list[KeysStep], store: str |
 def _explain_handoffs(export_plan: ExportPlan, engine: str, store: str | None) -> list[str]:
     if not export_plan.handoffs:
         return []
-    lines = ["## Handoffs\n"]
+    lines, manual = ["## Handoffs\n"], by_hand(export_plan, engine, store)
     if engine == "helmfile":
         lines += ["helmfile copies data between releases automatically, using the scripts in `handoffs/`.\n"]
-    carried = [h for h in export_plan.handoffs if h not in by_hand(export_plan, engine, store)]
-    if carried and engine != "helmfile":
-        lines += [f"External Secrets copies {', '.join(h.id for h in carried)} through `{store}`.\n"]
-    manual = by_hand(export_plan, engine, store)
+    elif carried := [handoff.id for handoff in export_plan.handoffs if handoff not in manual]:
+        lines += [f"External Secrets copies {', '.join(carried)} through `{store}`.\n"]
     if not manual:
         return lines
     if engine == "helmfile":

@@ -5,12 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import cached_property
-from typing import Any
 
 from bevel_tui.network.model import Network
 from bevel_tui.plan.graph import Plan
 from bevel_tui.records.steps import (
-    AnyStep,
     ClusterFact,
     HandoffStep,
     KeysStep,
@@ -18,6 +16,7 @@ from bevel_tui.records.steps import (
     PasswordsStep,
     ReleaseStep,
     SecretValue,
+    Step,
 )
 from bevel_tui.records.text import shell
 
@@ -65,8 +64,8 @@ class ExportPlan:
         return tuple(s for s in self.plan.steps if isinstance(s, HandoffStep) and (s.managed or s.crossing))
 
     @cached_property
-    def _steps(self) -> Mapping[str, AnyStep]:
-        return {step.id: step for step in self.plan.steps}  # type: ignore[misc]
+    def _steps(self) -> Mapping[str, Step]:
+        return {step.id: step for step in self.plan.steps}
 
     def context(self, cluster: str) -> str:
         """The kubeconfig context of a cluster."""
@@ -79,19 +78,15 @@ class ExportPlan:
 
     def before(self, step: ReleaseStep) -> tuple[ReleaseStep, ...]:
         """The releases that must be installed directly before this one. Steps of other kinds are skipped."""
-        earlier_releases: dict[str, ReleaseStep] = {}
-        for earlier_step in self._find_earlier_steps(step):
-            if isinstance(earlier_step, ReleaseStep) and earlier_step.managed:
-                earlier_releases[earlier_step.id] = earlier_step
-        return tuple(release for release in self.releases if release.id in earlier_releases)
+        earlier_ids = {earlier_step.id for earlier_step in self._find_earlier_steps(step)}
+        return tuple(release for release in self.releases if release.id in earlier_ids)
 
     def waits_for(self, step: ReleaseStep) -> tuple[HandoffStep, ...]:
         """The handoffs between this release and the releases before it."""
-        handoff_ids = {
-            earlier_step.id for earlier_step in self._find_earlier_steps(step) if isinstance(earlier_step, HandoffStep)
-        }
-        handoff_ids |= {h.id for h in self.handoffs if h.target_step == step.id}
-        return tuple(handoff for handoff in self.handoffs if handoff.id in handoff_ids)
+        earlier_ids = {earlier_step.id for earlier_step in self._find_earlier_steps(step)}
+        return tuple(
+            handoff for handoff in self.handoffs if handoff.id in earlier_ids or handoff.target_step == step.id
+        )
 
     def keys_for(self, step: ReleaseStep) -> tuple[KeysStep, ...]:
         """The Secrets with node keys that this release needs."""
@@ -119,7 +114,7 @@ class ExportPlan:
     def _waves(self) -> dict[str, int]:
         return {}
 
-    def _find_earlier_steps(self, step: AnyStep) -> Iterator[AnyStep]:
+    def _find_earlier_steps(self, step: Step) -> Iterator[Step]:
         """The steps that `step` needs, directly or through steps that are not releases."""
         visited: set[str] = set()
         waiting = list(step.needs)
@@ -139,32 +134,37 @@ def release_folder(step: ReleaseStep) -> str:
     return f"{step.cluster}/{step.namespace}/{step.release}"
 
 
-def export_values(step: ReleaseStep) -> tuple[dict[str, Any], tuple[MissingValue, ...]]:
+def export_values(step: ReleaseStep) -> tuple[dict[str, object], tuple[MissingValue, ...]]:
     """The values for the file, and the gaps in them.
 
     Secrets are left out. Facts of clusters are `FILL_IN`, or an empty mapping for parameters.
     """
     gaps: list[MissingValue] = []
-    plain = _replace_gaps(step.values, (), gaps)
-    return plain, tuple(gaps)
+    return _replace_in_mapping(step.values, (), gaps), tuple(gaps)
 
 
-_NOTHING = object()
+def _replace_in_mapping(
+    values: Mapping[str, object], path: tuple[str | int, ...], gaps: list[MissingValue]
+) -> dict[str, object]:
+    plain = {}
+    for key, value in values.items():
+        replacement = _replace_gaps(value, (*path, str(key)), gaps)
+        if not isinstance(value, SecretValue):
+            plain[str(key)] = replacement
+    return plain
 
 
-def _replace_gaps(value: Any, path: tuple[str | int, ...], gaps: list[MissingValue]) -> Any:
-    if isinstance(value, SecretValue | ClusterFact | ObjectValue):
-        gaps.append(MissingValue(path, value))
-        if isinstance(value, SecretValue):
-            return _NOTHING
-        return {} if isinstance(value, ClusterFact) and value.what == "parameters" else FILL_IN
+def _replace_gaps(value: object, path: tuple[str | int, ...], gaps: list[MissingValue]) -> object:
     if isinstance(value, Mapping):
-        plain_values = {str(key): _replace_gaps(item, (*path, str(key)), gaps) for key, item in value.items()}
-        return {key: item for key, item in plain_values.items() if item is not _NOTHING}
+        return _replace_in_mapping(value, path, gaps)
     if isinstance(value, list | tuple):
-        plain_items = [_replace_gaps(item, (*path, i), gaps) for i, item in enumerate(value)]
-        return ["" if item is _NOTHING else item for item in plain_items]
-    return value
+        return [_replace_gaps(item, (*path, i), gaps) for i, item in enumerate(value)]
+    if not isinstance(value, SecretValue | ClusterFact | ObjectValue):
+        return value
+    gaps.append(MissingValue(path, value))
+    if isinstance(value, SecretValue):
+        return ""  # it keeps its position in a list
+    return {} if isinstance(value, ClusterFact) and value.what == "parameters" else FILL_IN
 
 
 def value_command(export_plan: ExportPlan, step: ReleaseStep, gap: MissingValue) -> str:

@@ -47,6 +47,7 @@ _OPTIONS = {
     "collections": "--collections",
     "policy": "--policy",
 }
+_CODES_OF_OUTCOMES = {"timed-out": Code.TIMEOUT, "interrupted": Code.INTERRUPTED, "unusable": Code.CLUSTER_UNREACHABLE}
 
 ShowRun = Callable[[AsyncIterator[AnyEvent]], Awaitable[object]]
 
@@ -104,10 +105,7 @@ async def _deploy_network(
             pass
     finished = next(event for event in reversed(seen) if isinstance(event, RunFinished))
     if finished.outcome not in ("ok", "unreachable"):  # after a failed check, the contract is deployed all the same
-        by_outcome = {"timed-out": Code.TIMEOUT, "interrupted": Code.INTERRUPTED, "unusable": Code.CLUSTER_UNREACHABLE}
-        code = next(
-            (code for code in Code if code == finished.code), by_outcome.get(finished.outcome, Code.STEP_FAILED)
-        )
+        code = Code(finished.code) if finished.code else _CODES_OF_OUTCOMES.get(finished.outcome, Code.STEP_FAILED)
         details = tuple((finished.error or "").splitlines())
         raise BevelError(code, "The contract was not deployed.", remedy=finished.remedy, details=details)
     return any(isinstance(event, ReleaseApplied) for event in seen)

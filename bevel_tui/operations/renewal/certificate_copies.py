@@ -4,17 +4,16 @@ from __future__ import annotations
 
 import base64
 import binascii
-from collections.abc import Iterator, Mapping, Sequence
-from typing import Any
+from collections.abc import Mapping, Sequence
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.kube.client import ApiError, ref_of
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.plan.running.organization_certificates import renewal_error
 from bevel_tui.plan.running.running import Running
 from bevel_tui.plan.running.running_values import FLUX_NAME
 from bevel_tui.records.argocd import application_of
-from bevel_tui.records.objects import Object, get_labels, get_name
+from bevel_tui.records.objects import JsonView, KubeObject
 
 
 async def replace_copies(
@@ -28,12 +27,12 @@ async def replace_copies(
     copies = await evaluate_in(access, lambda running: _find_copies(running, access.name, namespace, kinds, old))
     from_git = []
     for obj, keys in copies:
-        if get_name(obj) == apart_from:
+        if obj.name == apart_from:
             continue
-        if application_of(obj) or FLUX_NAME in get_labels(obj):
-            from_git.append(f"{obj['kind']} {namespace}/{get_name(obj)}")
+        if application_of(obj) or FLUX_NAME in obj.labels:
+            from_git.append(f"{obj.kind} {namespace}/{obj.name}")
         try:
-            await _write_values(access, obj, dict.fromkeys(keys, _encode_value(obj["kind"], new)))
+            await _write_values(access, obj, dict.fromkeys(keys, _encode_value(obj.kind, new)))
         except ApiError as error:
             raise renewal_error(
                 f"The certificate copies in namespace {namespace} cannot be changed: {error.message}"
@@ -43,49 +42,39 @@ async def replace_copies(
 
 def _find_copies(
     running: Running, cluster: str, namespace: str, kinds: Sequence[str], pem: bytes
-) -> list[tuple[dict[str, Any], list[str]]]:
+) -> list[tuple[KubeObject, list[str]]]:
     """The objects that contain a certificate, each with the keys of its copies."""
     copies = []
     for kind in kinds:
-        for obj in running.list(cluster, "v1", kind, namespace, labels="owner!=helm"):
-            if keys := [key for key, text in (obj.get("data") or {}).items() if _is_same_certificate(kind, text, pem)]:
-                copies.append(({**obj, "apiVersion": "v1", "kind": kind}, keys))
+        for listed in running.list(cluster, "v1", kind, namespace, labels="owner!=helm"):
+            obj = KubeObject({**listed, "apiVersion": "v1", "kind": kind})
+            if keys := [key for key, text in obj.data.items() if _is_same_certificate(kind, text, pem)]:
+                copies.append((obj, keys))
     return copies
 
 
-async def _write_values(access: ConnectedCluster, obj: dict[str, Any], new_values: Mapping[str, str]) -> None:
+async def _write_values(access: ConnectedCluster, obj: KubeObject, new_values: Mapping[str, str]) -> None:
     """Write as the field manager that applied the values, if there is one. Helm refuses to upgrade values that
     another manager has changed."""
-    for owner, fields in _list_appliers(obj):
-        if new_values.keys() <= _list_field_names(fields, "data"):
-            meta, owned = obj["metadata"], fields.get("f:metadata") or {}
-            managed_metadata = {
-                part: _select_values(meta.get(part), _list_field_names(owned, part))
-                for part in ("labels", "annotations")
-            }
-            applied = {
-                "apiVersion": obj["apiVersion"],
-                "kind": obj["kind"],
-                "metadata": {"name": meta["name"], "namespace": meta["namespace"], **managed_metadata},
-                "data": {**_select_values(obj["data"], _list_field_names(fields, "data")), **new_values},
-            }
-            (await access.client.apply(applied, force=True, manager=owner)).clear()
-            return
-    (await access.client.patch(ref_of(obj), {"data": dict(new_values)})).clear()
+    for entry in obj.meta.parts("managedFields"):
+        fields = entry.part("fieldsV1")
+        if entry.text("operation") != "Apply" or not all(f"f:{key}" in fields.part("f:data") for key in new_values):
+            continue
+        metadata = {
+            "name": obj.name,
+            "namespace": obj.namespace,
+            "labels": _select_owned(obj.labels, fields.part("f:metadata", "f:labels")),
+            "annotations": _select_owned(obj.annotations, fields.part("f:metadata", "f:annotations")),
+        }
+        data = {**_select_owned(obj.data, fields.part("f:data")), **new_values}
+        applied = {"apiVersion": obj.api_version, "kind": obj.kind, "metadata": metadata, "data": data}
+        (await access.client.apply(applied, force=True, manager=entry["manager"])).clear()
+        return
+    (await access.client.patch(obj.ref, {"data": dict(new_values)})).clear()
 
 
-def _list_appliers(obj: Object) -> Iterator[tuple[str, Mapping[str, Any]]]:
-    for entry in obj["metadata"].get("managedFields") or ():
-        if entry.get("operation") == "Apply":
-            yield str(entry["manager"]), entry.get("fieldsV1") or {}
-
-
-def _list_field_names(fields: Mapping[str, Any], part: str) -> frozenset[str]:
-    return frozenset(name.removeprefix("f:") for name in fields.get(f"f:{part}") or ())
-
-
-def _select_values(values: Mapping[str, str] | None, names: frozenset[str]) -> dict[str, str]:
-    return {key: value for key, value in (values or {}).items() if key in names}
+def _select_owned(values: Mapping[str, str], fields: JsonView) -> dict[str, str]:
+    return {key: value for key, value in values.items() if f"f:{key}" in fields}
 
 
 def _encode_value(kind: str, pem: bytes) -> str:

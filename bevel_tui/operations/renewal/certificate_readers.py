@@ -9,6 +9,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.node_states import list_workloads
 from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.operation import StopSignal, evaluate_in
+from bevel_tui.network.model import Network, Organization
 from bevel_tui.operations.renewal.certificate_copies import replace_copies
 from bevel_tui.operations.renewal.decide.certificate_secrets import CertificateSecret
 from bevel_tui.operations.renewal.decide.decide_renewal import RenewalProposal
@@ -16,7 +17,7 @@ from bevel_tui.operations.renewal.replace_nodes import replace_pod
 from bevel_tui.plan.running.organization_certificates import read_expiry
 from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.records.objects import Object, get_labels, get_name, get_status
+from bevel_tui.records.objects import Workload
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
@@ -30,42 +31,25 @@ async def replace_readers(
     """Replace the copies in all namespaces of this operator, then the pods that read a changed certificate. The pods
     of the certificates' owners are first, because other nodes trust the certificates that these services show. Raises
     BevelError."""
-    network = proposal.network
-    owners = {tls_secret.organization for tls_secret in changed}
+    if not changed:
+        return
+    network, owners = proposal.network, {secret.organization for secret in changed}
     ours_first = sorted((org for org in network.organizations if org.managed), key=lambda org: org.name not in owners)
     for org in ours_first:
-        access, namespace = clusters[org.cluster], namespace_of(network, org)
-        for tls_secret in changed:
-            own_secret_name = (
-                tls_secret.ref.name
-                if tls_secret.ref.namespace == namespace and tls_secret.cluster == org.cluster
-                else ""
-            )
-            for old, new in tls_secret.replaced:
-                await replace_copies(access, namespace, ("Secret", "ConfigMap"), old, new, apart_from=own_secret_name)
-    names = {tls_secret.ref.name for tls_secret in changed}
-    steps = [step for step in proposal.steps if isinstance(step, ReleaseStep)] if changed else []
+        await _replace_all_copies(clusters[org.cluster], namespace_of(network, org), changed)
+    steps = [step for step in proposal.steps if isinstance(step, ReleaseStep)]
     stops = NodeStops(network, steps, clusters)
-    step_ids = {(step.cluster, workload): step.id for step in steps for workload in list_workloads(step)}
+    ends = min(read_expiry(secret.pem) for secret in changed)
     for org in ours_first:
         access, namespace = clusters[org.cluster], namespace_of(network, org)
-        readers = {
-            tls_secret.own.vault_readers
-            for tls_secret in changed
-            if tls_secret.organization == org.name and network.vault
-        }
-        sets = await evaluate_in(access, partial(_list_stateful_sets, org.cluster, namespace))
-        for stateful_set in sorted(sets, key=lambda one: bool(get_status(one).get("readyReplicas"))):
-            if not _reads_secrets(stateful_set, names, readers):
-                continue
+        for name in await evaluate_in(access, partial(_list_readers, network, org, changed)):
             stop_signal.check()
-            name, ends = get_name(stateful_set), min(read_expiry(tls_secret.pem) for tls_secret in changed)
             report = Renewal(
                 state="restarted", cluster=access.name, organization=org.name, name=name, role="node", ends=ends
             )
             remarks = []
             if node := stops.find_node(
-                step_ids.get((access.name, ObjectRef("apps/v1", "StatefulSet", name, namespace)), "")
+                _find_step_id(steps, access.name, ObjectRef("apps/v1", "StatefulSet", name, namespace))
             ):
                 async for stop_report in stops.wait_for_turn(node, stop_signal.check):
                     if stop_report.kind == "waits":
@@ -76,12 +60,33 @@ async def replace_readers(
             yield report.model_copy(update={"text": " ".join(remarks)})
 
 
-def _list_stateful_sets(cluster: str, namespace: str, running: Running) -> Sequence[Object]:
-    return running.list(cluster, "apps/v1", "StatefulSet", namespace)
+async def _replace_all_copies(access: ConnectedCluster, namespace: str, changed: Sequence[CertificateSecret]) -> None:
+    for secret in changed:
+        is_here = (secret.cluster, secret.ref.namespace) == (access.name, namespace)
+        original = secret.ref.name if is_here else ""
+        for old, new in secret.replaced:
+            await replace_copies(access, namespace, ("Secret", "ConfigMap"), old, new, apart_from=original)
 
 
-def _reads_secrets(workload: Object, secrets: Collection[str], vault_readers: Collection[str | None]) -> bool:
-    template = workload["spec"]["template"]
-    mounted = {str((volume.get("secret") or {}).get("secretName")) for volume in template["spec"].get("volumes") or ()}
-    labels = get_labels(template)
-    return not mounted.isdisjoint(secrets) or labels.get("app.kubernetes.io/name", "") in vault_readers
+def _find_step_id(steps: Sequence[ReleaseStep], cluster: str, workload: ObjectRef) -> str:
+    return next(
+        (step.id for step in reversed(steps) if step.cluster == cluster and workload in list_workloads(step)), ""
+    )
+
+
+def _list_readers(
+    network: Network, org: Organization, changed: Sequence[CertificateSecret], running: Running
+) -> list[str]:
+    """The StatefulSets of an organization that read a changed certificate. Those without a ready pod are first."""
+    names = {secret.ref.name for secret in changed}
+    vault_readers = {
+        secret.own.vault_readers for secret in changed if secret.organization == org.name and network.vault
+    }
+    sets = map(Workload, running.list(org.cluster, "apps/v1", "StatefulSet", namespace_of(network, org)))
+    readers = [stateful_set for stateful_set in sets if _reads_secrets(stateful_set, names, vault_readers)]
+    return [reader.name for reader in sorted(readers, key=lambda reader: reader.ready_replicas > 0)]
+
+
+def _reads_secrets(workload: Workload, secrets: Collection[str], vault_readers: Collection[str | None]) -> bool:
+    is_mounted = any(volume.text("secret", "secretName") in secrets for volume in workload.pod_spec.volumes)
+    return is_mounted or workload.template.labels.get("app.kubernetes.io/name", "") in vault_readers

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 
 from bevel_tui.clusters.jobs import name_job
@@ -52,9 +52,9 @@ async def enrol_identities(
         for number, (identity, entry) in enumerate(due_entries)
     ]
     answers = await run_renewal_job(org, tasks)
-    unknown = [number for number, message in answers.refusals.items() if may_sign and org.own.UNKNOWN in message]
-    issued = await _sign_certificates(org, [due_entries[number][1] for number in unknown]) if unknown else []
-    certificates = {**answers.certificates, **dict(zip(unknown, issued, strict=True))}
+    certificates = dict(answers.certificates)
+    if may_sign:
+        certificates |= await _sign_unknown(org, [entry for _, entry in due_entries], answers.refusals)
     problems = []
     for number, (identity, entry) in enumerate(due_entries):
         pem = certificates.get(number)
@@ -70,17 +70,17 @@ async def enrol_identities(
         raise BevelError(Code.STEP_FAILED, message, details=tuple(problems))
 
 
-async def _sign_certificates(org: OrganizationRenewal, entries: Sequence[HeldCertificate]) -> list[bytes]:
-    """Sign certificates directly with the CA's key, for identities that the CA does not know because its database was
-    lost."""
-    current_time, ca_expiry = (
-        datetime.now(UTC).replace(microsecond=0),
-        parse_certificate(org.known.ca).not_valid_after_utc,
-    )
-    ends, begins = min(current_time + _YEAR, ca_expiry), current_time - timedelta(minutes=5)
-    return await sign_with_ca(
-        org, [LongerCertificate(entry.pem, ends, begins=begins, issuer=org.known.ca) for entry in entries]
-    )
+async def _sign_unknown(
+    org: OrganizationRenewal, entries: Sequence[HeldCertificate], refusals: Mapping[int, str]
+) -> dict[int, bytes]:
+    """Sign directly with the CA's key, for identities that the CA does not know because its database was lost."""
+    numbers = [number for number, message in refusals.items() if org.own.UNKNOWN in message]
+    if not numbers:
+        return {}
+    now = datetime.now(UTC).replace(microsecond=0)
+    ends, begins = min(now + _YEAR, parse_certificate(org.known.ca).not_valid_after_utc), now - timedelta(minutes=5)
+    wanted = [LongerCertificate(entries[number].pem, ends, begins=begins, issuer=org.known.ca) for number in numbers]
+    return dict(zip(numbers, await sign_with_ca(org, wanted), strict=True))
 
 
 async def run_renewal_job(org: OrganizationRenewal, tasks: Sequence[Enrolment | RenewedNode]) -> RenewalResults:

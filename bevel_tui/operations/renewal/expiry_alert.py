@@ -11,7 +11,7 @@ from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
-from bevel_tui.clusters.kube.client import ApiError, ref_of
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network
 from bevel_tui.operations.renewal.organization_state import read_own_organizations
@@ -21,7 +21,7 @@ from bevel_tui.plan.running.user_states import find_users
 from bevel_tui.platforms.common.monitoring.alert_rules import build_expiry_rules
 from bevel_tui.platforms.common.monitoring.monitoring_chart import NAME, OPERATOR
 from bevel_tui.records.labels import network_labels
-from bevel_tui.records.objects import Object, get_labels, get_spec
+from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ObjectRef
 
 _KIND, _NAME = "PrometheusRule", "ledger-certificates"
@@ -45,7 +45,10 @@ async def update_expiry_alerts(network: Network, clusters: Mapping[str, Connecte
 
 
 async def _write_rule(access: ConnectedCluster, rule: Object, exists: bool) -> None:
-    await (access.client.patch(ref_of(rule), rule) if exists else create_missing(access.client, rule))
+    if exists:
+        await access.client.patch(KubeObject(rule).ref, rule)
+    else:
+        await create_missing(access.client, rule)
 
 
 def _decide_rule(
@@ -62,7 +65,7 @@ def _decide_rule(
     owners = [{"apiVersion": OPERATOR, "kind": _KIND, "name": NAME, "uid": owner["metadata"]["uid"]}]
     metadata = {"name": _NAME, "namespace": org.namespace, "labels": labels, "ownerReferences": owners}
     rule = {"apiVersion": OPERATOR, "kind": _KIND, "metadata": metadata, "spec": spec}
-    present = running.get(org.organization.cluster, ref_of(rule))
-    if present is not None and get_spec(present) == spec and labels.items() <= get_labels(present).items():
+    present = KubeObject(running.get(org.organization.cluster, ObjectRef(OPERATOR, _KIND, _NAME, org.namespace)))
+    if present.spec.json == spec and labels.items() <= present.labels.items():
         return None
-    return rule, present is not None
+    return rule, bool(present)

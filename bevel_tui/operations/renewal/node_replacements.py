@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import AsyncGenerator, Sequence
 from contextlib import aclosing
+from typing import NamedTuple
 
 from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.operation import StopSignal
@@ -18,8 +19,17 @@ from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import Step
 from bevel_tui.tasks import gather_all
 
-#: a node with its organization. It has no LedgerNode if no service depends on it
-DueNode = tuple[OrganizationRenewal, EnrolledIdentity, LedgerNode | None]
+
+class DueNode(NamedTuple):
+    """A node with its organization. It has no `ledger_node` if no service depends on it."""
+
+    org: OrganizationRenewal
+    identity: EnrolledIdentity
+    ledger_node: LedgerNode | None
+
+    def rank(self) -> tuple[bool, int]:
+        """An interrupted renewal is first, and then the node that leads the fewest channels."""
+        return not self.identity.cut_off, self.org.leads.get(self.identity.name, 0)
 
 
 async def replace_due_nodes(
@@ -30,26 +40,17 @@ async def replace_due_nodes(
     Nodes that are down go first and together, because expired certificates may be the cause. One that stays down does
     not hold the others back. Working nodes stop one at a time, because each stop fails the requests of its clients.
     """
-    due = [(org, identity) for org in organizations for identity in org.due if identity.role in {"orderer", "peer"}]
-    if not due:
+    if not any(map(_list_due_identities, organizations)):
         return
-    network = organizations[0].network
-    stops = NodeStops(network, steps, {org.access.name: org.access for org in organizations})
-    nodes = {(node.organization, node.release): node for node in list_stoppable_nodes(network) if node.managed}
-    due_nodes: list[DueNode] = [(org, one, nodes.get((org.organization.name, one.name))) for org, one in due]
-    _, down = await stops.plan_lanes(list(nodes.values()))
-    for org in organizations:
-        org.down = {node.release for node in down if node.organization == org.organization.name}
+    stops = NodeStops(organizations[0].network, steps, {org.access.name: org.access for org in organizations})
+    down, waiting = await _split_due_nodes(organizations, stops)
     errors: list[BevelError] = []
     try:
-        async with aclosing(
-            replace_lanes([[one] for one in due_nodes if one[2] in down], stops, stop_signal)
-        ) as reports:
+        async with aclosing(replace_lanes([[node] for node in down], stops, stop_signal)) as reports:
             async for report in reports:
                 yield report
     except BevelError as error:
         errors.append(error)
-    waiting = [one for one in due_nodes if one[2] not in down]
     with_orderers = {org.organization.name: org for org, identity, _ in waiting if identity.role == "orderer"}
     await gather_all(map(require_working_orderers, with_orderers.values()))
     async with aclosing(replace_lanes([waiting], stops, stop_signal)) as reports:
@@ -57,6 +58,30 @@ async def replace_due_nodes(
             yield report
     if errors:
         raise errors[0]
+
+
+def _list_due_identities(org: OrganizationRenewal) -> list[EnrolledIdentity]:
+    return [identity for identity in org.due if identity.role in {"orderer", "peer"}]
+
+
+async def _split_due_nodes(
+    organizations: Sequence[OrganizationRenewal], stops: NodeStops
+) -> tuple[list[DueNode], list[DueNode]]:
+    """Return the due nodes that are down, and the others. Each organization notes which of its nodes are down."""
+    nodes = {
+        (node.organization, node.release): node
+        for node in list_stoppable_nodes(organizations[0].network)
+        if node.managed
+    }
+    _, down_nodes = await stops.plan_lanes(list(nodes.values()))
+    down: list[DueNode] = []
+    working: list[DueNode] = []
+    for org in organizations:
+        org.down = {node.release for node in down_nodes if node.organization == org.organization.name}
+        for identity in _list_due_identities(org):
+            node = nodes.get((org.organization.name, identity.name))
+            (down if node in down_nodes else working).append(DueNode(org, identity, node))
+    return down, working
 
 
 async def replace_lanes(
@@ -72,7 +97,7 @@ async def replace_lanes(
             while waiting and not errors:
                 stop_signal.check()
                 # a restart can change the leaders, and the check after each node has asked for them
-                due_node = min(waiting, key=lambda one: (not one[1].cut_off, one[0].leads.get(one[1].name, 0)))
+                due_node = min(waiting, key=DueNode.rank)
                 waiting.remove(due_node)
                 async for report in _replace_in_turn(due_node, stops, stop_signal):
                     yield report

@@ -8,14 +8,14 @@ from __future__ import annotations
 
 import time
 from collections.abc import AsyncGenerator, AsyncIterator, Mapping
-from contextlib import aclosing, asynccontextmanager
+from contextlib import AbstractAsyncContextManager, aclosing
 from functools import partial
 
-from bevel_tui.clusters.connect_clusters import close_connections, connect_all
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.operation import NetworkOperation, StopSignal
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.model import Network
+from bevel_tui.operations.connections import open_clusters
 from bevel_tui.operations.renewal import self_signed
 from bevel_tui.operations.renewal.decide.decide_renewal import RenewalProposal, decide_renewal, list_due_renewals
 from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope
@@ -82,13 +82,10 @@ def execute(
     return self_signed.renew(proposal, clusters, stop_signal)
 
 
-@asynccontextmanager
-async def _connect_own_clusters(network: Network, kubeconfig: str | None) -> AsyncIterator[dict[str, ConnectedCluster]]:
-    clusters = await connect_all(network, {org.cluster for org in network.organizations if org.managed}, kubeconfig)
-    try:
-        yield clusters
-    finally:
-        await close_connections(clusters.values())
+def _connect_own_clusters(
+    network: Network, kubeconfig: str | None
+) -> AbstractAsyncContextManager[dict[str, ConnectedCluster]]:
+    return open_clusters(network, {org.cluster for org in network.organizations if org.managed}, kubeconfig)
 
 
 async def _renew_with_cas(
@@ -100,6 +97,20 @@ async def _renew_with_cas(
             stop_signal.check()
             for line in await _replace_due_keys(org):
                 yield line
+    async for line in _renew_authorities(everywhere, stop_signal):
+        yield line
+    async for line in _renew_people([org for org in everywhere if org.due], stop_signal):
+        yield line
+    async with aclosing(replace_due_nodes(everywhere, proposal.steps, stop_signal)) as reports:
+        async for line in reports:
+            yield line
+    if not wanted.new_keys:
+        for org in everywhere:
+            await mark_run_finished(org)
+    await update_expiry_alerts(proposal.network, clusters)
+
+
+async def _renew_authorities(everywhere: list[OrganizationRenewal], stop_signal: StopSignal) -> AsyncIterator[Renewal]:
     for org in everywhere:
         if org.ca_due:
             stop_signal.check()
@@ -107,20 +118,17 @@ async def _renew_with_cas(
                 yield line
             async for line in renew_authority(org, everywhere):
                 yield line
-    working = [org for org in everywhere if org.due]
-    await gather_all(enrol_identities(org, org.due) for org in working)
-    for org in working:
+
+
+async def _renew_people(organizations: list[OrganizationRenewal], stop_signal: StopSignal) -> AsyncIterator[Renewal]:
+    """Enrol all due identities, also the nodes. Then write the certificates of administrators and users."""
+    await gather_all(enrol_identities(org, org.due) for org in organizations)
+    for org in organizations:
         for identity in org.due:
             if identity.role in {"administrator", "user"}:
                 stop_signal.check()
                 yield await _renew_person(org, identity)
         await distribute_administrator_certificate(org)
-    async with aclosing(replace_due_nodes(everywhere, proposal.steps, stop_signal)) as reports:
-        async for line in reports:
-            yield line
-    for org in () if wanted.new_keys else everywhere:
-        await mark_run_finished(org)
-    await update_expiry_alerts(proposal.network, clusters)
 
 
 def _has_certificates(network: Network, wanted: RenewalScope) -> bool:

@@ -13,12 +13,7 @@ from bevel_tui.operations.renewal.renew_in_ledger import change_ledger_configura
 from bevel_tui.operations.renewal.replace_nodes import replace_pod
 from bevel_tui.operations.renewal.secret_data import encode_certificate, patch_secret, patch_secret_and_vault
 from bevel_tui.operations.renewal.signatures import sign_with_ca
-from bevel_tui.plan.running.organization_certificates import (
-    CA_PERIOD,
-    UNFINISHED,
-    read_expiry,
-    renewal_error,
-)
+from bevel_tui.plan.running.organization_certificates import CA_PERIOD, UNFINISHED, read_expiry, renewal_error
 from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate, lifetime
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, CertificateChange
 from bevel_tui.records.renewal import Renewal

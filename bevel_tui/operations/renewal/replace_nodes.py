@@ -25,7 +25,7 @@ from bevel_tui.operations.renewal.secret_data import (
 from bevel_tui.plan.running.organization_certificates import REMEDY, read_expiry, renewal_error
 from bevel_tui.platforms.common.renewal.renewal_records import EnrolledIdentity, RenewedNode, parse_certificate
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.objects import get_status
+from bevel_tui.records.objects import Pod
 from bevel_tui.records.renewal import Renewal
 
 #: timeout in seconds until a replaced pod is ready
@@ -98,7 +98,7 @@ async def _add_pod_address(org: OrganizationRenewal, node: RenewedNode) -> Renew
                 for pod in await read_pods(
                     NodePods.of_stateful_set(org.access, org.namespace, org.own.workload(orderer))
                 ):
-                    return replace(node, pod_address=get_status(pod).get("podIP") or "")
+                    return replace(node, pod_address=Pod(pod).status.text("podIP"))
     return node
 
 

@@ -55,18 +55,16 @@ async def revoke(
     """Revoke the users with these `names`, and strangers' `identities` and `serials`. Raises BevelError and ApiError."""
     wanted = org.own.list_users(org.organization)
     users = [user for name, user in find_users(org).items() if name in names]
-    removed_attributes = {user.name: dict.fromkeys(org.own.read_attributes(user), "") for user in users}
-    attributes = {name: {**removed_attributes.get(name, {}), **wanted.get(name, {})} for name in sorted(names)}
+    attributes = {name: dict(wanted.get(name, {})) for name in sorted(names)}
+    for user in users:  # an empty value removes an attribute
+        attributes[user.name] = dict.fromkeys(org.own.read_attributes(user), "") | attributes[user.name]
     await _mark_users(org, users, REVOKING)
     await replace_passwords(org, names)
     revoked = await _revoke_at_ca(org, RevocationRequest(attributes, identities, serials))
     revoked.update(*(user.serials | user.earlier_serials for user in users))
-    if unlisted := revoked - record.serials:
-        (signed_list,) = await sign_with_ca(org, [RevocationList(org.known.ca, unlisted)])
-        record.lists.add(base64.b64encode(signed_list).decode())
-    record.identities |= {*identities, *(org.own.name_user(name, org.namespace) for name in names)}
-    record.identities -= {org.own.name_user(name, org.namespace) for name in wanted}
-    await publish_lists(org, record)
+    await _revoke_in_ledger(
+        org, record, revoked, {*identities, *(org.own.name_user(name, org.namespace) for name in names)}
+    )
     await _mark_users(org, (user for user in users if user.name not in wanted), REVOKED)
     staying = [user for user in users if user.name in wanted]
     await replace_keys(org, staying)
@@ -75,6 +73,17 @@ async def revoke(
     if unknown := ", ".join(f"{serial:x}" for serial in serials if serial not in revoked):
         message = f"The CA of {org.organization.name} has no certificate with the serial number {unknown} among those that `close` lists."
         raise BevelError(Code.USAGE, message, remedy=f"List the certificates: bevel-tui close {org.network.name}")
+
+
+async def _revoke_in_ledger(
+    org: OrganizationRenewal, record: RevocationRecord, serials: set[int], identities: set[str]
+) -> None:
+    if unlisted := serials - record.serials:
+        (signed_list,) = await sign_with_ca(org, [RevocationList(org.known.ca, unlisted)])
+        record.lists.add(base64.b64encode(signed_list).decode())
+    record.identities |= identities
+    record.identities -= {org.own.name_user(name, org.namespace) for name in org.own.list_users(org.organization)}
+    await publish_lists(org, record)
 
 
 async def _revoke_at_ca(org: OrganizationRenewal, withdrawal: RevocationRequest) -> set[int]:

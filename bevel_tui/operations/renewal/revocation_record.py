@@ -10,7 +10,6 @@ import json
 from functools import partial
 
 from bevel_tui.clusters.create_missing import create_missing
-from bevel_tui.clusters.kube.client import ref_of
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
 from bevel_tui.operations.renewal.renew_in_ledger import run_ledger_job
@@ -18,6 +17,7 @@ from bevel_tui.plan.running.organization_certificates import renewal_error
 from bevel_tui.plan.running.user_states import RevocationRecord, find_record, is_published
 from bevel_tui.platforms.common.renewal.renewal_records import IDENTITIES_KEY, LISTS_KEY, REVOCATIONS, CertificateChange
 from bevel_tui.records.labels import network_labels
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.restricted_job import read_reports
 
 #: one to collect the lists, one to spread them, and one because a pod can mount an outdated ConfigMap
@@ -41,7 +41,7 @@ async def write_record(org: OrganizationRenewal, record: RevocationRecord) -> No
     metadata = {"name": REVOCATIONS, "namespace": org.namespace, "labels": network_labels(org.network.name)}
     config_map = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data}
     if not await create_missing(org.access.client, config_map):
-        await org.access.client.patch(ref_of(config_map), {"data": data})
+        await org.access.client.patch(KubeObject(config_map).ref, {"data": data})
 
 
 async def publish_lists(org: OrganizationRenewal, record: RevocationRecord) -> None:

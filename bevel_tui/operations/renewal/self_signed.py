@@ -29,6 +29,7 @@ from bevel_tui.platforms.common.renewal.certificates import with_certificate
 from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate, lifetime
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, parse_certificate, subject_values
 from bevel_tui.records.labels import network_labels
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.renewal import Renewal
 
 #: the longest common name [RFC 5280, ub-common-name]
@@ -62,7 +63,7 @@ async def _write_new_certificate(
     if not tls_secret.before:
         new = (await _sign_longer_certificate(access, network, tls_secret)).strip()
         secret = await evaluate_in(access, lambda running: running.get(access.name, tls_secret.ref))
-        data = (secret or {}).get("data") or {}  # an entry can contain the private key beside the certificate
+        data = KubeObject(secret).data  # an entry can contain the private key beside the certificate
         values = {key: base64.b64decode(data[key]) for key in tls_secret.own.places if key in data}
         changes = {key: encode_certificate(with_certificate(value, new)) for key, value in values.items()}
         old_entries = {key + BEFORE: encode_certificate(pem) for key, pem in tls_secret.now.items()}

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from functools import partial
-from typing import Any
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import name_job
@@ -17,7 +16,7 @@ from bevel_tui.platforms.common.renewal import signing_job
 from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
 from bevel_tui.platforms.common.renewal.revocation_lists import RevocationList
 from bevel_tui.records.labels import network_labels
-from bevel_tui.records.objects import Object
+from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.steps import ObjectRef
 
 
@@ -57,7 +56,7 @@ async def sign_with_ca(org: OrganizationRenewal, wanted: Sequence[LongerCertific
     return await sign_certificates(org.access, org.network, secret, wanted, image=image, pod=pod, whose=whose)
 
 
-async def find_job_settings(org: OrganizationRenewal) -> tuple[str, dict[str, Any]]:
+async def find_job_settings(org: OrganizationRenewal) -> tuple[str, MutableObject]:
     """An image with openssl, and the nodes' settings for scheduling and pulls. Raises BevelError.
 
     It is that of the nodes' init container, unless the platform has one for bevel-tui's pods.
@@ -67,7 +66,7 @@ async def find_job_settings(org: OrganizationRenewal) -> tuple[str, dict[str, An
     return org.network.probe_image if has_own_image else str(container["image"]), select_scheduling(spec)
 
 
-def select_scheduling(spec: Object, *more: str) -> dict[str, Any]:
+def select_scheduling(spec: Object, *more: str) -> MutableObject:
     """The parts of a pod's spec that decide about scheduling and pulls, and those named in `more`."""
     setting_names = ("imagePullSecrets", "nodeSelector", "tolerations", "affinity", *more)
     return {key: spec[key] for key in setting_names if spec.get(key)}

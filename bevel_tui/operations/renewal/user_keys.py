@@ -5,7 +5,7 @@ from __future__ import annotations
 import base64
 import secrets
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
 
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
@@ -18,11 +18,20 @@ from bevel_tui.operations.renewal.secret_data import patch_secret
 from bevel_tui.operations.renewal.vault import set_vault_entries
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, EnrolledIdentity, HeldCertificate
 from bevel_tui.platforms.common.renewal.vault_job import refer_to_secret
-from bevel_tui.records.objects import get_name
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
 
 #: suffix of the entries that wait in a Secret for the CA's certificate
 _NEXT = ".next"
+
+
+@dataclass(frozen=True, slots=True)
+class _KeyChange:
+    """A Secret's `old` certificate, its new `key` (PEM), and the `draft` from which a renewal makes its request."""
+
+    old: HeldCertificate
+    key: bytes = field(repr=False)
+    draft: HeldCertificate
 
 
 async def replace_passwords(org: OrganizationRenewal, users: Iterable[str]) -> None:
@@ -30,49 +39,56 @@ async def replace_passwords(org: OrganizationRenewal, users: Iterable[str]) -> N
     present = await evaluate_in(org.access, lambda running: running.namespace(org.access.name, org.namespace).secrets)
     for user in users:
         secret, key = org.own.locate_password(org.own.name_user(user, org.namespace))
-        if secret in map(get_name, present):
+        if secret in (obj.name for obj in map(KubeObject, present)):
             await _store_values(org, secret, {key: f"p{secrets.token_hex(16)}".encode()})
 
 
 async def replace_keys(org: OrganizationRenewal, users: Sequence[EnrolledIdentity]) -> None:
     """Give users new keys, and certificates with the attributes that the CA has for them. Raises BevelError."""
-    entries = [entry for user in users for entry in user.held]
-    keys, drafts = {}, {}
-    for entry in entries:
-        keys[entry], draft = _make_key(entry)
-        drafts[entry] = draft
-        await _store_values(org, entry.secret, {draft.key: keys[entry], draft.certificate: draft.pem})
-    await enrol_identities(
-        org, [replace(user, held=tuple(drafts[entry] for entry in user.held)) for user in users], may_sign=False
-    )
-    public = {
-        entry.secret: {entry.certificate: org.new.pop((entry.secret, drafts[entry].certificate))} for entry in entries
-    }
-    for copy in (copy for user in users for copy in user.authorities):
-        public[copy.secret][copy.key] = org.known.ca
-    for entry in entries:  # Bevel makes each user the administrator of its own folder
-        if entry.secret in org.known.administrators:
-            public[entry.secret]["admincerts"] = public[entry.secret][entry.certificate]
+    changes = {entry: _make_key(entry) for user in users for entry in user.held}
+    for change in changes.values():
+        draft = change.draft
+        await _store_values(org, draft.secret, {draft.key: change.key, draft.certificate: draft.pem})
+    drafted_users = [replace(user, held=tuple(changes[entry].draft for entry in user.held)) for user in users]
+    await enrol_identities(org, drafted_users, may_sign=False)
+    public = _take_public_values(org, users, changes.values())
     in_vault = {
-        entry.secret: {**public[entry.secret], entry.key: refer_to_secret(entry.secret, drafts[entry].key)}
-        for entry in entries
+        old.secret: {**public[old.secret], old.key: refer_to_secret(old.secret, change.draft.key)}
+        for old, change in changes.items()
     }
     await set_vault_entries(org, in_vault, list(in_vault))
-    for entry in entries:
-        obsolete = dict.fromkeys((drafts[entry].key, drafts[entry].certificate, entry.certificate + BEFORE))
-        await _store_values(org, entry.secret, {**public[entry.secret], entry.key: keys[entry], **obsolete})
+    for old, change in changes.items():
+        obsolete = dict.fromkeys((change.draft.key, change.draft.certificate, old.certificate + BEFORE))
+        await _store_values(org, old.secret, {**public[old.secret], old.key: change.key, **obsolete})
 
 
-def _make_key(entry: HeldCertificate) -> tuple[bytes, HeldCertificate]:
-    """A key (PEM), and a self-signed certificate with the old subject, from which a renewal makes its request."""
+def _take_public_values(
+    org: OrganizationRenewal, users: Sequence[EnrolledIdentity], changes: Iterable[_KeyChange]
+) -> dict[str, dict[str, bytes]]:
+    """Remove the new certificates from `org.new`. Return them and the CA's, by Secret and key."""
+    public = {}
+    for change in changes:
+        secret = change.old.secret
+        certificate = org.new.pop((secret, change.draft.certificate))
+        public[secret] = {change.old.certificate: certificate}
+        if secret in org.known.administrators:  # Bevel makes each user the administrator of its own folder
+            public[secret]["admincerts"] = certificate
+    for user in users:
+        for copy in user.authorities:
+            public[copy.secret][copy.key] = org.known.ca
+    return public
+
+
+def _make_key(entry: HeldCertificate) -> _KeyChange:
+    """The draft is self-signed, and has the old subject."""
     key, pem = ec.generate_private_key(ec.SECP256R1()), serialization.Encoding.PEM
     subject, moment = entry.parsed.subject, entry.parsed.not_valid_before_utc
-    draft = x509.CertificateBuilder(subject, subject, key.public_key(), 1, moment, moment).sign(key, hashes.SHA256())
-    return (
-        key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()),
-        HeldCertificate(
-            entry.secret, entry.certificate + _NEXT, entry.key + _NEXT, entry.profile, draft.public_bytes(pem)
-        ),
+    signed = x509.CertificateBuilder(subject, subject, key.public_key(), 1, moment, moment).sign(key, hashes.SHA256())
+    draft = HeldCertificate(
+        entry.secret, entry.certificate + _NEXT, entry.key + _NEXT, entry.profile, signed.public_bytes(pem)
+    )
+    return _KeyChange(
+        entry, key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()), draft
     )
 
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import base64
 from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
-from typing import Any
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import name_job
@@ -19,6 +18,7 @@ from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.renewal import vault_job
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE
 from bevel_tui.records.labels import network_labels
+from bevel_tui.records.objects import ContainerSpec, MutableObject, PodSpec, Workload
 
 
 async def write_to_vault(org: OrganizationRenewal, changes: Mapping[str, Mapping[str, str | None]]) -> None:
@@ -40,7 +40,9 @@ async def set_vault_entries(
     container, spec = await read_preparing_container(org)
     entries = org.own.vault_entries(org.known, values)
     tasks = [vault_job.setting_task(path, data) for path, data in entries.items()]
-    await _run_vault_job(org.access, org.network, org.namespace, tasks, container, spec, secrets)
+    await _run_vault_job(
+        org.access, org.network, org.namespace, tasks, ContainerSpec(container), PodSpec(spec), secrets
+    )
 
 
 async def replace_in_vault(
@@ -57,8 +59,8 @@ async def _run_vault_job(
     network: Network,
     namespace: str,
     tasks: Sequence[str],
-    container: Mapping[str, Any],
-    spec: Mapping[str, Any],
+    container: ContainerSpec,
+    spec: PodSpec,
     secrets: Sequence[str] = (),
 ) -> None:
     """Run the Job with image, environment and account of a container that reads from Vault, and its pod's spec."""
@@ -67,7 +69,7 @@ async def _run_vault_job(
         name_job(RENEWAL),
         namespace,
         network_labels(network.name),
-        str(container["image"]),
+        container.image,
         tasks,
         environment={name: environment.get(name, "") for name in vault_job.ENVIRONMENT},
         trust=_find_ca_volume(container, spec),
@@ -79,26 +81,26 @@ async def _run_vault_job(
         raise renewal_error(f"Vault did not accept the new certificates for namespace {namespace}.", *refused)
 
 
-def _find_vault_reader(cluster: str, namespace: str, running: Running) -> tuple[Mapping[str, Any], Mapping[str, Any]]:
+def _find_vault_reader(cluster: str, namespace: str, running: Running) -> tuple[ContainerSpec, PodSpec]:
     """A container of the namespace that reads from Vault, and its pod's spec. Raises BevelError."""
     for api, kind in (("batch/v1", "Job"), ("apps/v1", "StatefulSet")):
-        for workload in running.list(cluster, api, kind, namespace):
-            spec = workload["spec"]["template"]["spec"]
-            for container in (*(spec.get("initContainers") or ()), *spec["containers"]):
+        for workload in map(Workload, running.list(cluster, api, kind, namespace)):
+            for container in workload.pod_spec.all_containers:
                 if set(vault_job.ENVIRONMENT) <= _read_environment(container).keys():
-                    return container, spec
+                    return container, workload.pod_spec
     raise renewal_error(
         f"Namespace {namespace} has no Job or node that reads from Vault, so its Vault settings are unknown."
     )
 
 
-def _read_environment(container: Mapping[str, Any]) -> dict[str, str]:
-    return {str(variable["name"]): str(variable.get("value") or "") for variable in container.get("env") or ()}
+def _read_environment(container: ContainerSpec) -> dict[str, str]:
+    return {variable.text("name"): variable.text("value") for variable in container.env}
 
 
-def _find_ca_volume(container: Mapping[str, Any], spec: Mapping[str, Any]) -> dict[str, Any] | None:
+def _find_ca_volume(container: ContainerSpec, spec: PodSpec) -> MutableObject | None:
     """The source of the volume with Vault's CA certificate. None if the pod has no such volume."""
-    mounts = container.get("volumeMounts") or ()
-    name = next((mount["name"] for mount in mounts if str(mount["mountPath"]).rstrip("/") == "/etc/ssl/certs"), None)
-    volume = next((candidate for candidate in spec.get("volumes") or () if candidate["name"] == name), None)
+    name = next(
+        (mount["name"] for mount in container.mounts if mount.text("mountPath").rstrip("/") == "/etc/ssl/certs"), None
+    )
+    volume = next((candidate for candidate in spec.volumes if candidate["name"] == name), None)
     return None if volume is None else {key: value for key, value in volume.items() if key != "name"}

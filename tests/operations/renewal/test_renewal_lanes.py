@@ -14,7 +14,10 @@ from bevel_tui.records.errors import BevelError, Code
 
 def make_lane(name):
     organization = SimpleNamespace(name=name, leads={})
-    return [(organization, EnrolledIdentity(f"{name}-peer{number}", "", "peer", ()), None) for number in range(2)]
+    return [
+        node_replacements.DueNode(organization, EnrolledIdentity(f"{name}-peer{number}", "", "peer", ()), None)
+        for number in range(2)
+    ]
 
 
 async def test_failed_node_ends_other_lanes_after_their_node(monkeypatch):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import base64
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
 from bevel_tui.clusters.secret_certificates import take_certificates
@@ -17,7 +17,7 @@ from bevel_tui.platforms.common.renewal.renewal_records import BEFORE
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.protocols.certificates import read_pem
 from bevel_tui.reachability.protocols.tls import names_any_of
-from bevel_tui.records.objects import Object, get_name, get_namespace
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.renewal import Renewal, State
 from bevel_tui.records.snapshot import CertificateFacts
 from bevel_tui.records.steps import ObjectRef
@@ -55,6 +55,10 @@ class CertificateSecret:
             if server_certificate is not None and not names_any_of(server_certificate, (name,))
         )
 
+    def is_due(self, deadline: float) -> bool:
+        """Whether its renewal is unfinished, it lacks a name, or a certificate expires before the deadline."""
+        return bool(self.before or self.lacks) or min(map(read_expiry, self.now.values())) < deadline
+
     def report(self, state: State, text: str = "") -> Renewal:
         """Report the state of its renewal."""
         return Renewal(
@@ -79,26 +83,30 @@ def find_due_secrets(
     found = apply_to_each(lambda org: running.namespace(org.cluster, namespace_of(network, org)).secrets, own)
     due, unrenewable, deadline = [], [], running.time + wanted.within
     for org, secrets in zip(own, found, strict=True):
-        for secret in secrets:
-            tls = _read_secret(org, secret, certificates.self_signed(network, org, get_name(secret)))
-            if tls is not None and (tls.before or tls.lacks or min(map(read_expiry, tls.now.values())) < deadline):
+        for secret in map(KubeObject, secrets):
+            tls = _read_secret(org, secret, certificates.self_signed(network, org, secret.name))
+            if tls is not None and tls.is_due(deadline):
                 due.append(tls)
-            facts = take_certificates({**secret, "data": dict(secret.get("data") or {})})  # it erases the values
-            others = [fact for fact in facts if fact.key in certificates.NOT_RENEWED and fact.not_after < deadline]
-            if first := min(others, key=lambda fact: fact.not_after, default=None):
-                unrenewable.append(_report_unrenewable(org, first, certificates.NOT_RENEWED[first.key]))
+            if fact := _find_first_expiry(secret, certificates.NOT_RENEWED, deadline):
+                unrenewable.append(_report_unrenewable(org, fact, certificates.NOT_RENEWED[fact.key]))
     return due, unrenewable
 
 
-def _read_secret(org: Organization, secret: Object, layout: SelfSignedSecret | None) -> CertificateSecret | None:
-    data = secret.get("data") or {}
+def _find_first_expiry(secret: KubeObject, keys: Collection[str], deadline: float) -> CertificateFacts | None:
+    facts = take_certificates({**secret, "data": dict(secret.data)})  # it erases the values
+    expiring = [fact for fact in facts if fact.key in keys and fact.not_after < deadline]
+    return min(expiring, key=lambda fact: fact.not_after, default=None)
+
+
+def _read_secret(org: Organization, secret: KubeObject, layout: SelfSignedSecret | None) -> CertificateSecret | None:
+    data = secret.data
     if layout is None or not data.get(layout.key) or not _decode_certificates(data, layout.certificate):
         return None
     now, before = (
         {key: pem for key in layout.places if (pem := _decode_certificates(data, key + suffix))}
         for suffix in ("", BEFORE)
     )
-    ref = ObjectRef("v1", "Secret", get_name(secret), get_namespace(secret))
+    ref = ObjectRef("v1", "Secret", secret.name, secret.namespace)
     return CertificateSecret(org.cluster, org.name, ref, layout, now, before)
 
 

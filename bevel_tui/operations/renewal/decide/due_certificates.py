@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
-from typing import Any
 
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.running.organization_certificates import (
@@ -17,10 +16,10 @@ from bevel_tui.plan.running.organization_certificates import (
 )
 from bevel_tui.plan.running.running import Running, apply_to_each
 from bevel_tui.plan.running.user_states import find_record, find_users, list_unfinished
-from bevel_tui.platforms.common.renewal.renewal_records import REVOKED
+from bevel_tui.platforms.common.renewal.renewal_records import REVOKED, EnrolledIdentity
 from bevel_tui.records.effects import USER
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.objects import get_annotations
+from bevel_tui.records.objects import KubeObject, Object
 
 #: minimum remaining lifetime of a CA in seconds while other certificates are renewed: a year for them, and half a
 #: year to spare
@@ -66,16 +65,16 @@ def _choose_users(everywhere: Sequence[OrganizationCertificates], names: Iterabl
     for name in names:
         matches = [full_name for full_name, (_, user) in users.items() if name in (full_name, user.name)]
         if len(matches) != 1:
-            raise BevelError(
-                Code.USAGE,
-                f"bevel-tui has enrolled {'more than one' if matches else 'no'} user {name!r} for your organizations.",
-                remedy=f"Use one of: {', '.join(matches or users)}."
-                if users
-                else "Only the preset's users can get new keys.",
-            )
+            raise _unclear_user_error(name, matches, list(users))
         org, user = users[matches[0]]
         if user not in org.due:
             org.due += (user,)
+
+
+def _unclear_user_error(name: str, matches: list[str], known: list[str]) -> BevelError:
+    message = f"bevel-tui has enrolled {'more than one' if matches else 'no'} user {name!r} for your organizations."
+    remedy = f"Use one of: {', '.join(matches or known)}." if known else "Only the preset's users can get new keys."
+    return BevelError(Code.USAGE, message, remedy=remedy)
 
 
 def _decide_organization(
@@ -101,11 +100,8 @@ def _find_barred_users(org: OrganizationCertificates, running: Running) -> dict[
     return reasons | dict.fromkeys(list_unfinished(org, find_record(org, running)), f"finish its revocation: {deploy}")
 
 
-def _read_annotations(org: OrganizationCertificates, secrets: Iterable[Mapping[str, Any]], now: float) -> None:
-    annotations = next(
-        (get_annotations(secret) for secret in secrets if secret["metadata"]["name"] == org.own.CA_SECRET),
-        {},
-    )
+def _read_annotations(org: OrganizationCertificates, secrets: Iterable[Object], now: float) -> None:
+    annotations = next((obj.annotations for obj in map(KubeObject, secrets) if obj.name == org.own.CA_SECRET), {})
     if CA_PERIOD in annotations:
         org.ca_period = timedelta(seconds=float(annotations[CA_PERIOD]))
     if UNFINISHED in annotations:
@@ -113,30 +109,41 @@ def _read_annotations(org: OrganizationCertificates, secrets: Iterable[Mapping[s
 
 
 def _decide_due_certificates(
-    org: OrganizationCertificates, wanted: RenewalScope, barred: Mapping[str, str], current_time: float
+    org: OrganizationCertificates, wanted: RenewalScope, barred: Mapping[str, str], now: float
 ) -> None:
-    """Decide which certificates are due. No certificate outlives its CA, so the CA is renewed too if its remaining
-    lifetime is short."""
-    identities = org.known
-    org.left = tuple((one, barred[one.name]) for one in identities.all if one.name in barred and one.state != REVOKED)
-    renewable = [identity for identity in identities.all if identity.name not in barred]
-    due_identities = [
-        identity
-        for identity in renewable
-        if identity.cut_off or identity.outdated or identity.ends - current_time < wanted.within
-    ]
-    if identities.ca:
-        left = read_expiry(identities.ca) - current_time
-        needed = left < wanted.within or (bool(due_identities) and left < _CA_LASTS)
-        org.ca_due = identities.ca_before is not None or ((wanted.authorities or needed) and not org.ca_renewed)
-    identities_to_renew = renewable if org.ca_due else due_identities
-    expired_administrators = [
-        identity
-        for identity in identities_to_renew
-        if identity.role == "administrator" and not identity.cut_off and identity.held[0].ends < current_time
-    ]
-    if org.own.is_administrator_in_ledger(org.organization):
-        org.left += tuple((identity, _EXPIRED) for identity in expired_administrators)
-    org.due = tuple(
-        identity for identity in identities_to_renew if identity not in [unrenewable for unrenewable, _ in org.left]
-    )
+    renewable, left = [], []
+    for identity in org.known.all:
+        if identity.name not in barred:
+            renewable.append(identity)
+        elif identity.state != REVOKED:
+            left.append((identity, barred[identity.name]))
+    expiring = [identity for identity in renewable if _is_due(identity, now + wanted.within)]
+    org.ca_due = _is_ca_due(org, wanted, now, has_due_identities=bool(expiring))
+    due = []
+    for identity in renewable if org.ca_due else expiring:
+        if _is_locked_out(org, identity, now):
+            left.append((identity, _EXPIRED))
+        else:
+            due.append(identity)
+    org.due, org.left = tuple(due), tuple(left)
+
+
+def _is_due(identity: EnrolledIdentity, deadline: float) -> bool:
+    return identity.cut_off or identity.outdated or identity.ends < deadline
+
+
+def _is_ca_due(org: OrganizationCertificates, wanted: RenewalScope, now: float, *, has_due_identities: bool) -> bool:
+    """No certificate outlives its CA, so the CA is renewed with the others if its remaining lifetime is short."""
+    if not org.known.ca:
+        return False
+    if org.known.ca_before is not None:
+        return True
+    seconds_left = read_expiry(org.known.ca) - now
+    is_needed = seconds_left < wanted.within or (has_due_identities and seconds_left < _CA_LASTS)
+    return (wanted.authorities or is_needed) and not org.ca_renewed
+
+
+def _is_locked_out(org: OrganizationCertificates, identity: EnrolledIdentity, now: float) -> bool:
+    """Whether an administrator would have to register the new certificate with an expired one."""
+    has_expired = identity.role == "administrator" and not identity.cut_off and identity.held[0].ends < now
+    return has_expired and org.own.is_administrator_in_ledger(org.organization)
