@@ -14,7 +14,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
-from typing import Any
 
 from bevel_tui.gateways import expected_ambassador_objects
 from bevel_tui.gateways.chart_versions import EDGE_STACK, EDGE_STACK_CRDS, EMISSARY, EMISSARY_CRDS, GatewayChart
@@ -23,25 +22,23 @@ from bevel_tui.gateways.common import (
     GatewayDescription,
     build_source_ranges,
     closing_steps,
-    crds_id,
     existing_steps,
     exposed_endpoints,
     finish_step,
     namespace_step,
-    placement,
     ports_of,
-    probed_early,
-    ready_id,
     release_step,
     service_annotations,
 )
 from bevel_tui.network.model import Cluster, Network
-from bevel_tui.platforms.common.step_ids import release_id
+from bevel_tui.platforms.common import manifest_builders
+from bevel_tui.platforms.common.shared_chart_values import placement_values
+from bevel_tui.platforms.common.step_ids import gateway_crds_id, gateway_ready_id, release_id
 from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour, ServedPort, describe_pods, server_container
 from bevel_tui.records.pods import RoleSettings
-from bevel_tui.records.steps import Endpoint, ObjectRef, ReleaseStep, Step
+from bevel_tui.records.steps import EarlierForm, Endpoint, ObjectRef, ReleaseStep, Step
 
 NAMESPACE = "ambassador"
 CRDS_NAMESPACE = "emissary-system"
@@ -110,46 +107,23 @@ def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> 
     exposed = exposed_endpoints(endpoints)
     if not exposed:
         return ()
-    steps_of_existing = existing_steps(network, cluster, exposed)
-    if steps_of_existing is not None:
-        return steps_of_existing
-    edge = network.gateway.edition == "edge-stack"
+    if cluster.existing_gateway is not None:
+        return existing_steps(network, cluster, cluster.existing_gateway, exposed)
     namespace = namespace_step(network, cluster, NAMESPACE)
-    crds_namespace = namespace if edge else namespace_step(network, cluster, CRDS_NAMESPACE)
-    crds_name = "edge-stack-crds" if edge else "emissary-crds"
-    crds = release_step(
-        network,
-        cluster,
-        id=crds_id(cluster),
-        namespace=str(crds_namespace.namespace),
-        release=crds_name,
-        chart=EDGE_STACK_CRDS if edge else EMISSARY_CRDS,
-        values={} if edge else {"enableLegacyVersions": False},
-        needs=(crds_namespace.id,),
-    )
-    gateway = release_step(
-        network,
-        cluster,
-        id=ready_id(cluster),
-        namespace=NAMESPACE,
-        release="edge-stack" if edge else "emissary-ingress",
-        chart=EDGE_STACK if edge else EMISSARY,
-        values=_edge_stack_values(network, cluster, exposed) if edge else _emissary_values(network, cluster, exposed),
-        needs=(namespace.id, crds.id),
-    )
-    gateway = probed_early(gateway, _without_probe(gateway.values))
-    defaults = release_step(
-        network,
-        cluster,
-        id=release_id(cluster.name, NAMESPACE, DEFAULTS.name),
-        namespace=NAMESPACE,
-        release=DEFAULTS.name,
-        chart=DEFAULTS,
-        values={},
-        needs=(namespace.id, crds.id),
-        origin="own",
-    )
-    namespaces = (namespace,) if edge else (crds_namespace, namespace)
+    crds_id, gateway_id = gateway_crds_id(cluster.name), gateway_ready_id(cluster.name)
+    if network.gateway.edition == "edge-stack":
+        namespaces = [namespace]
+        crds = release_step(namespace, crds_id, "edge-stack-crds", EDGE_STACK_CRDS, {})
+        chart, values = EDGE_STACK, _edge_stack_values(network, cluster, exposed)
+    else:
+        namespaces = [namespace_step(network, cluster, CRDS_NAMESPACE), namespace]
+        crds = release_step(namespaces[0], crds_id, "emissary-crds", EMISSARY_CRDS, {"enableLegacyVersions": False})
+        chart, values = EMISSARY, _emissary_values(network, cluster, exposed)
+    gateway = release_step(namespace, gateway_id, chart.name, chart, values, crds_id)
+    # the early readiness probe is no reason to upgrade an installed gateway
+    gateway = replace(gateway, earlier=(EarlierForm(_without_probe(values), gateway.patches),))
+    defaults_id = release_id(cluster.name, NAMESPACE, DEFAULTS.name)
+    defaults = replace(release_step(namespace, defaults_id, DEFAULTS.name, DEFAULTS, {}, crds_id), origin="own")
     releases = tuple(finish_step(step, manifests(step), behaviours[step.chart]) for step in (crds, gateway, defaults))
     service = ObjectRef("v1", "Service", gateway.release, NAMESPACE)
     ready = (gateway.id, defaults.id)
@@ -177,7 +151,7 @@ def lift_budgets(step: ReleaseStep) -> ReleaseStep:
     return _replace_values(step, {key: value for key, value in step.values.items() if key != _BUDGET_KEY})
 
 
-def _replace_values(step: ReleaseStep, values: Mapping[str, Any]) -> ReleaseStep:
+def _replace_values(step: ReleaseStep, values: Mapping[str, object]) -> ReleaseStep:
     changed = replace(step, values=values)
     return finish_step(changed, manifests(changed), behaviours[step.chart])
 
@@ -185,7 +159,7 @@ def _replace_values(step: ReleaseStep, values: Mapping[str, Any]) -> ReleaseStep
 # ---------------------------------------------------------------- values
 
 
-def _build_service(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> dict[str, Any]:
+def _build_service(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> dict[str, object]:
     """Return the values of the load balancer: the port of each endpoint; 80 and 443 lead to the chart's listeners."""
     known_ports = {80: ("http", 8080), 443: ("https", 8443)}
     ports = []
@@ -200,27 +174,27 @@ def _build_service(network: Network, cluster: Cluster, endpoints: Sequence[Endpo
     }
 
 
-def _emissary_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> dict[str, Any]:
+def _emissary_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> dict[str, object]:
     return {
         "replicaCount": REPLICAS,
         "service": _build_service(network, cluster, endpoints),
         # HTTP on 8080 and HTTPS on 8443, for Hosts of all namespaces
         "createDefaultListeners": True,
         "readinessProbe": READINESS_PROBE,
-        **placement(network),
+        **placement_values(network),
     }
 
 
-def _without_probe(values: Mapping[str, Any]) -> dict[str, Any]:
+def _without_probe(values: Mapping[str, object]) -> dict[str, object]:
     """Return the values of either edition as they were before bevel-tui set a readiness probe."""
     return {
-        key: _without_probe(value) if key == "emissary-ingress" else value
+        key: _without_probe(value) if key == "emissary-ingress" and isinstance(value, Mapping) else value
         for key, value in values.items()
         if key != "readinessProbe"
     }
 
 
-def _edge_stack_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> dict[str, Any]:
+def _edge_stack_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> dict[str, object]:
     return {
         "nameOverride": "edge-stack",
         "emissary-ingress": {
@@ -254,15 +228,5 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 
 
 def _default_manifests(step: ReleaseStep) -> list[Object]:
-    return [
-        expected_ambassador_objects.route(
-            "Host",
-            "bevel-catch-all",
-            str(step.namespace),
-            {
-                "hostname": "*",
-                "acmeProvider": {"authority": "none"},
-                "requestPolicy": {"insecure": {"action": "Route"}},
-            },
-        )
-    ]
+    spec = {"hostname": "*", "acmeProvider": {"authority": "none"}, "requestPolicy": {"insecure": {"action": "Route"}}}
+    return [manifest_builders.ambassador("Host", "bevel-catch-all", str(step.namespace), spec)]

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import ip_address
-from typing import Any
 
 from bevel_tui.gateways.chart_versions import GatewayChart
 from bevel_tui.network.model import Cluster, Network
@@ -15,16 +14,14 @@ from bevel_tui.platforms.common.step_ids import (
     address_step_id,
     dns_step_id,
     external_dns_id,
-    gateway_crds_id,
-    gateway_ready_id,
     namespace_id,
 )
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS
+from bevel_tui.records.network import ExistingGateway
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour
 from bevel_tui.records.steps import (
     AddressStep,
-    ChartOrigin,
     DnsStep,
     DnsUpdate,
     EarlierForm,
@@ -101,13 +98,12 @@ def service_annotations(network: Network, cluster: Cluster, endpoints: Sequence[
         annotations |= _PUBLIC
     if lacks_aws_internal(annotations):
         annotations[AWS_INTERNAL] = "true"
-    if network.dns_mode(cluster) != "external-dns":
-        return annotations
-    domain = cluster.domain
     hosts = hosts_of(endpoints)
-    names = [] if domain is None or not hosts else [f"*.{domain}."]
-    names += [f"{host}." for host in hosts if domain is None or not host.endswith(f".{domain}")]
-    return annotations | (dict.fromkeys(ANNOTATIONS, ",".join(names)) if names else {})
+    if network.dns_mode(cluster) != "external-dns" or not hosts:
+        return annotations
+    if cluster.domain is not None:
+        hosts = (f"*.{cluster.domain}", *(host for host in hosts if not host.endswith(f".{cluster.domain}")))
+    return annotations | dict.fromkeys(ANNOTATIONS, ",".join(f"{host}." for host in hosts))
 
 
 def keep_installed_balancer(network: Network, step: Step) -> Step:
@@ -131,20 +127,12 @@ def without_dns_names(step: ReleaseStep) -> ReleaseStep:
     return replace(step, values=values)
 
 
-def _without_key(tree: Any, unwanted: str) -> Any:
-    if not isinstance(tree, Mapping):
-        return tree
-    return {key: _without_key(child, unwanted) for key, child in tree.items() if key != unwanted}
-
-
-def placement(network: Network) -> dict[str, Any]:
-    """Return ``nodeSelector`` and ``tolerations`` in the format of gateway charts. Empty if the preset has none."""
-    values: dict[str, Any] = {}
-    if network.placement.node_selector:
-        values["nodeSelector"] = dict(network.placement.node_selector)
-    if network.placement.tolerations:
-        values["tolerations"] = [t.model_dump(exclude_none=True) for t in network.placement.tolerations]
-    return values
+def _without_key(tree: Mapping[str, object], unwanted: str) -> Mapping[str, object]:
+    return {
+        key: _without_key(child, unwanted) if isinstance(child, Mapping) else child
+        for key, child in tree.items()
+        if key != unwanted
+    }
 
 
 # ---------------------------------------------------------------- steps
@@ -166,37 +154,25 @@ def namespace_step(network: Network, cluster: Cluster, name: str) -> NamespaceSt
 READINESS_PROBE = {"initialDelaySeconds": 1, "periodSeconds": 2}
 
 
-def probed_early(step: ReleaseStep, before: Mapping[str, Any]) -> ReleaseStep:
-    """Return a gateway's release with an early readiness probe.
-
-    An installed one with the values `before` is not upgraded.
-    """
-    return replace(step, earlier=(EarlierForm(before, step.patches),))
-
-
 def release_step(
-    network: Network,
-    cluster: Cluster,
-    *,
-    id: str,
-    namespace: str,
+    namespace: NamespaceStep,
+    step_id: str,
     release: str,
     chart: GatewayChart,
-    values: Mapping[str, Any],
-    needs: tuple[str, ...],
-    origin: ChartOrigin = "gateways",
+    values: Mapping[str, object],
+    *needs: str,
 ) -> ReleaseStep:
-    """Return the step for a release of the gateway. `finish_step` adds the data from its manifests."""
+    """Return the step for a release in a namespace of the gateway. `finish_step` adds the data from its manifests."""
     return ReleaseStep(
-        id=id,
-        cluster=cluster.name,
-        namespace=namespace,
-        managed=manages_gateway(network, cluster.name),
-        needs=needs,
+        id=step_id,
+        cluster=namespace.cluster,
+        namespace=namespace.namespace,
+        managed=namespace.managed,
+        needs=(namespace.id, *needs),
         release=release,
         chart=chart.name,
         chart_version=chart.version,
-        origin=origin,
+        origin="gateways",
         values=values,
     )
 
@@ -261,20 +237,9 @@ def _build_dns_update(network: Network) -> DnsUpdate | None:
     return DnsUpdate(settings.server, settings.key_name, settings.key_algorithm, key)
 
 
-def existing_steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> tuple[Step, ...] | None:
-    """Return the steps for an existing gateway, which is not installed. None if the preset names no existing gateway."""
-    gateway = cluster.existing_gateway
-    if gateway is None:
-        return None
+def existing_steps(
+    network: Network, cluster: Cluster, gateway: ExistingGateway, endpoints: Sequence[Endpoint]
+) -> tuple[Step, ...]:
+    """Return the steps for an existing gateway, which is not installed."""
     service = ObjectRef("v1", "Service", str(gateway.service), gateway.namespace)
     return closing_steps(network, cluster, endpoints, service=service, existing=True)
-
-
-def ready_id(cluster: Cluster) -> str:
-    """Return the id of the release after which the gateway's pods run."""
-    return gateway_ready_id(cluster.name)
-
-
-def crds_id(cluster: Cluster) -> str:
-    """Return the id of the release that installs the gateway's CRDs."""
-    return gateway_crds_id(cluster.name)

@@ -8,7 +8,6 @@ Names, labels, ports and kinds are those of the charts.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any
 
 from bevel_tui.gateways.manifest_builders import (
     EDGE_STACK_KINDS,
@@ -19,7 +18,6 @@ from bevel_tui.gateways.manifest_builders import (
     crd,
     ingress_class,
     load_balancer,
-    rule,
 )
 from bevel_tui.platforms.common.manifest_builders import (
     ambassador,
@@ -31,13 +29,12 @@ from bevel_tui.platforms.common.manifest_builders import (
     pod,
     role,
     role_binding,
+    rule,
     service,
     service_account,
 )
-from bevel_tui.records.objects import MutableObject
+from bevel_tui.records.objects import JsonView, MutableObject
 from bevel_tui.records.steps import ReleaseStep
-
-route = ambassador
 
 APIEXT = "emissary-apiext"
 APIEXT_NAMESPACE = "emissary-system"
@@ -51,10 +48,7 @@ def emissary_crds(step: ReleaseStep) -> list[MutableObject]:
 
 def build_emissary(step: ReleaseStep) -> list[MutableObject]:
     """Return the objects of Emissary-ingress: Deployment, load balancer, listeners, IngressClass, RBAC."""
-    name, namespace, values = step.release, str(step.namespace), step.values
-    labels = _chart_labels(name)
-    template = _gateway_pod(name, labels, "emissary-ingress", "ghcr.io/emissary-ingress/emissary:4.1.0", values)
-    return _build_gateway(name, namespace, labels, template, values, "emissary-ingress")
+    return _build_gateway(step, JsonView(step.values), "ghcr.io/emissary-ingress/emissary:4.1.0", "emissary-ingress")
 
 
 def edge_stack_crds(step: ReleaseStep) -> list[MutableObject]:
@@ -82,15 +76,12 @@ def edge_stack_crds(step: ReleaseStep) -> list[MutableObject]:
 def edge_stack(step: ReleaseStep) -> list[MutableObject]:
     """Return the objects of Edge Stack: those of Emissary, the licence Secret, Redis, authentication and rate limits."""
     name, namespace = step.release, str(step.namespace)
-    values: Mapping[str, Any] = step.values["emissary-ingress"]
-    labels = _chart_labels(name)
-    template = _gateway_pod(name, labels, "emissary-ingress", "docker.io/datawire/aes:3.7.2", values)
-    template["spec"]["volumes"] = [from_secret(f"{name}-secrets", name)]
+    values, licence = JsonView(step.values["emissary-ingress"]), from_secret(f"{name}-secrets", name)
     redis = f"{name}-redis"
     redis_labels = {"app.kubernetes.io/name": redis, "app.kubernetes.io/instance": name}
     tag = step.values["redis"]["image"]["tag"]
     return [
-        *_build_gateway(name, namespace, labels, template, values, name),
+        *_build_gateway(step, values, "docker.io/datawire/aes:3.7.2", name, licence),
         cluster_role(
             f"{name}-aes",
             [rule([""], ["secrets"], "get", "list", "watch", "create", "update")],
@@ -121,24 +112,14 @@ def edge_stack(step: ReleaseStep) -> list[MutableObject]:
 # ---------------------------------------------------------------- shared
 
 
-def _chart_labels(release: str) -> dict[str, str]:
-    return {"app.kubernetes.io/name": release, "app.kubernetes.io/instance": release}
-
-
-def _gateway_pod(
-    name: str, labels: Mapping[str, str], what: str, image: str, values: Mapping[str, Any]
-) -> MutableObject:
+def _build_container(image: str, values: JsonView) -> MutableObject:
     ports = {port["name"]: port["targetPort"] for port in values["service"]["ports"]}
-    gateway = {
-        **container(what, image, ports={**ports, "admin": 8877}),
-        "readinessProbe": {
-            "httpGet": {"path": "/ambassador/v0/check_ready", "port": "admin"},
-            **values["readinessProbe"],
-        },
-    }
+    gateway = container("emissary-ingress", image, ports={**ports, "admin": 8877})
+    request = {"path": "/ambassador/v0/check_ready", "port": "admin"}
+    gateway["readinessProbe"] = {"httpGet": request, **values["readinessProbe"]}
     if "lifecycle" in values:
         gateway["lifecycle"] = values["lifecycle"]
-    return add_placement(pod({**labels, "profile": "main"}, name, [gateway]), values)
+    return gateway
 
 
 def _set_replicas(manifest: MutableObject, count: int) -> MutableObject:
@@ -147,15 +128,15 @@ def _set_replicas(manifest: MutableObject, count: int) -> MutableObject:
 
 
 def _build_gateway(
-    name: str,
-    namespace: str,
-    labels: Mapping[str, str],
-    template: MutableObject,
-    values: Mapping[str, Any],
-    listeners: str,
+    step: ReleaseStep, values: JsonView, image: str, listeners: str, *volumes: MutableObject
 ) -> list[MutableObject]:
-    """Return the objects that both editions have in common: the templates of emissary-ingress."""
+    """Return the objects that both editions have in common: the templates of emissary-ingress, with their `values`."""
+    name, namespace = step.release, str(step.namespace)
+    labels = {"app.kubernetes.io/name": name, "app.kubernetes.io/instance": name}
     selector = {**labels, "profile": "main"}
+    template = add_placement(pod(selector, name, [_build_container(image, values)]), values)
+    if volumes:
+        template["spec"]["volumes"] = list(volumes)
     watched = ["namespaces", "services", "secrets", "configmaps", "endpoints"]
     ports = [(port["name"], port["port"], port["targetPort"]) for port in values["service"]["ports"]]
     return [
@@ -193,34 +174,27 @@ def _build_gateway(
             ports=[("ambassador-admin", 8877), ("ambassador-snapshot", 8005)],
         ),
         _set_replicas(deployment(name, namespace, template), values["replicaCount"]),
-        *_build_budgets(name, namespace, labels, values),
+        *_build_budgets(name, namespace, labels, values.part("podDisruptionBudget")),
         *_build_listeners(listeners, namespace),
         ambassador("Module", "ambassador", namespace, {"config": {"diagnostics": {"enabled": False}}}),
     ]
 
 
-def _build_budgets(
-    name: str, namespace: str, labels: Mapping[str, str], values: Mapping[str, Any]
-) -> Sequence[MutableObject]:
-    if not values.get("podDisruptionBudget"):
+def _build_budgets(name: str, namespace: str, labels: Mapping[str, str], limits: JsonView) -> Sequence[MutableObject]:
+    if not limits:
         return []
-    spec = {"selector": {"matchLabels": dict(labels)}, **values["podDisruptionBudget"]}
+    spec = {"selector": {"matchLabels": dict(labels)}, **limits}
     return [{"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": meta(name, namespace), "spec": spec}]
 
 
 def _build_listeners(name: str, namespace: str) -> Sequence[MutableObject]:
-    listeners = (("https", 8443, "HTTPS"), ("http", 8080, "HTTP"))
-    return [
-        ambassador(
-            "Listener",
-            f"{name}-{listener_name}-listener",
-            namespace,
-            {
-                "port": port,
-                "protocol": protocol,
-                "securityModel": "XFP",
-                "hostBinding": {"namespace": {"from": "ALL"}},
-            },
-        )
-        for listener_name, port, protocol in listeners
-    ]
+    listeners = []
+    for protocol, port in (("HTTPS", 8443), ("HTTP", 8080)):
+        spec = {
+            "port": port,
+            "protocol": protocol,
+            "securityModel": "XFP",
+            "hostBinding": {"namespace": {"from": "ALL"}},
+        }
+        listeners.append(ambassador("Listener", f"{name}-{protocol.lower()}-listener", namespace, spec))
+    return listeners

@@ -6,12 +6,11 @@ others. Source: github.com/kubernetes-sigs/external-dns, tag external-dns-helm-c
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from typing import Any
+from collections.abc import Sequence
 
 from bevel_tui.gateways.chart_versions import EXTERNAL_DNS_CHART
-from bevel_tui.gateways.common import exposed_endpoints, finish_step, namespace_step, placement, release_step
-from bevel_tui.gateways.manifest_builders import add_placement, cluster_role, rule
+from bevel_tui.gateways.common import exposed_endpoints, finish_step, namespace_step, release_step
+from bevel_tui.gateways.manifest_builders import add_placement, cluster_role
 from bevel_tui.network.model import Cluster, ExternalDns, Network
 from bevel_tui.platforms.common.manifest_builders import (
     cluster_role_binding,
@@ -19,8 +18,10 @@ from bevel_tui.platforms.common.manifest_builders import (
     deployment,
     meta,
     pod,
+    rule,
     service_account,
 )
+from bevel_tui.platforms.common.shared_chart_values import placement_values
 from bevel_tui.platforms.common.step_ids import external_dns_id
 from bevel_tui.records.gateways.external_dns_annotations import CREDENTIAL_KEYS
 from bevel_tui.records.objects import MutableObject, Object
@@ -73,16 +74,8 @@ def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> 
     if settings is None or not exposed_endpoints(endpoints):
         return ()
     namespace = namespace_step(network, cluster, NAMESPACE)
-    release = release_step(
-        network,
-        cluster,
-        id=external_dns_id(cluster.name),
-        namespace=NAMESPACE,
-        release=RELEASE,
-        chart=EXTERNAL_DNS_CHART,
-        values=_build_values(network, cluster, settings),
-        needs=(namespace.id,),
-    )
+    values = _build_values(network, cluster, settings)
+    release = release_step(namespace, external_dns_id(cluster.name), RELEASE, EXTERNAL_DNS_CHART, values)
     return (namespace, finish_step(release, manifests(release), behaviours[EXTERNAL_DNS_CHART.name]))
 
 
@@ -91,7 +84,7 @@ def owner_id(network: Network, cluster: Cluster, given: ExternalDns) -> str:
     return f"{given.owner or network.name}-{cluster.name}"
 
 
-def _build_values(network: Network, cluster: Cluster, settings: ExternalDns) -> dict[str, Any]:
+def _build_values(network: Network, cluster: Cluster, settings: ExternalDns) -> dict[str, object]:
     domain = str(cluster.domain)
     return {
         "fullnameOverride": NAME,
@@ -106,7 +99,7 @@ def _build_values(network: Network, cluster: Cluster, settings: ExternalDns) -> 
         "triggerLoopOnEvent": True,
         "extraArgs": [*_list_required_flags(settings, network.dns.ttl), *settings.args],
         **_credential_values(settings),
-        **placement(network),
+        **placement_values(network),
     }
 
 
@@ -123,7 +116,7 @@ def _list_required_flags(settings: ExternalDns, ttl: int) -> list[str]:
     return [arg for arg in required_flags if arg.partition("=")[0].removeprefix("--") not in preset_flags]
 
 
-def _credential_values(settings: ExternalDns) -> dict[str, Any]:
+def _credential_values(settings: ExternalDns) -> dict[str, object]:
     """Return the variables or files with the Secret's credentials.
 
     Without a Secret, the provider uses the identity of the pods (IRSA, workload identity).
@@ -176,12 +169,13 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
                 "ports": [{"name": "http", "port": 7979, "targetPort": "http", "protocol": "TCP"}],
             },
         },
-        deployment(NAME, namespace, add_placement(_build_pod(labels, values), values)),
+        deployment(NAME, namespace, add_placement(_build_pod(labels, step), values)),
     ]
     return tuple(objects)
 
 
-def _build_pod(labels: dict[str, str], values: Mapping[str, Any]) -> MutableObject:
+def _build_pod(labels: dict[str, str], step: ReleaseStep) -> MutableObject:
+    values = step.values
     controller = container(
         NAME,
         "registry.k8s.io/external-dns/external-dns:v0.21.0",

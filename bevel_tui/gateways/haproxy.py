@@ -10,7 +10,6 @@ from __future__ import annotations
 import copy
 from collections.abc import Container, Sequence
 from dataclasses import replace
-from typing import Any
 
 from bevel_tui.gateways.chart_versions import CURRENT_HAPROXY, HAPROXY, GatewayChart
 from bevel_tui.gateways.common import (
@@ -22,9 +21,7 @@ from bevel_tui.gateways.common import (
     exposed_endpoints,
     finish_step,
     namespace_step,
-    placement,
     ports_of,
-    ready_id,
     release_step,
     service_annotations,
 )
@@ -34,7 +31,6 @@ from bevel_tui.gateways.manifest_builders import (
     daemon_set,
     ingress_class,
     load_balancer,
-    rule,
 )
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.platforms.common.manifest_builders import (
@@ -45,8 +41,11 @@ from bevel_tui.platforms.common.manifest_builders import (
     pod,
     role,
     role_binding,
+    rule,
     service_account,
 )
+from bevel_tui.platforms.common.shared_chart_values import placement_values
+from bevel_tui.platforms.common.step_ids import gateway_ready_id
 from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.gateways.route_needs import REQUEST_TIMEOUT, RouteNeed
 from bevel_tui.records.gateways.routes import HAPROXY_PREFIX
@@ -93,20 +92,11 @@ def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> 
     exposed = exposed_endpoints(endpoints)
     if not exposed:
         return ()
-    steps_of_existing = existing_steps(network, cluster, exposed)
-    if steps_of_existing is not None:
-        return steps_of_existing
+    if cluster.existing_gateway is not None:
+        return existing_steps(network, cluster, cluster.existing_gateway, exposed)
     namespace = namespace_step(network, cluster, NAMESPACE)
-    release = release_step(
-        network,
-        cluster,
-        id=ready_id(cluster),
-        namespace=NAMESPACE,
-        release=RELEASE,
-        chart=_choose_chart(network),
-        values=_build_values(network, cluster, exposed),
-        needs=(namespace.id,),
-    )
+    values = _build_values(network, cluster, exposed)
+    release = release_step(namespace, gateway_ready_id(cluster.name), RELEASE, _choose_chart(network), values)
     if not network.has_current_defaults:
         earlier = (
             _describe_earlier_form(release, {"image"}),
@@ -148,7 +138,7 @@ _WITHOUT_ROOT = {
 }
 
 
-def _build_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> dict[str, Any]:
+def _build_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> dict[str, object]:
     ports = ports_of(endpoints)
     # only the Service lists them, so a new node does not restart the gateway
     tcp_ports = [{"port": port, "targetPort": port} for port in ports if port not in (80, 443)]
@@ -182,7 +172,7 @@ def _build_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoi
                 "annotations": service_annotations(network, cluster, endpoints),
                 **build_source_ranges(network),
             },
-            **placement(network),
+            **placement_values(network),
         },
     }
 

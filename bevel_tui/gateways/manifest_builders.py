@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any
 
-from bevel_tui.platforms.common.manifest_builders import meta
+from bevel_tui.platforms.common.manifest_builders import RBAC, meta
 from bevel_tui.records.objects import MutableObject
-
-RBAC = "rbac.authorization.k8s.io/v1"
 
 #: plural and kind of the CRDs that both editions install [emissary-crds-chart/templates]
 EMISSARY_KINDS = (
@@ -83,17 +80,12 @@ def daemon_set(name: str, namespace: str, template: MutableObject) -> MutableObj
     }
 
 
-def add_placement(template: MutableObject, values: Mapping[str, Any]) -> MutableObject:
+def add_placement(template: MutableObject, values: Mapping[str, object]) -> MutableObject:
     """Add the ``nodeSelector`` and ``tolerations`` of chart values to a pod template, in place."""
     for key in ("nodeSelector", "tolerations"):
         if values.get(key):
             template["spec"][key] = values[key]
     return template
-
-
-def rule(groups: Sequence[str], resources: Sequence[str], *verbs: str) -> MutableObject:
-    """Return one rule of a Role or ClusterRole."""
-    return {"apiGroups": list(groups), "resources": list(resources), "verbs": list(verbs)}
 
 
 def cluster_role(name: str, rules: Sequence[MutableObject], labels: Mapping[str, str] | None = None) -> MutableObject:

@@ -6,12 +6,11 @@ A controller is recognised by its image. Labels and names differ between charts,
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from dataclasses import dataclass
 from itertools import zip_longest
-from typing import Any
 
-from bevel_tui.records.objects import Object, get_labels, get_spec
+from bevel_tui.records.objects import ContainerSpec, KubeService, Object, Workload
 
 #: The last part of the image's path, by `gateway.type`. The controller of HAProxy Technologies, kubernetes-ingress, reads
 #: the annotations of Bevel's charts, too [haproxytech/kubernetes-ingress: documentation/annotations.md].
@@ -47,50 +46,37 @@ class RunningGateway:
         return self.ingress_class in ("", _CLASS)
 
 
-def running_gateways(
-    kind: str, workloads: Iterable[Mapping[str, Any]], services: Iterable[Mapping[str, Any]]
-) -> tuple[RunningGateway, ...]:
+def running_gateways(kind: str, workloads: Iterable[Object], services: Iterable[Object]) -> tuple[RunningGateway, ...]:
     """Return the gateways of a type among Deployments and DaemonSets. Those with a Service come first."""
-    image = _IMAGES.get(kind)
-    services = tuple(services)
+    public_services = [service for service in map(KubeService, services) if _is_public(service)]
     gateways = []
-    for workload in workloads:
-        template = get_spec(workload).get("template") or {}
-        containers = get_spec(template).get("containers") or ()
-        controller = next(
-            (container for container in containers if image and image.fullmatch(_read_image_name(container))), None
-        )
+    for workload in map(Workload, workloads):
+        controller = _find_controller(kind, workload)
         if controller is None or _has_own_routes(controller):
             continue
-        meta = workload["metadata"]
-        namespace, labels = str(meta.get("namespace") or ""), get_labels(template)
-        service = next((candidate for candidate in services if _leads_to(candidate, namespace, labels)), None)
-        gateways.append(
-            RunningGateway(
-                namespace,
-                str(meta["name"]),
-                str(service["metadata"]["name"]) if service is not None else "",
-                _read_ingress_class(controller) if kind == "haproxy" else "",
-            )
-        )
+        service = _find_service_name(workload, public_services)
+        ingress_class = _read_ingress_class(controller) if kind == "haproxy" else ""
+        gateways.append(RunningGateway(workload.namespace or "", workload.name, service, ingress_class))
     return tuple(sorted(gateways, key=lambda gateway: (not gateway.service, gateway.namespace, gateway.workload)))
 
 
-def _read_image_name(container: Object) -> str:
-    """Return the name of a container's image without registry, tag and digest."""
-    name = str(container.get("image") or "").partition("@")[0].rpartition("/")[2]
-    return name.partition(":")[0]
+def _find_controller(kind: str, workload: Workload) -> ContainerSpec | None:
+    for container in workload.pod_spec.containers:
+        image_name = container.image.partition("@")[0].rpartition("/")[2].partition(":")[0]
+        if kind in _IMAGES and _IMAGES[kind].fullmatch(image_name):
+            return container
+    return None
 
 
-def _has_own_routes(container: Object) -> bool:
+def _has_own_routes(container: ContainerSpec) -> bool:
     """Whether an Ambassador serves only routes with its own ``ambassador_id``, which Bevel's routes do not have."""
-    variables = {str(variable.get("name")): str(variable.get("value") or "") for variable in container.get("env") or ()}
+    variables = {variable.text("name"): variable.text("value") for variable in container.env}
     return variables.get("AMBASSADOR_ID", "") not in ("", "default")
 
 
-def _read_ingress_class(container: Object) -> str:
+def _read_ingress_class(container: ContainerSpec) -> str:
     """Return the IngressClass in the arguments of a controller."""
-    arguments = [str(argument) for argument in (*(container.get("command") or ()), *(container.get("args") or ()))]
+    arguments = container.texts("command") + container.texts("args")
     for argument, next_argument in zip_longest(arguments, arguments[1:], fillvalue=""):
         name, equals, value = argument.lstrip("-").partition("=")
         if name in ("ingress-class", "ingress.class") and argument.startswith("-"):
@@ -98,14 +84,14 @@ def _read_ingress_class(container: Object) -> str:
     return _CLASS
 
 
-def _leads_to(service: Object, namespace: str, labels: Mapping[str, str]) -> bool:
-    """Whether a Service can be reached from outside and selects pods with these labels."""
-    spec = get_spec(service)
-    selector = spec.get("selector") or {}
-    outside = spec.get("type") == "LoadBalancer" or bool(spec.get("externalIPs"))
-    return (
-        outside
-        and service["metadata"].get("namespace") == namespace
-        and bool(selector)
-        and selector.items() <= labels.items()
-    )
+def _is_public(service: KubeService) -> bool:
+    return service.type == "LoadBalancer" or service.spec.flag("externalIPs")
+
+
+def _find_service_name(workload: Workload, services: Iterable[KubeService]) -> str:
+    """Return the first Service that selects the workload's pods. Empty if there is none."""
+    for service in services:
+        selects_pods = service.selector and service.selector.items() <= workload.template.labels.items()
+        if selects_pods and service.namespace == workload.namespace:
+            return service.name
+    return ""

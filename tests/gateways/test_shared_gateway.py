@@ -11,7 +11,7 @@ import shutil
 
 import pytest
 
-from bevel_tui.clusters.kube.client import KubeClient, ref_of
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.operations.deploy.admission.gateway import judge_gateway
 from bevel_tui.plan import route_chart
 from bevel_tui.plan.build import build
@@ -23,6 +23,7 @@ from bevel_tui.reachability.dns_records import records
 from bevel_tui.records.errors import Code
 from bevel_tui.records.gateways.external_dns_annotations import OLD_ANNOTATION, announced
 from bevel_tui.records.gateways.listeners import find_listener
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
 from tests.gateways.pairs import make_pair
@@ -190,5 +191,5 @@ async def test_the_annotation_keeps_the_owners_names(tmp_path, seen):
             )
             is_current = seen == metadata["annotations"]
             assert (await shell.wait() == 0) == is_current
-            names = announced(await client.get(ref_of(service)), OLD_ANNOTATION)
+            names = announced(await client.get(KubeObject(service).ref), OLD_ANNOTATION)
     assert names == (("shop.test", "*.east.test.") if is_current else ("shop.test",))

@@ -29,7 +29,7 @@ class InstalledRelease:
     #: its objects and hooks as YAML; empty without a record of Helm
     manifest: str = field(default="", repr=False)
 
-    def value(self, path: str, default: Any = None) -> Any:
+    def value(self, path: str, default: object = None) -> Any:
         """The value at a dotted path. `default` if it is missing or null."""
         return value(self.values, path, default)
 
@@ -80,7 +80,7 @@ class AdoptedMember:
     nodes: Mapping[str, Any]
     names: Mapping[str, str] = field(default_factory=dict)
     ports: Mapping[str, int] = field(default_factory=dict)
-    more: Mapping[str, Any] = field(default_factory=dict)
+    more: Mapping[str, object] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -90,13 +90,13 @@ class Description:
     `unknown`: facts that the cluster does not contain, one sentence for each place in the preset.
     """
 
-    platform: Mapping[str, Any]
+    platform: Mapping[str, object]
     members: Sequence[AdoptedMember]
     unknown: Sequence[tuple[str, str]] = ()
     #: further keys of clusters in the preset, by context
-    clusters: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
+    clusters: Mapping[str, Mapping[str, object]] = field(default_factory=dict)
 
-    def with_settings(self, **settings: Any) -> Description:
+    def with_settings(self, **settings: object) -> Description:
         """The description with more settings of the platform."""
         return replace(self, platform={**self.platform, **settings})
 

@@ -22,7 +22,7 @@ def _split_path(path: str) -> tuple[str, ...]:
     return tuple(path.split("."))
 
 
-def value(values: Mapping[str, Any], path: str, default: Any = None) -> Any:
+def value(values: Mapping[str, object], path: str, default: object = None) -> Any:
     """The value at a dotted path. `default` if it is missing or null."""
     node: Any = values
     for part in _split_path(path):
@@ -33,7 +33,7 @@ def value(values: Mapping[str, Any], path: str, default: Any = None) -> Any:
     return default if node is None else node
 
 
-def text(values: Mapping[str, Any], path: str, default: str = "") -> str:
+def text(values: Mapping[str, object], path: str, default: str = "") -> str:
     """The value at a dotted path as the chart prints it: large numbers with an exponent, a reference as its
     description."""
     return format_value(value(values, path, default))
@@ -59,7 +59,7 @@ class Chart:
         """Whether keys are stored in HashiCorp Vault, with copies in Secrets."""
         return self.vault == "hashicorp"
 
-    def value(self, path: str, default: Any = None) -> Any:
+    def value(self, path: str, default: object = None) -> Any:
         """The value at a dotted path, or the chart's default."""
         return value(self.values, path, default)
 
@@ -90,7 +90,7 @@ class Chart:
         }
 
     @property
-    def placement(self) -> dict[str, Any]:
+    def placement(self) -> dict[str, object]:
         """``nodeSelector`` and ``tolerations``, which a patch of the private copy adds to every pod."""
         return dict(self.value("global.placement", {}))
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import functools
 import weakref
 from collections.abc import Callable
-from typing import Any, Concatenate, ParamSpec, TypeVar
+from typing import Concatenate, ParamSpec, TypeVar
 
 from bevel_tui.records.network import Network
 
@@ -22,7 +22,7 @@ def compute_once(
     and must be immutable, too.
     """
     #: id of a Network -> ids of the arguments -> the arguments, which thereby keep their ids, and the result
-    results_by_network: dict[int, dict[tuple[int, ...], tuple[Any, Result]]] = {}
+    results_by_network: dict[int, dict[tuple[int, ...], tuple[object, Result]]] = {}
 
     @functools.wraps(function)
     def find_result(network: Network, /, *arguments: Arguments.args, **options: Arguments.kwargs) -> Result:

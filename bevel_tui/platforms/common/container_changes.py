@@ -14,12 +14,11 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from importlib import resources
-from typing import Any
 
-from bevel_tui.platforms.common.pod_policy import POD_POLICY, list_containers
+from bevel_tui.platforms.common.pod_policy import POD_POLICY, list_containers, list_other_variables
 from bevel_tui.records.chart_files import Tree, UnexpectedError, templates
 from bevel_tui.records.corrections import Correction, mark_correction
-from bevel_tui.records.objects import MutableObject, Object
+from bevel_tui.records.objects import ContainerSpec, JsonView, MutableObject, Object, Workload
 from bevel_tui.records.steps import EarlierForm, ReleaseStep
 from bevel_tui.records.text.shell import read_script
 
@@ -80,7 +79,7 @@ class ContainerChange:
     is_removed: bool = False
 
     @cached_property
-    def values(self) -> dict[str, Any]:
+    def values(self) -> dict[str, object]:
         """The form that the template reads."""
         mounts = [_mount_folder(folder) for folder in (*self.folders, *([PROGRAMS_FOLDER] if self.programs else []))]
         values = {
@@ -177,68 +176,80 @@ def _set_global(step: ReleaseStep, key: str, value: object) -> ReleaseStep:
     return replace(step, values={**step.values, "global": {**step.values["global"], key: value}})
 
 
-def change_manifest(manifest: Object, values: Mapping[str, Any]) -> Object:
+def change_manifest(manifest: Object, values: Mapping[str, object]) -> Object:
     """Return an object of a placeholder chart as the patch would change it. `values` are those of its release."""
     if manifest["kind"] not in _KINDS:
         return manifest
-    changes = values.get("global", {}).get("containerChanges", {})
+    settings = JsonView(values).part("global")
+    changes = settings.part("containerChanges")
     changed: MutableObject = copy.deepcopy(dict(manifest))
     pod = changed["spec"]["template"]["spec"]
-    copy_containers, volume_names, mounted_names = [], [], set()
-    for list_name in ("initContainers", "containers"):
-        kept_containers = []
-        for container in pod.get(list_name) or ():
-            keys = dict.fromkeys((_TAG.sub("", container["image"]), container["name"]))  # they can be equal
-            own_changes = [copy.deepcopy(changes[key]) for key in keys if key in changes]
-            if any(change.get("isRemoved") for change in own_changes):
-                continue
-            for change in own_changes:
-                volume_names += _change_container(container, change)
-                copy_containers += [change["initContainer"]] if "initContainer" in change else []
-            mounted_names |= {mount["name"] for mount in container.get("volumeMounts") or ()}
-            kept_containers.append(container)
-        if pod.get(list_name):
-            pod[list_name] = kept_containers
+    _remove_containers(pod, changes)
+    copy_containers, volume_names = [], []
+    for container in list_containers(pod):
+        for change in _find_changes(container, changes):
+            _change_container(container, change)
+            volume_names += _change_mounts(container, change)
+            if "initContainer" in change:
+                copy_containers.append(change["initContainer"])
+    _remove_unmounted_claims(changed)
     if copy_containers:
         pod["initContainers"] = [copy_containers[0], *(pod.get("initContainers") or ())]
-    read_only_names = values["global"].get("readOnlyContainers", ()) if changes and manifest["kind"] != "Job" else ()
-    volume_names += [_protect_root(one) for one in list_containers(pod) if one["name"] in read_only_names]
-    if volume_names:
-        new_volumes = [{"name": name, "emptyDir": {}} for name in dict.fromkeys(volume_names)]
-        pod["volumes"] = [*(pod.get("volumes") or ()), *new_volumes]
-    if claims := changed["spec"].get("volumeClaimTemplates"):
-        changed["spec"]["volumeClaimTemplates"] = [
-            claim for claim in claims if claim["metadata"]["name"] in mounted_names
-        ]
+    if changes and manifest["kind"] != "Job":
+        volume_names += _protect_roots(pod, settings.texts("readOnlyContainers"))
+    for name in dict.fromkeys(volume_names):
+        pod["volumes"] = [*(pod.get("volumes") or ()), {"name": name, "emptyDir": {}}]
     return changed
 
 
-def _protect_root(container: MutableObject) -> str:
-    """Make the container's root file system read-only, and return the name of the volume for its /tmp."""
-    name = f"tmp-{container['name']}"[:63].rstrip("-")
-    container["securityContext"] = {**(container.get("securityContext") or {}), "readOnlyRootFilesystem": True}
-    container["volumeMounts"] = [{"name": name, "mountPath": TEMPORARY_FOLDER}, *(container.get("volumeMounts") or ())]
-    return name
+def _find_changes(container: Object, changes: JsonView) -> list[JsonView]:
+    keys = dict.fromkeys((_TAG.sub("", container["image"]), container["name"]))  # they can be equal
+    return [JsonView(copy.deepcopy(changes[key])) for key in keys if key in changes]
 
 
-def _change_container(container: MutableObject, change: Object) -> list[str]:
-    """Change the container, and return the names of the volumes that it needs."""
-    container.update(
-        {
-            key: change[key]
-            for key in ("image", "readinessProbe", "livenessProbe", "startupProbe", "lifecycle")
-            if key in change
-        }
-    )
-    if change.get("needsBash") and container.get("command", [""])[0] == "sh":
+def _remove_containers(pod: MutableObject, changes: JsonView) -> None:
+    def is_kept(container: Object) -> bool:
+        return not any(change.flag("isRemoved") for change in _find_changes(container, changes))
+
+    for list_name in ("initContainers", "containers"):
+        if pod.get(list_name):
+            pod[list_name] = [container for container in pod[list_name] if is_kept(container)]
+
+
+def _remove_unmounted_claims(manifest: MutableObject) -> None:
+    workload = Workload(manifest)
+    mounted_names = {mount["name"] for container in workload.pod_spec.all_containers for mount in container.mounts}
+    if claims := workload.claim_templates:
+        manifest["spec"]["volumeClaimTemplates"] = [claim.json for claim in claims if claim.name in mounted_names]
+
+
+def _protect_roots(pod: MutableObject, names: Sequence[str]) -> list[str]:
+    """Make the root file systems of these containers read-only, and return the names of the volumes for their /tmp."""
+    volume_names = []
+    for container in list_containers(pod):
+        if container["name"] in names:
+            mount = {"name": f"tmp-{container['name']}"[:63].rstrip("-"), "mountPath": TEMPORARY_FOLDER}
+            container["securityContext"] = {**(container.get("securityContext") or {}), "readOnlyRootFilesystem": True}
+            container["volumeMounts"] = [mount, *(container.get("volumeMounts") or ())]
+            volume_names.append(mount["name"])
+    return volume_names
+
+
+def _change_container(container: MutableObject, change: JsonView) -> None:
+    for key in ("image", "readinessProbe", "livenessProbe", "startupProbe", "lifecycle"):
+        if key in change:
+            container[key] = change[key]
+    if change.flag("needsBash") and container.get("command", [""])[0] == "sh":
         container["command"] = ["bash", *container["command"][1:]]
     if "env" in change:
-        names = {variable["name"] for variable in change["env"]}
-        kept_variables = [variable for variable in container.get("env") or () if variable["name"] not in names]
-        container["env"] = [*kept_variables, *change["env"]]
+        container["env"] = [*list_other_variables(container, change["env"]), *change["env"]]
+
+
+def _change_mounts(container: MutableObject, change: JsonView) -> list[str]:
+    """Change the container's mounts, and return the names of the empty volumes that it needs."""
     if "removedMounts" in change or "addedMounts" in change:
-        own_mounts = container.get("volumeMounts") or ()
-        kept_mounts = [mount for mount in own_mounts if mount["name"] not in change.get("removedMounts", ())]
+        removed_names = change.texts("removedMounts")
+        kept_mounts = [mount.json for mount in ContainerSpec(container).mounts if mount["name"] not in removed_names]
         container["volumeMounts"] = [*kept_mounts, *change.get("addedMounts", ())]
     mounts = change.get("mounts", [])
     if change.get("writesToWorkingFolder"):

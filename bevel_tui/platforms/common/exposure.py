@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.gateways.routes import Route, read_routes
-from bevel_tui.records.objects import Object, get_name, get_pod_spec
+from bevel_tui.records.objects import JsonView, KubeObject, Object, ObjectReference, Workload
 from bevel_tui.records.problem import Problem
 
 
@@ -31,7 +31,7 @@ class NamespaceObjects:
 
     def find(self, kind: str, name: str) -> Object | None:
         """One object, or None."""
-        return next((obj for obj in self.of(kind) if get_name(obj) == name), None)
+        return next((obj for obj in self.of(kind) if KubeObject(obj).name == name), None)
 
     @property
     def routes(self) -> list[Route]:
@@ -46,41 +46,42 @@ class NamespaceObjects:
 
 def find_secret_readers(objects: NamespaceObjects) -> Iterator[Problem]:
     """The workloads whose containers get a token that can read every Secret of the namespace."""
-    reading_roles = {get_name(role) for role in objects.of("Role") if any(map(_reads_secrets, role.get("rules") or ()))}
-    reading_accounts = {
-        subject.get("name")
-        for binding in objects.of("RoleBinding")
-        if binding["roleRef"].get("kind") == "Role" and binding["roleRef"].get("name") in reading_roles
-        for subject in binding.get("subjects") or ()
-        if subject.get("kind") == "ServiceAccount"
-    }
+    reading_accounts = set(_list_reading_accounts(objects))
     readers = []
-    for workload in objects.workloads:
-        pod = get_pod_spec(workload)
-        account = pod.get("serviceAccountName") or "default"
-        account_mounts = (objects.find("ServiceAccount", account) or {}).get("automountServiceAccountToken", True)
+    for workload in map(Workload, objects.workloads):
+        pod = workload.pod_spec
+        account = pod.service_account or "default"
+        account_mounts = KubeObject(objects.find("ServiceAccount", account)).get("automountServiceAccountToken", True)
         if account in reading_accounts and pod.get("automountServiceAccountToken", account_mounts):
-            readers.append(f"{get_name(workload)} has the token of ServiceAccount {account}")
+            readers.append(f"{workload.name} has the token of ServiceAccount {account}")
     if readers:
         yield Problem(
             "its nodes can read all Secrets of the namespace", code="exposure-secrets-token", evidence=tuple(readers)
         )
 
 
-def _reads_secrets(rule: Object) -> bool:
-    is_about_secrets = not {"secrets", "*"}.isdisjoint(rule.get("resources") or ())
-    reads = not {"get", "list", "watch", "*"}.isdisjoint(rule.get("verbs") or ())
-    return is_about_secrets and reads and not rule.get("resourceNames")
+def _list_reading_accounts(objects: NamespaceObjects) -> Iterator[str]:
+    roles = {role.name for role in map(KubeObject, objects.of("Role")) if any(map(_reads_secrets, role.parts("rules")))}
+    for binding in map(KubeObject, objects.of("RoleBinding")):
+        if binding.text("roleRef", "kind") == "Role" and binding.text("roleRef", "name") in roles:
+            subjects = binding.parts_as(ObjectReference, "subjects")
+            yield from (subject.name for subject in subjects if subject.kind == "ServiceAccount")
+
+
+def _reads_secrets(rule: JsonView) -> bool:
+    is_about_secrets = not {"secrets", "*"}.isdisjoint(rule.texts("resources"))
+    reads = not {"get", "list", "watch", "*"}.isdisjoint(rule.texts("verbs"))
+    return is_about_secrets and reads and not rule.flag("resourceNames")
 
 
 def find_docker_sockets(objects: NamespaceObjects) -> Iterator[Problem]:
     """The workloads that mount the Docker socket, with which a container controls its machine."""
     mounts = []
-    for workload in objects.workloads:
-        for volume in get_pod_spec(workload).get("volumes") or ():
-            path = str((volume.get("hostPath") or {}).get("path", ""))
+    for workload in map(Workload, objects.workloads):
+        for volume in workload.pod_spec.volumes:
+            path = volume.text("hostPath", "path")
             if path.endswith("docker.sock"):
-                mounts.append(f"{get_name(workload)} mounts {path}")
+                mounts.append(f"{workload.name} mounts {path}")
     if mounts:
         yield Problem(
             "its nodes mount the Docker socket of their machine", code="exposure-docker-socket", evidence=tuple(mounts)

@@ -13,7 +13,7 @@ from bevel_tui.records.gateways.facts import AMBASSADOR_API
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartFile
 
-#: placeholders: images are never pulled with these manifests
+RBAC = "rbac.authorization.k8s.io/v1"
 READ_WRITE_ONCE = ["ReadWriteOnce"]
 
 
@@ -67,20 +67,20 @@ def service_account(name: str, namespace: str, *, pull_secret: str | None = None
     }
 
 
+def rule(groups: Sequence[str], resources: Sequence[str], *verbs: str) -> MutableObject:
+    """One rule of a Role or ClusterRole."""
+    return {"apiGroups": list(groups), "resources": list(resources), "verbs": list(verbs)}
+
+
 def role(name: str, namespace: str, rules: Sequence[MutableObject]) -> MutableObject:
     """A Role."""
-    return {
-        "apiVersion": "rbac.authorization.k8s.io/v1",
-        "kind": "Role",
-        "metadata": meta(name, namespace),
-        "rules": list(rules),
-    }
+    return {"apiVersion": RBAC, "kind": "Role", "metadata": meta(name, namespace), "rules": list(rules)}
 
 
 def role_binding(name: str, namespace: str, *, role: str, account: str) -> MutableObject:
     """Bind a Role to a ServiceAccount in the same namespace."""
     return {
-        "apiVersion": "rbac.authorization.k8s.io/v1",
+        "apiVersion": RBAC,
         "kind": "RoleBinding",
         "metadata": meta(name, namespace),
         "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": role},
@@ -91,7 +91,7 @@ def role_binding(name: str, namespace: str, *, role: str, account: str) -> Mutab
 def cluster_role_binding(name: str, *, role: str, account: str, namespace: str) -> MutableObject:
     """Bind a ClusterRole to a ServiceAccount."""
     return {
-        "apiVersion": "rbac.authorization.k8s.io/v1",
+        "apiVersion": RBAC,
         "kind": "ClusterRoleBinding",
         "metadata": meta(name),
         "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": role},
@@ -179,6 +179,7 @@ def container(
     `mounts` maps volume names to paths. ``path/file#file`` mounts a single file of the volume (subPath).
     """
     text = "\n".join(script)
+    port_entries = [{"name": key, "containerPort": port, "protocol": "TCP"} for key, port in (ports or {}).items()]
     return {
         "name": name,
         "image": image,
@@ -186,11 +187,7 @@ def container(
         **({"command": ["sh", "-c"], "args": [text]} if text else {}),
         **({"env": list(env)} if env else {}),
         **({"envFrom": [{"configMapRef": {"name": env_from}}]} if env_from else {}),
-        **(
-            {"ports": [{"name": key, "containerPort": port, "protocol": "TCP"} for key, port in ports.items()]}
-            if ports
-            else {}
-        ),
+        **({"ports": port_entries} if ports else {}),
         **({"volumeMounts": [_volume_mount(volume, path) for volume, path in mounts.items()]} if mounts else {}),
     }
 
@@ -299,28 +296,16 @@ def ingress(
         "apiVersion": "networking.k8s.io/v1",
         "kind": "Ingress",
         "metadata": meta(name, namespace),
-        "spec": {
-            "ingressClassName": ingress_class,
-            "rules": [
-                {
-                    "host": host,
-                    "http": {
-                        "paths": [
-                            {
-                                "path": "/",
-                                "pathType": "Prefix",
-                                "backend": {"service": {"name": backend, "port": {"number": port}}},
-                            }
-                        ]
-                    },
-                }
-                for host, backend, port in rules
-            ],
-        },
+        "spec": {"ingressClassName": ingress_class, "rules": [_ingress_rule(*entry) for entry in rules]},
     }
     if passthrough:
         manifest["metadata"]["annotations"] = {"ingress.kubernetes.io/ssl-passthrough": "true"}
     return manifest
+
+
+def _ingress_rule(host: str, service: str, port: int) -> MutableObject:
+    backend = {"service": {"name": service, "port": {"number": port}}}
+    return {"host": host, "http": {"paths": [{"path": "/", "pathType": "Prefix", "backend": backend}]}}
 
 
 def ambassador(kind: str, name: str, namespace: str, spec: Object) -> MutableObject:

@@ -65,11 +65,11 @@ class Rules(Protocol):
 class History(Protocol):
     """Module `history`: facts about a running ledger in addition to its ports and organizations. Pure."""
 
-    def after(self, past: PermanentFacts, network: Network) -> Any:
+    def after(self, past: PermanentFacts, network: Network) -> object:
         """The ledger's history after `network` has been applied. It becomes `PermanentFacts.ledger`."""
         ...
 
-    def settle(self, past: PermanentFacts, releases: Mapping[str, Installed]) -> Any:
+    def settle(self, past: PermanentFacts, releases: Mapping[str, Installed]) -> object:
         """The history with what has really happened. `releases` are those that the plan of `past` has, by step id."""
         ...
 
@@ -81,7 +81,7 @@ class History(Protocol):
         """Convert the history to entries of a ConfigMap."""
         ...
 
-    def of_data(self, data: Mapping[str, str], founding: Network) -> Any:
+    def of_data(self, data: Mapping[str, str], founding: Network) -> object:
         """Read the history from these entries. Raises ValueError, KeyError or TypeError for invalid data."""
         ...
 
@@ -158,7 +158,7 @@ class Connection(Protocol):
 
     def documents(
         self, network: Network, endpoints: Sequence[Endpoint], texts: Mapping[PublicText, str]
-    ) -> dict[str, Any]:
+    ) -> dict[str, object]:
         """The documents by file name: a text without changes, or data for a file ``<name>.json``."""
         ...
 
@@ -316,7 +316,7 @@ class ReleasePlanner(Protocol):
 class Planner(ReleasePlanner, Protocol):
     """Module `planner`: plans a new network. Pure: equal networks have equal steps."""
 
-    def steps(self, network: Network, ports: Mapping[Any, int] | None = None) -> tuple[Step, ...]:
+    def steps(self, network: Network, ports: Mapping[tuple[str, str, str], int] | None = None) -> tuple[Step, ...]:
         """The steps for namespaces, Secrets, releases and handoffs. `ports`: p2p port by (cluster, namespace,
         release)."""
         ...

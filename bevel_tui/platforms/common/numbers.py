@@ -20,7 +20,7 @@ KUBERNETES_FIELDS = frozenset(
 )
 
 
-def format_value(value: Any) -> str:
+def format_value(value: object) -> str:
     """A value as ``{{ .Values.x }}`` prints it: numbers like Go's ``%v``, booleans in lower case, nothing for null."""
     if type(value) is str:  # most values
         return value

@@ -16,6 +16,11 @@ def is_joining(network: Network, organization: Organization) -> bool:
     return organization.name != founder(network).name
 
 
+def find_organization(network: Network, name: str) -> Organization:
+    """The organization with this name, which the network must have."""
+    return next(organization for organization in network.organizations if organization.name == name)
+
+
 def namespace_of(network: Network, organization: Organization) -> str:
     """The organization's namespace from the preset, or else by Bevel's convention."""
     return organization.namespace or f"{organization.name}-{naming_of(network).namespace_suffix}"

@@ -6,8 +6,6 @@ must get the node's own certificate.
 
 from __future__ import annotations
 
-from typing import Any
-
 from bevel_tui.platforms.common import manifest_builders
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import describe_pods
@@ -17,7 +15,7 @@ VERSION = "1.0.0"
 BEHAVIOUR = describe_pods(VERSION)
 
 
-def values(host: str, port: int, service: str) -> dict[str, Any]:
+def values(host: str, port: int, service: str) -> dict[str, object]:
     """The chart's values. `port` of the gateway leads to `service` (``name.namespace:port``). `host` is for
     information."""
     return {"host": host, "port": port, "service": service}

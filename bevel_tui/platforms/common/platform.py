@@ -79,7 +79,7 @@ class Platform(PlatformNaming):
     list_notes: Callable[[Network], Sequence[str]] = lambda network: ()
     """Notes for the plan of a resolved network."""
     settings: type[PlatformSettings]
-    new_settings: Callable[[Network], Mapping[str, Any]] = lambda network: {}
+    new_settings: Callable[[Network], Mapping[str, object]] = lambda network: {}
     """The values that a new network gets for settings that its preset omits, such as the current version. The keys must
     not depend on the network. A running network keeps its values (`network.defaults`)."""
     kept_settings: Sequence[str] = ()
@@ -95,7 +95,7 @@ class Platform(PlatformNaming):
     roles_field: str
     """The key of an organization for its `roles`."""
     roles_description: str
-    proposed_nodes: Callable[[int, int], Mapping[str, Any]]
+    proposed_nodes: Callable[[int, int], Mapping[str, object]]
     """(position of an organization, number of organizations) -> its nodes in the smallest network that tolerates the
     loss of one."""
     proposed_organizations: Sequence[str] = field(default=())

@@ -19,7 +19,7 @@ from importlib import resources
 from typing import Any
 
 from bevel_tui.records.chart_files import Tree, UnexpectedError, templates
-from bevel_tui.records.objects import TOKEN_FOLDER, MutableObject, Object
+from bevel_tui.records.objects import TOKEN_FOLDER, ContainerSpec, JsonView, KubeObject, MutableObject, Object, PodSpec
 from bevel_tui.records.steps import ReleaseStep
 
 POD_POLICY = "pod-policy"
@@ -86,7 +86,7 @@ def apply_pod_policy(
         source = {"name": password.secret, "key": password.key, **({"optional": True} if password.optional else {})}
         for container in password.containers:
             variables.setdefault(container, []).append({"name": password.name, "valueFrom": {"secretKeyRef": source}})
-    policy: dict[str, Any] = {"variables": variables} if variables else {}
+    policy: dict[str, object] = {"variables": variables} if variables else {}
     if token_for:
         policy["token"] = {"initContainers": list(token_for), "volume": _TOKEN_VOLUME, "mount": _TOKEN_MOUNT}
     values = extend_policy(step.values, **policy) if policy else step.values
@@ -95,15 +95,15 @@ def apply_pod_policy(
     )
 
 
-def read_policy(values: Mapping[str, Any]) -> Mapping[str, Any]:
+def read_policy(values: Mapping[str, object]) -> Mapping[str, Any]:
     """Return the pod policy in the values of a release. Empty if it has none."""
-    policy: Mapping[str, Any] = (values.get("global") or {}).get("podPolicy") or {}
-    return policy
+    return JsonView(values).part("global", "podPolicy").json
 
 
-def extend_policy(values: Mapping[str, Any], **entries: Any) -> dict[str, Any]:
+def extend_policy(values: Mapping[str, object], **entries: object) -> dict[str, object]:
     """Return the values of a release with more entries in its pod policy."""
-    return {**values, "global": {**values.get("global", {}), "podPolicy": {**read_policy(values), **entries}}}
+    shared_values = JsonView(values).part("global")
+    return {**values, "global": {**shared_values, "podPolicy": {**read_policy(values), **entries}}}
 
 
 def exempt_from_mirror(step: ReleaseStep, image: str) -> ReleaseStep:
@@ -138,7 +138,7 @@ def choose_image(image: str, images: Mapping[str, Any], kept_image: str = "") ->
     return repository + version
 
 
-def change_manifest(manifest: Object, values: Mapping[str, Any]) -> Object:
+def change_manifest(manifest: Object, values: Mapping[str, object]) -> Object:
     """Return an object as the patch would change it. `values` are those of its release."""
     if manifest["kind"] not in WORKLOADS:
         return manifest
@@ -146,13 +146,8 @@ def change_manifest(manifest: Object, values: Mapping[str, Any]) -> Object:
     changed: MutableObject = copy.deepcopy(dict(manifest))
     pod = changed["spec"]["template"]["spec"]
     for container in list_containers(pod):
-        variables = policy.get("variables", {}).get(container["name"])
-        if variables:
-            names = {variable["name"] for variable in variables}
-            container["env"] = [
-                *variables,
-                *(variable for variable in container.get("env") or () if variable["name"] not in names),
-            ]
+        if variables := policy.get("variables", {}).get(container["name"]):
+            container["env"] = [*variables, *list_other_variables(container, variables)]
     if not is_job and not policy.get("keepsToken"):
         _remove_token(pod, policy.get("token", {}))
     if rule := find_rule(manifest, policy):
@@ -174,6 +169,12 @@ def list_containers(pod: Object) -> list[MutableObject]:
     return [*(pod.get("initContainers") or ()), *pod["containers"]]
 
 
+def list_other_variables(container: Object, variables: Sequence[Object]) -> list[Object]:
+    """Return the variables of a container that none of `variables` replaces."""
+    names = {variable["name"] for variable in variables}
+    return [variable for variable in container.get("env") or () if variable["name"] not in names]
+
+
 def _remove_token(pod: MutableObject, token: Object) -> None:
     pod["automountServiceAccountToken"] = False
     holders = [one for one in pod.get("initContainers") or () if one["name"] in token.get("initContainers", ())]
@@ -184,41 +185,55 @@ def _remove_token(pod: MutableObject, token: Object) -> None:
 
 
 def _apply_rule(workload: MutableObject, rule: Object, kept_image: str) -> None:
-    template = workload["spec"]["template"]
-    pod, metadata = template["spec"], template.get("metadata") or {}
-    if "labels" in rule:  # the chart's own labels win, because its selectors use them
-        for owner in (workload["metadata"], metadata):
-            owner["labels"] = {**rule["labels"], **(owner.get("labels") or {})}
-    if "annotations" in rule:
-        metadata["annotations"] = {**(metadata.get("annotations") or {}), **rule["annotations"]}
-    if "node" in rule and any(find_purpose(pod, one["name"]) == "main" for one in pod["containers"]):
-        metadata["labels"] = {**(metadata.get("labels") or {}), **rule["node"]["labels"]}
+    pod = workload["spec"]["template"]["spec"]
+    is_node = "node" in rule and any(find_purpose(pod, container["name"]) == "main" for container in pod["containers"])
+    _add_metadata(workload, rule, is_node=is_node)
+    if is_node:
         pod.update(rule["node"].get("spec", {}))
-    if metadata:
-        template["metadata"] = metadata
     pod.update(rule.get("spec", {}))
     if "replicas" in rule and workload["kind"] == "Deployment":
         workload["spec"]["replicas"] = rule["replicas"]
     if "pullSecret" in rule:
-        others = [
-            one for one in pod.get("imagePullSecrets") or () if one.get("name") not in (None, "", rule["pullSecret"])
-        ]
-        pod["imagePullSecrets"] = [{"name": rule["pullSecret"]}, *others]
+        _add_pull_secret(pod, rule["pullSecret"])
     # a pod with a folder of its node, such as the Docker socket, needs root for it
-    is_restricted = "security" in rule and not has_host_path(pod)
-    if is_restricted:
-        pod["securityContext"] = _merge_security(pod, rule["security"]["pod"])
-    sizes = rule.get("resources", {})
+    if "security" in rule and not has_host_path(pod):
+        _restrict_pod(pod, rule["security"])
     for container in list_containers(pod):
         if "images" in rule:
             container["image"] = choose_image(container["image"], rule["images"], kept_image)
-        if is_restricted:
-            container["securityContext"] = _merge_security(container, rule["security"]["container"])
-        if "default" in sizes and not _has_all_resources(container):
-            container["resources"] = copy.deepcopy(sizes["default"])
-        purpose = find_purpose(pod, container["name"])
-        if purpose in sizes:
-            container["resources"] = _replace_amounts(container.get("resources") or {}, sizes[purpose])
+        _set_resources(container, find_purpose(pod, container["name"]), rule.get("resources", {}))
+
+
+def _add_metadata(workload: MutableObject, rule: Object, *, is_node: bool) -> None:
+    template = workload["spec"]["template"]
+    metadata = template.get("metadata") or {}
+    if "labels" in rule:  # the chart's own labels win, because its selectors use them
+        workload["metadata"]["labels"] = {**rule["labels"], **KubeObject(workload).labels}
+        metadata["labels"] = {**rule["labels"], **KubeObject(template).labels}
+    if "annotations" in rule:
+        metadata["annotations"] = {**KubeObject(template).annotations, **rule["annotations"]}
+    if is_node:
+        metadata["labels"] = {**JsonView(metadata).mapping("labels"), **rule["node"]["labels"]}
+    if metadata:
+        template["metadata"] = metadata
+
+
+def _add_pull_secret(pod: MutableObject, name: str) -> None:
+    others = [entry.json for entry in PodSpec(pod).parts("imagePullSecrets") if entry.text("name") not in ("", name)]
+    pod["imagePullSecrets"] = [{"name": name}, *others]
+
+
+def _restrict_pod(pod: MutableObject, security: Object) -> None:
+    pod["securityContext"] = _merge_security(pod, security["pod"])
+    for container in list_containers(pod):
+        container["securityContext"] = _merge_security(container, security["container"])
+
+
+def _set_resources(container: MutableObject, purpose: str, sizes: Object) -> None:
+    if "default" in sizes and not _has_all_resources(ContainerSpec(container)):
+        container["resources"] = copy.deepcopy(sizes["default"])
+    if purpose in sizes:
+        container["resources"] = _replace_amounts(ContainerSpec(container).part("resources"), sizes[purpose])
 
 
 def find_purpose(pod: Object, container: str) -> str:
@@ -239,17 +254,16 @@ def _merge_security(owner: Object, context: Object) -> MutableObject:
     return {**{key: value for key, value in own_context.items() if key not in _USER_FIELDS}, **context}
 
 
-def _has_all_resources(container: Object) -> bool:
-    amounts = container.get("resources") or {}
-    return all((amounts.get(bound) or {}).get(name) for bound in ("requests", "limits") for name in ("cpu", "memory"))
+def _has_all_resources(container: ContainerSpec) -> bool:
+    return all(amounts.get(name) for amounts in (container.requests, container.limits) for name in ("cpu", "memory"))
 
 
-def _replace_amounts(own: Object, stated: Object) -> MutableObject:
+def _replace_amounts(own: JsonView, stated: Object) -> MutableObject:
     """Replace both the request and the limit of each stated resource, so that no request exceeds its limit."""
     names = {name for amounts in stated.values() for name in amounts}
     return {
         bound: {
-            **{name: amount for name, amount in (own.get(bound) or {}).items() if name not in names},
+            **{name: amount for name, amount in own.mapping(bound).items() if name not in names},
             **stated.get(bound, {}),
         }
         for bound in ("requests", "limits")

@@ -14,7 +14,7 @@ from bevel_tui.platforms.common.shared_charts import ACCOUNT_PULL_SECRET
 from bevel_tui.platforms.common.step_ids import address_step_id, gateway_crds_id, namespace_id, secret_id
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.objects import Object, get_annotations
+from bevel_tui.records.objects import ContainerSpec, Object, Workload
 from bevel_tui.records.pod_behaviour import ChartBehaviour
 from bevel_tui.records.steps import (
     Expected,
@@ -72,16 +72,19 @@ def secret_steps(network: Network, organization: Organization) -> tuple[SecretSt
     """
     if organization.state == "existing":
         return ()
-    secrets: list[tuple[str, Any, Data]] = []
+    steps = []
     if network.vault is not None:
-        secrets.append((ROOT_TOKEN, "Opaque", (("token", secret_reference(network.vault.token)),)))
+        steps.append(
+            secret_step(network, organization, ROOT_TOKEN, (("token", secret_reference(network.vault.token)),))
+        )
         if network.vault.ca is not None:
             # with two keys, because the Fabric CA chart reads another one than the other charts
             ca = secret_reference(network.vault.ca)
-            secrets.append((VAULT_CA, "Opaque", (("ca.crt.pem", ca), ("ca-crt.pem", ca))))
+            steps.append(secret_step(network, organization, VAULT_CA, (("ca.crt.pem", ca), ("ca-crt.pem", ca))))
     if network.registry is not None and (login := build_registry_login(network)):
-        secrets.append((network.registry.pull_secret, "kubernetes.io/dockerconfigjson", login))
-    return tuple(secret_step(network, organization, name, data, kind) for name, kind, data in secrets)
+        name = network.registry.pull_secret
+        steps.append(secret_step(network, organization, name, login, "kubernetes.io/dockerconfigjson"))
+    return tuple(steps)
 
 
 def build_registry_login(network: Network) -> Data:
@@ -165,30 +168,28 @@ def expected_objects(manifests: Sequence[Object]) -> tuple[Expected, ...]:
 
 def estimate_seconds(manifests: Sequence[Object], behaviour: ChartBehaviour) -> float:
     """Nominal seconds of an installation at speed 1: hooks and Jobs in sequence, then the slowest workload."""
-
-    def seconds(manifest: Object, name: str) -> float:
-        for entry in behaviour.pods:
-            if (
-                entry.kind == manifest["kind"]
-                and re.fullmatch(entry.workload, manifest["metadata"]["name"])
-                and re.fullmatch(entry.container, name)
-            ):
-                return entry.seconds
-        return 0.0
-
     serial, slowest = 0.0, 0.0
-    for manifest in manifests:
-        hook = get_annotations(manifest).get("helm.sh/hook")
-        if hook == "pre-delete" or manifest["kind"] not in ("Job", "StatefulSet", "Deployment"):
+    for workload in map(Workload, manifests):
+        if workload.kind not in ("Job", "StatefulSet", "Deployment"):
             continue
-        pod = manifest["spec"]["template"]["spec"]
-        total = sum(seconds(manifest, c["name"]) for c in pod.get("initContainers", ()))
-        total += max(seconds(manifest, c["name"]) for c in pod["containers"])
-        if manifest["kind"] == "Job":
+        if workload.annotations.get("helm.sh/hook") == "pre-delete":
+            continue
+        pod = workload.pod_spec
+        total = sum(_find_seconds(behaviour, workload, container) for container in pod.init_containers)
+        total += max(_find_seconds(behaviour, workload, container) for container in pod.containers)
+        if workload.kind == "Job":
             serial += total
         else:
             slowest = max(slowest, total)
     return round(serial + slowest, 2)
+
+
+def _find_seconds(behaviour: ChartBehaviour, workload: Workload, container: ContainerSpec) -> float:
+    kind, name, container_name = workload.kind, workload.name, container.name
+    for entry in behaviour.pods:
+        if entry.kind == kind and re.fullmatch(entry.workload, name) and re.fullmatch(entry.container, container_name):
+            return entry.seconds
+    return 0.0
 
 
 def finish_step(step: ReleaseStep, manifests: Sequence[Object], behaviour: ChartBehaviour, **more: Any) -> ReleaseStep:

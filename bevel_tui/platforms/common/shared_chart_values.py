@@ -27,13 +27,13 @@ def chart_provider(cluster: Cluster) -> str:
     return "other" if chosen and cluster.provider in PROVISIONERS else cluster.provider
 
 
-def storage_values(cluster: Cluster) -> dict[str, Any]:
+def storage_values(cluster: Cluster) -> dict[str, object]:
     """The `storage` values for a provisioner.
 
     Volumes are bound when their first pod is scheduled. Node-local provisioners (k3s, kind) require this, and in
     clusters with several zones it keeps the volume in the pod's zone.
     """
-    values: dict[str, Any] = {
+    values: dict[str, object] = {
         "volumeBindingMode": "WaitForFirstConsumer",
         "allowedTopologies": {"enabled": False},
     }
@@ -48,7 +48,7 @@ def storage_values(cluster: Cluster) -> dict[str, Any]:
     return values
 
 
-def vault_values(network: Network, organization: Organization, platform: str, *, first: bool) -> dict[str, Any]:
+def vault_values(network: Network, organization: Organization, platform: str, *, first: bool) -> dict[str, object]:
     """The `global.vault` values: one login path and one prefix for each organization.
 
     `platform` selects the policy that the first release of the namespace writes. An unknown platform would get an
@@ -76,12 +76,12 @@ def global_values(
     *,
     platform: str,
     account: str,
-    proxy: Mapping[str, Any] | None = None,
+    proxy: Mapping[str, object] | None = None,
     first: bool = False,
-) -> dict[str, Any]:
+) -> dict[str, object]:
     """The `global` tree. `first`: for the first release of the namespace, which configures the access to Vault."""
     cluster = network.cluster(organization.cluster)
-    cluster_values: dict[str, Any] = {"provider": chart_provider(cluster), "cloudNativeServices": False}
+    cluster_values: dict[str, object] = {"provider": chart_provider(cluster), "cloudNativeServices": False}
     if first and network.vault is not None:
         url = network.vault.kubernetes_urls.get(cluster.name)
         cluster_values["kubernetesUrl"] = url if url is not None else ClusterFact("server")
@@ -96,20 +96,19 @@ def global_values(
     }
 
 
-def placement_values(network: Network) -> dict[str, Any]:
-    """Settings for the patch `POD_PLACEMENT`. Empty if the preset has none."""
-    pod_placement = network.placement
-    return {
-        **({"nodeSelector": dict(pod_placement.node_selector)} if pod_placement.node_selector else {}),
-        **(
-            {"tolerations": [t.model_dump(exclude_none=True) for t in pod_placement.tolerations]}
-            if pod_placement.tolerations
-            else {}
-        ),
-    }
+def placement_values(network: Network) -> dict[str, object]:
+    """``nodeSelector`` and ``tolerations``, for gateways and for the patch `POD_PLACEMENT`. Empty if the preset has none."""
+    values: dict[str, object] = {}
+    if network.placement.node_selector:
+        values["nodeSelector"] = dict(network.placement.node_selector)
+    if network.placement.tolerations:
+        values["tolerations"] = [
+            toleration.model_dump(exclude_none=True) for toleration in network.placement.tolerations
+        ]
+    return values
 
 
-def image_values(network: Network) -> dict[str, Any]:
+def image_values(network: Network) -> dict[str, object]:
     """``{"pullSecret": ...}`` if the preset has a registry, else empty."""
     return {} if network.registry is None else {"pullSecret": network.registry.pull_secret}
 

@@ -7,11 +7,11 @@ contains them.
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from bevel_tui.platforms.common import container_changes, manifest_builders
 from bevel_tui.platforms.common.chart_values import Chart
-from bevel_tui.records.objects import MutableObject, get_spec
+from bevel_tui.records.objects import KubeObject, MutableObject
 from bevel_tui.records.pod_behaviour import job_container
 
 #: several hooks and Jobs ignore image.pullSecret, so a patch adds it to the namespace's ServiceAccount
@@ -30,6 +30,7 @@ VAULT_MGMT = (
 ALPINE = f"{container_changes.BEVEL_ALPINE}:latest"
 VAULT_SCRIPT = "bevel-vault-script"
 PACKAGES = "package-manager"
+_POLICIES = "policies-config-bevel-vault-mgmt"
 
 
 def scripts_volume() -> MutableObject:
@@ -45,9 +46,18 @@ def packages_volume() -> MutableObject:
 def with_placement(objects: Sequence[MutableObject], chart: Chart) -> tuple[MutableObject, ...]:
     """The objects with the preset's placement in every pod (patch pod-placement)."""
     for manifest in objects:
-        if "template" in get_spec(manifest):
+        if "template" in KubeObject(manifest).spec:
             manifest["spec"]["template"]["spec"].update(chart.placement)
     return tuple(objects)
+
+
+def cleanup_hook(
+    chart: Chart, name: str, labels: Mapping[str, str], container: MutableObject, volumes: Sequence[MutableObject] = ()
+) -> MutableObject:
+    """The Job that Helm runs before it removes a release."""
+    template = manifest_builders.pod(labels, chart.account, [container], volumes=volumes, restart="Never")
+    job = manifest_builders.job(name, chart.namespace, template, backoff=3)
+    return manifest_builders.hook(job, "pre-delete", delete="hook-succeeded")
 
 
 def vault_ca(chart: Chart, key: str = "ca.crt.pem") -> list[MutableObject]:
@@ -61,38 +71,26 @@ def vault_ca(chart: Chart, key: str = "ca.crt.pem") -> list[MutableObject]:
 def own_vault_ca(chart: Chart) -> list[MutableObject]:
     """The same volume for pods in which a patch adds the certificate to the public CAs (patch fabric-vault-ca)."""
     name = chart.value("global.vault.tls")
-    return (
-        [manifest_builders.from_secret("own-vault-ca", name)]
-        if name and "fabric-vault-ca" in chart.step.patches
-        else []
-    )
+    if not name or "fabric-vault-ca" not in chart.step.patches:
+        return []
+    return [manifest_builders.from_secret("own-vault-ca", name)]
 
 
 def first_of_namespace(chart: Chart) -> list[MutableObject]:
     """The objects that the first release creates for the whole namespace: ServiceAccount, roles, scripts."""
     namespace, account = chart.namespace, chart.account
+    policy = json.dumps({"policy": chart.text("global.vault.network", "besu")})
+    rules = [
+        manifest_builders.rule([""], ["secrets", "configmaps"], "create", "get", "list", "update", "delete", "patch"),
+        manifest_builders.rule([""], ["pods"], "get", "list", "watch"),
+        manifest_builders.rule([""], ["services"], "get", "list"),
+    ]
     objects = [
         manifest_builders.config_map(VAULT_SCRIPT, namespace, {"bevel-vault.sh": "# reads and writes the key store\n"}),
         manifest_builders.config_map(PACKAGES, namespace, {"package-manager.sh": "# installs what scripts need\n"}),
-        manifest_builders.config_map(
-            "policies-config-bevel-vault-mgmt",
-            namespace,
-            {"policies-config.json": json.dumps({"policy": chart.text("global.vault.network", "besu")})},
-        ),
+        manifest_builders.config_map(_POLICIES, namespace, {"policies-config.json": policy}),
         manifest_builders.service_account(account, namespace, pull_secret=chart.value("global.pullSecret")),
-        manifest_builders.role(
-            "bevel-vault-mgmt-role",
-            namespace,
-            [
-                {
-                    "apiGroups": [""],
-                    "resources": ["secrets", "configmaps"],
-                    "verbs": ["create", "get", "list", "update", "delete", "patch"],
-                },
-                {"apiGroups": [""], "resources": ["pods"], "verbs": ["get", "list", "watch"]},
-                {"apiGroups": [""], "resources": ["services"], "verbs": ["get", "list"]},
-            ],
-        ),
+        manifest_builders.role("bevel-vault-mgmt-role", namespace, rules),
         manifest_builders.role_binding("bevel-vault-mgmt-rb", namespace, role="bevel-vault-mgmt-role", account=account),
     ]
     if chart.hashicorp:
@@ -117,53 +115,28 @@ def _vault_objects(chart: Chart) -> list[MutableObject]:
         ),
         manifest_builders.secret_env("ROOT_TOKEN", "roottoken", "token"),
     ]
-    setup = manifest_builders.job(
-        "bevel-vault-mgmt",
-        namespace,
-        manifest_builders.pod(
-            pod_labels,
-            account,
-            [
-                manifest_builders.container(
-                    "vault-kubernetes",
-                    ALPINE,
-                    script=["# enables the key engine and this namespace's login"],
-                    env=environment,
-                    mounts={"policies-config": "/policies"},
-                )
-            ],
-            volumes=[
-                *vault_ca(chart),
-                manifest_builders.from_config_map(
-                    "policies-config", "policies-config-bevel-vault-mgmt", "policies-config.json"
-                ),
-            ],
-            pull_secret=chart.value("bevel-vault-mgmt.image.pullSecret"),
-        ),
-        backoff=6,
+    setup = manifest_builders.container(
+        "vault-kubernetes",
+        ALPINE,
+        script=["# enables the key engine and this namespace's login"],
+        env=environment,
+        mounts={"policies-config": "/policies"},
     )
-    cleanup = manifest_builders.job(
-        "bevel-vault-mgmt-cleanup",
-        namespace,
-        manifest_builders.pod(
-            {"app.kubernetes.io/name": "bevel-vault-mgmt-job-cleanup"},
-            account,
-            [
-                manifest_builders.container(
-                    "vault-cleanup", ALPINE, script=["# removes policy and login"], env=environment
-                )
-            ],
-            volumes=vault_ca(chart),
-            restart="Never",
-        ),
-        backoff=3,
+    policies = manifest_builders.from_config_map("policies-config", _POLICIES, "policies-config.json")
+    pull_secret = chart.value("bevel-vault-mgmt.image.pullSecret")
+    template = manifest_builders.pod(
+        pod_labels, account, [setup], volumes=[*vault_ca(chart), policies], pull_secret=pull_secret
     )
+    cleanup = manifest_builders.container(
+        "vault-cleanup", ALPINE, script=["# removes policy and login"], env=environment
+    )
+    cleanup_labels = {"app.kubernetes.io/name": "bevel-vault-mgmt-job-cleanup"}
     return [
         manifest_builders.cluster_role_binding(
             f"{namespace}-tokenreview-crb", role="system:auth-delegator", account=account, namespace=namespace
         ),
-        setup,
-        manifest_builders.hook(cleanup, "pre-delete", delete="hook-succeeded"),
+        manifest_builders.job("bevel-vault-mgmt", namespace, template, backoff=6),
+        cleanup_hook(chart, "bevel-vault-mgmt-cleanup", cleanup_labels, cleanup, vault_ca(chart)),
     ]
 
 

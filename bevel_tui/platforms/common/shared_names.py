@@ -84,8 +84,7 @@ def full_name(chart: str, release: str) -> str:
 
     For a subchart, `chart` is its alias (``tessera``, ``storage``). [besu-node/templates/_helpers.tpl and others]
     """
-    name = release if chart in release else f"{chart}-{release}"
-    return name[:63].removesuffix("-")
+    return whole_name(chart, release)[:LABEL].removesuffix("-")
 
 
 def whole_name(chart: str, release: str) -> str:

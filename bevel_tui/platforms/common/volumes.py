@@ -9,10 +9,10 @@ from __future__ import annotations
 import copy
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any, Literal
+from typing import Literal
 
 from bevel_tui.records.network import Cluster, Network
-from bevel_tui.records.objects import Object, get_spec
+from bevel_tui.records.objects import JsonView, KubeObject, Object, Workload
 from bevel_tui.records.pods import Role
 
 #: name of the patch `use_cluster_class`
@@ -38,12 +38,12 @@ def uses_cluster_class(network: Network, cluster: Cluster) -> bool:
     return network.founded_with_current_defaults and cluster.storage.provisioner is None
 
 
-def with_cluster_class(manifest: Object, values: Mapping[str, Any]) -> Object:
+def with_cluster_class(manifest: Object, values: Mapping[str, object]) -> Object:
     """Return an object of a placeholder chart as `use_cluster_class` would change it."""
     if not list_claims(manifest):
         return manifest
     changed = copy.deepcopy(manifest)
-    name = values.get("global", {}).get("storageClass")
+    name = JsonView(values).text("global", "storageClass")
     for claim in list_claims(changed):
         claim["spec"].pop("storageClassName", None)
         if name:
@@ -53,9 +53,9 @@ def with_cluster_class(manifest: Object, values: Mapping[str, Any]) -> Object:
 
 def list_claims(obj: Object) -> list[Object]:
     """Return the claim templates of a StatefulSet, or the object itself if it is a claim."""
-    return [obj] if obj["kind"] == "PersistentVolumeClaim" else list(get_spec(obj).get("volumeClaimTemplates") or ())
+    return [obj] if obj["kind"] == "PersistentVolumeClaim" else [claim.json for claim in Workload(obj).claim_templates]
 
 
 def get_size(claim: Object) -> str:
     """Return the size that a claim or a template requests."""
-    return str(((get_spec(claim).get("resources") or {}).get("requests") or {}).get("storage") or "0")
+    return KubeObject(claim).spec.text("resources", "requests", "storage") or "0"

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from contextlib import AbstractAsyncContextManager
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Protocol
 
 from bevel_tui.platforms.common.access.ledger_access import LedgerAccess
+from bevel_tui.records.objects import MutableObject
 
 if TYPE_CHECKING:
     from bevel_tui.records.fields import SecretRef
@@ -31,11 +32,11 @@ class ContractAccess(LedgerAccess, Protocol):
         """A port on 127.0.0.1 that leads to a pod's port. Raises LedgerUnreadable if the cluster refuses."""
         ...
 
-    async def get_object(self, cluster: str, ref: ObjectRef) -> dict[str, Any] | None:
+    async def get_object(self, cluster: str, ref: ObjectRef) -> MutableObject | None:
         """An object, or None if it does not exist."""
         ...
 
-    async def create_object(self, cluster: str, obj: Object) -> dict[str, Any]:
+    async def create_object(self, cluster: str, obj: Object) -> MutableObject:
         """Create an object with the network's labels. If one of that name exists, return it unchanged."""
         ...
 

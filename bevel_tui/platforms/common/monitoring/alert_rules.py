@@ -3,19 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any, Literal
+from typing import Literal
 
-from bevel_tui.records.objects import MutableObject
+from bevel_tui.records.objects import JsonView, MutableObject
 
 Severity = Literal["warning", "critical"]
 
 
-def select(**labels: str) -> str:
+def select(**labels: object) -> str:
     """A PromQL selector for labels with these values."""
     return "{" + ",".join(f'{name}="{value}"' for name, value in labels.items()) + "}"
 
 
-def select_network(values: Mapping[str, Any]) -> str:
+def select_network(values: Mapping[str, object]) -> str:
     """The PromQL selector for all nodes of the network that Prometheus knows."""
     return select(bevel_network=values["network"])
 
@@ -89,7 +89,7 @@ def build_partition_rule(peers: str, ledger_labels: str, condition: str = "") ->
     )
 
 
-def build_quorum_rule(values: Mapping[str, Any], needed: int, validators: int) -> MutableObject:
+def build_quorum_rule(values: Mapping[str, object], needed: int, validators: int) -> MutableObject:
     """The rule for a ledger whose `validators` are all in this cluster. It stops with fewer than `needed` of them."""
     running = select(bevel_network=values["network"], bevel_role="validator")
     # a validator can have two series, if Prometheus finds it in two ways
@@ -102,7 +102,7 @@ def build_quorum_rule(values: Mapping[str, Any], needed: int, validators: int) -
         summary=f"{{{{ $value }}}} of {validators} validators run; {needed} are necessary",
         description="The ledger stops with the next failure, or has stopped already.",
         command="bevel-tui diagnose",
-        labels={"bevel_network": values["network"]},
+        labels={"bevel_network": str(values["network"])},
     )
 
 
@@ -125,7 +125,7 @@ def build_expiry_rules(network: str, organization: str, ends: float) -> list[Mut
 
 
 def build_groups(
-    step_namespace: str, values: Mapping[str, Any], ledger_rules: Sequence[MutableObject]
+    step_namespace: str, values: Mapping[str, object], ledger_rules: Sequence[MutableObject]
 ) -> list[MutableObject]:
     """The groups of rules of an organization: those of its ledger, its nodes and its volumes."""
     return [
@@ -133,15 +133,15 @@ def build_groups(
         {
             "name": f"ledger-{values['network']}-{values['organization']}",
             "rules": [
-                *_build_node_rules(step_namespace, values),
+                *_build_node_rules(step_namespace, JsonView(values)),
                 *_build_volume_rules(step_namespace),
-                *(_build_gateway_rules(values) if "gateway" in values else ()),
+                *(_build_gateway_rules(JsonView(values)) if "gateway" in values else ()),
             ],
         },
     ]
 
 
-def _build_node_rules(namespace: str, values: Mapping[str, Any]) -> list[MutableObject]:
+def _build_node_rules(namespace: str, values: JsonView) -> list[MutableObject]:
     """One rule for each node, because a node that was removed or scaled to zero has no metric that could be 0."""
     rules = []
     for target in values["targets"]:
@@ -167,7 +167,7 @@ def _build_node_rules(namespace: str, values: Mapping[str, Any]) -> list[Mutable
     return rules
 
 
-def _build_gateway_rules(values: Mapping[str, Any]) -> list[MutableObject]:
+def _build_gateway_rules(values: JsonView) -> list[MutableObject]:
     """The rules for a gateway that bevel-tui installed. HAProxy has only the first one's metric.
 
     Envoy's metrics: envoyproxy.io, configuration/upstream/cluster_manager/cluster_stats and observability/statistics.

@@ -9,7 +9,6 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, replace
-from typing import Any
 
 from bevel_tui.platforms.common import manifest_builders, release_steps
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -18,7 +17,7 @@ from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.objects import MutableObject, Object
+from bevel_tui.records.objects import JsonView, MutableObject, Object, Workload
 from bevel_tui.records.pod_behaviour import describe_pods
 from bevel_tui.records.steps import ReleaseStep
 
@@ -78,26 +77,13 @@ def find_targets(
     roles = {release.name: release.role for release in releases(network, organization)}
     targets = []
     for step in planned:
-        for manifest in manifests[step.id]:
-            if manifest["kind"] != "StatefulSet":
-                continue
-            port = next(
-                (
-                    candidate
-                    for candidate in ports
-                    if candidate.chart == step.chart and manifest["metadata"]["name"].startswith(candidate.workload)
-                ),
-                None,
-            )
-            if port is not None:
+        own_ports = [port for port in ports if port.chart == step.chart]
+        for workload in map(Workload, manifests[step.id]):
+            port = next((port for port in own_ports if workload.name.startswith(port.workload)), None)
+            if workload.kind == "StatefulSet" and port is not None:
+                role, selector = port.role or roles[step.release], dict(workload.template.labels)
                 targets.append(
-                    {
-                        "node": step.release,
-                        "role": port.role or roles[step.release],
-                        "port": port.port,
-                        "path": port.path,
-                        "selector": dict(manifest["spec"]["template"]["metadata"]["labels"]),
-                    }
+                    {"node": step.release, "role": role, "port": port.port, "path": port.path, "selector": selector}
                 )
     return targets
 
@@ -108,7 +94,7 @@ def build_step(
     chart: str,
     planned: Sequence[ReleaseStep],
     targets: Sequence[MutableObject],
-    ledger: Mapping[str, Any],
+    ledger: Mapping[str, object],
 ) -> ReleaseStep | None:
     """The release with an organization's monitoring, after its nodes. None if the preset has none, or no node has metrics.
 
@@ -119,21 +105,18 @@ def build_step(
     namespace = namespace_of(network, organization)
     nodes = {target["node"] for target in targets}
     # Grafana refuses a second dashboard with the same uid, so only one organization of a cluster has it, and the gateway
-    first = next(
-        o for o in network.organizations if o.cluster == organization.cluster and o.managed is organization.managed
-    )
-    is_first = organization is first
+    is_first = _is_first_of_cluster(network, organization)
     gateway = find_gateway(network, organization.cluster) if is_first and organization.managed else None
+    needs = [step.id for step in planned if step.release in nodes]
+    if gateway is not None:
+        needs.append(gateway_ready_id(organization.cluster))
     return ReleaseStep(
         id=release_id(organization.cluster, namespace, RELEASE),
         cluster=organization.cluster,
         namespace=namespace,
         organization=organization.name,
         managed=organization.managed,
-        needs=(
-            *(step.id for step in planned if step.release in nodes),
-            *(() if gateway is None else (gateway_ready_id(organization.cluster),)),
-        ),
+        needs=tuple(needs),
         release=RELEASE,
         chart=chart,
         chart_version=VERSION,
@@ -153,6 +136,11 @@ def build_step(
     )
 
 
+def _is_first_of_cluster(network: Network, organization: Organization) -> bool:
+    neighbours = (other for other in network.organizations if other.cluster == organization.cluster)
+    return organization is next(other for other in neighbours if other.managed is organization.managed)
+
+
 def add_verdict_facts(step: ReleaseStep, **facts: object) -> ReleaseStep:
     """Add the numbers for the alerts about partitions and contracts. A running release gets them as a correction."""
     correction = Correction("partition-alerts", "No alert fires when the clusters cannot reach each other.")
@@ -167,13 +155,13 @@ def finish_step(step: ReleaseStep, manifests: Sequence[Object]) -> ReleaseStep:
 
 def build_manifests(step: ReleaseStep, rules: Sequence[MutableObject], dashboard: MutableObject) -> tuple[Object, ...]:
     """All objects of the chart. `rules` are the groups of alert rules."""
-    values, namespace = step.values, str(step.namespace)
+    values, namespace = JsonView(step.values), str(step.namespace)
     selecting = {**values["labels"], "app.kubernetes.io/name": NAME}
     common = {name: str(values[name.removeprefix("bevel_")]) for name in NODE_LABELS[:3]}
-    objects = [_build_service(target, namespace, common) for target in values["targets"]]
-    gateway = values.get("gateway")
-    if gateway is not None:
+    objects = [_build_service(target, namespace, common) for target in values.parts("targets")]
+    if gateway := values.part("gateway"):
         objects.append(_build_gateway_service(gateway, namespace, common))
+    pages = {(_port_name(target["port"]), target["path"]) for target in values["targets"]}
     objects += [
         {
             "apiVersion": OPERATOR,
@@ -182,15 +170,10 @@ def build_manifests(step: ReleaseStep, rules: Sequence[MutableObject], dashboard
             "spec": {
                 "selector": {"matchLabels": common},
                 "targetLabels": list(NODE_LABELS),
-                "endpoints": [
-                    {"port": port, "path": path}
-                    for port, path in sorted(
-                        {(_port_name(target["port"]), target["path"]) for target in values["targets"]}
-                    )
-                ],
+                "endpoints": [{"port": port, "path": path} for port, path in sorted(pages)],
             },
         },
-        *([] if gateway is None else [_build_gateway_monitor(gateway, namespace, selecting, common)]),
+        *([_build_gateway_monitor(gateway, namespace, selecting, common)] if gateway else []),
         {
             "apiVersion": OPERATOR,
             "kind": "PrometheusRule",
@@ -211,7 +194,7 @@ def _port_name(port: int) -> str:
     return f"metrics-{port}"
 
 
-def _build_service(target: Mapping[str, Any], namespace: str, common: Mapping[str, str]) -> MutableObject:
+def _build_service(target: JsonView, namespace: str, common: Mapping[str, str]) -> MutableObject:
     suffix = "metrics" if target["role"] != "transaction-manager" else "tessera-metrics"
     return _build_metrics_service(
         f"{target['node']}-{suffix}"[:63],
@@ -223,7 +206,7 @@ def _build_service(target: Mapping[str, Any], namespace: str, common: Mapping[st
     )
 
 
-def _build_gateway_service(gateway: Mapping[str, Any], owner: str, common: Mapping[str, str]) -> MutableObject:
+def _build_gateway_service(gateway: JsonView, owner: str, common: Mapping[str, str]) -> MutableObject:
     """The Service for the gateway's metrics, in its namespace. `owner` is the namespace of the release that has it."""
     labels = {**common, "bevel_node": "gateway", "bevel_role": "gateway"}
     name = f"{owner[:47]}-gateway-metrics"
@@ -231,7 +214,7 @@ def _build_gateway_service(gateway: Mapping[str, Any], owner: str, common: Mappi
 
 
 def _build_gateway_monitor(
-    gateway: Mapping[str, Any], namespace: str, selecting: Mapping[str, str], common: Mapping[str, str]
+    gateway: JsonView, namespace: str, selecting: Mapping[str, str], common: Mapping[str, str]
 ) -> MutableObject:
     return {
         "apiVersion": OPERATOR,

@@ -6,7 +6,7 @@ Reading records the line of every value, and which values were read, so that unu
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -80,9 +80,8 @@ class YamlDocument:
         """The values that were not read, without the values below them."""
         yield from self._find_unread((), self.tree.data)
 
-    def _find_unread(self, path: YamlPath, data: Any) -> Iterator[YamlPath]:
-        items = enumerate(data) if isinstance(data, tuple) else data.items() if isinstance(data, dict) else ()
-        for key, value in items:
+    def _find_unread(self, path: YamlPath, data: object) -> Iterator[YamlPath]:
+        for key, value in _list_entries(data):
             here = (*path, key)
             if here in self.used:
                 yield from self._find_unread(here, value)
@@ -166,11 +165,17 @@ class YamlValue:
         self.source.notes.append(Note(kind, format_path(self.path), message, (self.line,), self.path))
 
 
-def _list_paths(path: YamlPath, data: Any) -> Iterator[YamlPath]:
+def _list_paths(path: YamlPath, data: object) -> Iterator[YamlPath]:
     yield path
-    items = enumerate(data) if isinstance(data, tuple) else data.items() if isinstance(data, dict) else ()
-    for key, value in items:
+    for key, value in _list_entries(data):
         yield from _list_paths((*path, key), value)
+
+
+def _list_entries(data: object) -> Iterable[tuple[str | int, object]]:
+    """The values directly below a list or a mapping, each with its position or key."""
+    if isinstance(data, tuple):
+        return enumerate(data)
+    return data.items() if isinstance(data, dict) else ()
 
 
 _SUBJECT = re.compile(r"^[A-Za-z]+=[^,=]+(,[A-Za-z]+=[^,=]+)*$")
@@ -313,7 +318,7 @@ class YamlWriting:
         """The organization's subject as text."""
         return organization.subject or default_subject(organization.name)
 
-    def place(self, organization: Organization) -> dict[str, Any]:
+    def place(self, organization: Organization) -> dict[str, str]:
         """Country, state and location from the subject. Bevel's schema requires them."""
         parts = {
             key.strip().upper(): value
@@ -329,9 +334,9 @@ class BevelYaml:
 
     read: Callable[[YamlReading], ImportedPlatform]
     """Read the settings of the network."""
-    network: Callable[[YamlWriting], dict[str, Any]]
+    network: Callable[[YamlWriting], dict[str, object]]
     """Write the version, and the keys below `network`."""
-    organization: Callable[[YamlWriting, int], dict[str, Any]]
+    organization: Callable[[YamlWriting, int], dict[str, object]]
     """Write the keys below an organization."""
     images: str = IMAGES
     """The registry for a written file if the preset has none."""
@@ -356,11 +361,7 @@ def doubt_note(node: YamlValue, message: str) -> Note:
 
 def walk_values(node: YamlValue) -> Iterator[YamlValue]:
     """Every value below, without marking it as read."""
-    if isinstance(node.data, dict):
-        for key, value in node.data.items():
-            yield from walk_values(YamlValue(node.source, (*node.path, key), value))
-    elif isinstance(node.data, tuple):
-        for i, value in enumerate(node.data):
-            yield from walk_values(YamlValue(node.source, (*node.path, i), value))
-    else:
+    if not isinstance(node.data, dict | tuple):
         yield node
+    for key, value in _list_entries(node.data):
+        yield from walk_values(YamlValue(node.source, (*node.path, key), value))

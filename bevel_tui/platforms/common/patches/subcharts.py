@@ -47,9 +47,7 @@ def existing_storage_class(tree: Tree) -> Tree:
     The charts name it after the release (``storage-peer0``). It is cluster-scoped and belongs to one release, and
     Helm refuses a second owner. [bevel-storageclass/templates]
     """
-    class_paths = {
-        path for path, text in templates(tree).items() if re.search(r"^kind: StorageClass\s*$", text, re.MULTILINE)
-    }
+    class_paths = {path for path, text in templates(tree).items() if _CLASS.search(text)}
     if not class_paths:
         raise UnexpectedError("no StorageClass in its templates")
     return {path: content for path, content in tree.items() if path not in class_paths}

@@ -119,6 +119,6 @@ def imitate_signing_key(issuer: x509.Certificate, signature: bytes) -> Certifica
         kind = rsa.RSAPrivateKey
     else:
         raise ValueError("the issuer's key is neither EC nor RSA")
-    members: dict[str, Any] = dict.fromkeys(kind.__abstractmethods__)
+    members: dict[str, object] = dict.fromkeys(kind.__abstractmethods__)
     members |= {"sign": lambda *_: signature, "public_key": lambda _: public}
     return cast("CertificateIssuerPrivateKeyTypes", type("SignatureOnly", (kind,), members)())

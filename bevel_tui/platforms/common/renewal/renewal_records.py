@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Literal, Protocol
 
+from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.renewal import Role
 
 if TYPE_CHECKING:
@@ -252,7 +253,7 @@ class RenewalModule(Protocol):
     #: descriptions of a node's states, by the names in `RenewalResults`
     STATES: Mapping[str, str]
 
-    def identities(self, secrets: Iterable[dict[str, Any]]) -> Identities:
+    def identities(self, secrets: Iterable[MutableObject]) -> Identities:
         """Find the identities in a namespace's Secrets (as the API returns them). The result does not contain private
         keys."""
         ...
@@ -289,8 +290,8 @@ class RenewalModule(Protocol):
         organization: Organization,
         withdrawal: RevocationRequest,
         ca: bytes,
-        pod: Mapping[str, Any],
-    ) -> dict[str, Any]:
+        pod: Object,
+    ) -> MutableObject:
         """The Job that revokes at the CA. It reports each certificate as ``issued`` (DER in Base64), or ``refused``."""
         ...
 
@@ -318,8 +319,8 @@ class RenewalModule(Protocol):
         network: Network,
         organization: Organization,
         change: CertificateChange,
-        pod: Mapping[str, Any] | None = None,
-    ) -> dict[str, Any] | None:
+        pod: Object | None = None,
+    ) -> MutableObject | None:
         """The Job that changes the ledger's configuration. None if the ledger does not contain the certificate. `pod`
         is added to the pod's spec without changes."""
         ...
@@ -349,8 +350,8 @@ class RenewalModule(Protocol):
         tasks: Sequence[Enrolment | RenewedNode],
         *,
         ca_host: str = "",
-        pod: Mapping[str, Any] | None = None,
-    ) -> dict[str, Any]:
+        pod: Object | None = None,
+    ) -> MutableObject:
         """The Job as JSON. `ca_host` is a name in the CA's certificate; `pod` is added to the pod's spec without
         changes."""
         ...

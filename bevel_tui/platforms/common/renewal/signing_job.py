@@ -10,9 +10,9 @@ import base64
 import binascii
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
 
 from bevel_tui.reachability.probe_pod.job import ROLE
+from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.restricted_job import SCRATCH, JobVolume, read_reports, restricted_job
 from bevel_tui.records.text.shell import read_script
 
@@ -41,8 +41,8 @@ def job(
     labels: Mapping[str, str],
     image: str,
     wanted: Sequence[SigningRequest],
-    pod: Mapping[str, Any] | None = None,
-) -> dict[str, Any]:
+    pod: Object | None = None,
+) -> MutableObject:
     """The Job as JSON. It mounts only the necessary private keys. `pod` is added to the pod's spec."""
     keys: dict[str, set[str]] = {}
     for request in wanted:

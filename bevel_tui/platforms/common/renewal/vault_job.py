@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any
 
 from bevel_tui.reachability.probe_pod.job import ROLE
+from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.restricted_job import SCRATCH, JobVolume, read_reports, restricted_job
 from bevel_tui.records.text.shell import read_script
 
@@ -32,10 +32,10 @@ def job(
     tasks: Sequence[str],
     *,
     environment: Mapping[str, str],
-    trust: Mapping[str, Any] | None = None,
-    pod: Mapping[str, Any] | None = None,
+    trust: Object | None = None,
+    pod: Object | None = None,
     secrets: Sequence[str] = (),
-) -> dict[str, Any]:
+) -> MutableObject:
     """The Job as JSON. `tasks` are from `setting_task` and `replacing_task`. `environment` has the variables in `ENVIRONMENT`.
 
     `trust` is the volume with Vault's CA certificate. `pod` is added to the pod's spec without changes and includes

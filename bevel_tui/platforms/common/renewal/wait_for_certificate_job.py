@@ -6,9 +6,9 @@ Its image needs sh and openssl.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from typing import Any
 
 from bevel_tui.reachability.probe_pod.job import ROLE
+from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.restricted_job import SCRATCH, read_reports, restricted_job
 from bevel_tui.records.text.shell import read_script
 
@@ -29,8 +29,8 @@ def job(
     *,
     server: str,
     fingerprint: str,
-    pod: Mapping[str, Any] | None = None,
-) -> dict[str, Any]:
+    pod: Object | None = None,
+) -> MutableObject:
     """The Job as JSON. `server` is ``host:port``, and `fingerprint` the certificate's SHA-256 in hex. `pod` is added to
     the pod's spec."""
     return restricted_job(

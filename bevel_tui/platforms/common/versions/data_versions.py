@@ -7,12 +7,11 @@ the images in `pods`.
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any
 
 from bevel_tui.platforms.common.versions.supported_node_versions import Version
 from bevel_tui.platforms.common.versions.version_facts import read_programs, split_version
+from bevel_tui.records.objects import JsonView
 
 #: the version of Bevel's own build of a program, whose tag does not name it. It is older than the makers' images in use
 _BEVEL_BUILD: Version = (0,)
@@ -62,18 +61,18 @@ def _split(image: str) -> tuple[str, str]:
     return name, tag or digest[:19] or "latest"
 
 
-def _find_program(name: str) -> Mapping[str, Any] | None:
+def _find_program(name: str) -> JsonView | None:
     return next((facts for facts in read_programs() if name in (*facts["images"], facts.get("bevel_image"))), None)
 
 
-def _read_version(facts: Mapping[str, Any], name: str, tag: str) -> Version | None:
+def _read_version(facts: JsonView, name: str, tag: str) -> Version | None:
     if name == facts.get("bevel_image"):
         return _BEVEL_BUILD
     match = re.match(r"v?(\d+\.\d+(?:\.\d+)?)(?:-|$)", tag)
     return (*split_version(match[1]), 0)[:3] if match else None
 
 
-def _find_conversion(facts: Mapping[str, Any], older: Version, newer: Version | None) -> str:
+def _find_conversion(facts: JsonView, older: Version, newer: Version | None) -> str:
     """`newer` None: any later version."""
     title = facts["title"]
     if older == _BEVEL_BUILD:

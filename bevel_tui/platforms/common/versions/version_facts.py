@@ -14,6 +14,7 @@ from typing import Any
 
 from bevel_tui.platforms.common.versions.supported_node_versions import Limit, Version, format_version, parse_version
 from bevel_tui.records.network import Network
+from bevel_tui.records.objects import JsonView
 
 #: Begins the names of chart patches without which a version does not start. Adopted releases get them, too
 VERSION_PATCH = "version-"
@@ -100,9 +101,9 @@ def read_limits(platform: str) -> tuple[Limit, ...]:
     )
 
 
-def read_programs() -> list[dict[str, Any]]:
+def read_programs() -> list[JsonView]:
     """The programs that keep data in volumes, for `data_versions`."""
-    return list(_load_facts()["programs"])
+    return [JsonView(program) for program in _load_facts()["programs"]]
 
 
 def describe_maintenance(network: Network) -> Iterator[str]:
