@@ -15,7 +15,7 @@ import pytest
 
 from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.objects import get_pod_spec
+from bevel_tui.records.objects import Workload
 from tests.charts.rendering import from_bevels_charts
 from tests.charts.test_passwords_and_tokens import PRESETS, list_releases, read_preset
 from tests.tools import binaries
@@ -34,7 +34,7 @@ def render(preset: str, folder: Path, *charts: str, **options: Any) -> tuple[Any
 
 
 def find_script(objects: list[dict[str, Any]], name: str) -> str:
-    pods = [get_pod_spec(manifest) for manifest in objects if manifest["kind"] in ("StatefulSet", "Job")]
+    pods = [Workload(manifest).pod_spec for manifest in objects if manifest["kind"] in ("StatefulSet", "Job")]
     return next(
         one["args"][0]
         for pod in pods
@@ -145,7 +145,9 @@ def test_substrate_node_starts_with_its_mounted_keys(tmp_path: Path) -> None:
 
 def test_substrate_genesis_keeps_the_sudo_phrase_in_a_secret(tmp_path: Path) -> None:
     _, objects = render("substrate-one-cluster", tmp_path, "substrate-genesis")
-    pod = next(get_pod_spec(manifest) for manifest in objects if not manifest["metadata"]["name"].endswith("-cleanup"))
+    pod = next(
+        Workload(manifest).pod_spec for manifest in objects if not manifest["metadata"]["name"].endswith("-cleanup")
+    )
     creations = re.findall(r"kubectl create (secret|configmap) (.*)", pod["containers"][0]["args"][0])
     assert {(kind, "sudoKeygenOutput" in arguments) for kind, arguments in creations} == {
         ("secret", True),

@@ -17,7 +17,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.fabric.health.find_exposures import find_exposures
 from bevel_tui.platforms.fabric.steps import planner
-from bevel_tui.records.objects import get_pod_spec
+from bevel_tui.records.objects import Workload
 from bevel_tui.records.steps import ReleaseStep
 from tests.charts.rendering import from_bevels_charts
 from tests.tools import binaries
@@ -82,7 +82,7 @@ def test_closed_routes_offer_only_health_and_metrics(closed: NamespaceObjects) -
 
 
 def test_closed_couchdb_listens_on_loopback(closed: NamespaceObjects) -> None:
-    containers = [one for workload in closed.workloads for one in get_pod_spec(workload)["containers"]]
+    containers = [one for workload in closed.workloads for one in Workload(workload).pod_spec["containers"]]
     starts = [" ".join((*one["command"], *one.get("args", ()))) for one in containers if one["name"] == "couchdb"]
     assert [r"'[chttpd]\nbind_address = 127.0.0.1\n'" in start for start in starts] == [True, True]
 

@@ -19,7 +19,7 @@ import yaml
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.records.objects import TOKEN_FOLDER, Object, get_name, get_pod_spec
+from bevel_tui.records.objects import TOKEN_FOLDER, KubeObject, Object, Workload
 from bevel_tui.records.steps import ReleaseStep
 from tests.charts.rendering import from_bevels_charts, resolved
 from tests.tools import binaries
@@ -113,12 +113,12 @@ def find_problems(step: ReleaseStep, objects: list[Object]) -> Iterator[str]:
     if re.search(r"(?i)passw", all_text) and TRACING.search(all_text):
         yield f"{step.chart}: a script prints its commands"
     for manifest in objects:
-        place = f"{step.chart}: {manifest['kind']} {get_name(manifest)}"
+        place = f"{step.chart}: {manifest['kind']} {KubeObject(manifest).name}"
         for line in "\n".join(list_texts(manifest)).splitlines() if manifest["kind"] != "Secret" else ():
             if PRESET_PASSWORD in line or (LITERAL_PASSWORD.search(line) and not is_fixed(line)):
                 yield f"{place} has a password: {line.strip()[:150]}"
         if manifest["kind"] in ("StatefulSet", "Deployment"):
-            yield from (f"{place} {problem}" for problem in find_token_problems(get_pod_spec(manifest)))
+            yield from (f"{place} {problem}" for problem in find_token_problems(Workload(manifest).pod_spec))
 
 
 def find_token_problems(pod: Object) -> Iterator[str]:

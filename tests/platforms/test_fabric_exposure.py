@@ -17,7 +17,7 @@ from bevel_tui.platforms.common.pod_commands import PodAnswer
 from bevel_tui.platforms.fabric.health.issued_certificates import judge
 from bevel_tui.platforms.fabric.patch_names import GOSSIP_ENDPOINT, NO_DOCKER, NO_JOB_TOKEN
 from bevel_tui.platforms.fabric.steps.planner import steps
-from bevel_tui.records.objects import get_pod_spec
+from bevel_tui.records.objects import Workload
 from bevel_tui.records.steps import PasswordsStep, ReleaseStep, SecretStep
 from bevel_tui.sandbox.ledger_certificates import create_authority, issue_again, issue_certificate, make_subject
 from tests.platforms.networks import CHAINCODES, fabric
@@ -41,7 +41,7 @@ def test_pods_use_only_passwords_that_steps_store(ca_admin: Any) -> None:
         (s.name, password.key) for s in steps(network) if isinstance(s, PasswordsStep) for password in s.passwords
     }
     stored |= {(s.name, key) for s in steps(network) if isinstance(s, SecretStep) for key, _ in s.data}
-    pods = [get_pod_spec(manifest) for step in releases(network).values() for manifest in manifests(step)]
+    pods = [Workload(manifest).pod_spec for step in releases(network).values() for manifest in manifests(step)]
     containers = [one for pod in pods for one in (*pod.get("initContainers", ()), *pod.get("containers", ()))]
     sources = [variable.get("valueFrom") for container in containers for variable in container.get("env", ())]
     assert {(source["secretKeyRef"]["name"], source["secretKeyRef"]["key"]) for source in sources if source} == stored

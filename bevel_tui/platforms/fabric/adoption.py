@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping, Sequence
-from typing import Any
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import product
 
 from bevel_tui.platforms.common.adoption_records import (
     AdoptedMember,
@@ -18,6 +18,7 @@ from bevel_tui.platforms.fabric import images
 from bevel_tui.platforms.fabric.chart_facts import ORDERER_TLS, channel_participation
 from bevel_tui.platforms.fabric.names import DEFAULT_CHANNEL, join_name
 from bevel_tui.platforms.fabric.settings import FabricUser
+from bevel_tui.records.objects import JsonView
 
 #: a network keeps the Fabric version that founded it, and its nodes keep all other values
 DECIDED: Mapping[str, Sequence[str]] = {}
@@ -57,28 +58,25 @@ def describe(places: Sequence[AdoptedNamespace]) -> Description:
         )
     genesis = founder.of("fabric-genesis")[0]
     places = sorted(places, key=lambda place: place is not founder)
-    version, unknown = _find_closest_version(genesis, [node for place in places for node in place.of(*_NODES)])
-    creators = {
-        release.name: _organization_name(place) for place in places for release in place.of("fabric-channel-create")
-    }
-    channels = _list_channels(genesis, places, creators if version.startswith("2.2") else {})
-    members = tuple(_describe_member(place, _organization_name(place), place is founder, channels) for place in places)
+    version, unknown = _find_closest_version(genesis, places)
+    participants = _list_participants(genesis, places)
+    members = tuple(_describe_member(place, participants, is_founder=place is founder) for place in places)
     for index, place in enumerate(places):
         unknown += [(f"organizations[{index}].{key}", sentence) for key, sentence in _list_unsupported_settings(place)]
     unknown += _report_chaincodes(places)
-    with_peers = [member.name for member in members if member.nodes.get("peers")]
-    usual = [{"name": DEFAULT_CHANNEL, "participants": with_peers}]
-    return Description(
-        platform={"version": version, **({} if channels == usual else {"channels": channels})},
-        members=members,
-        unknown=unknown,
-    )
+    platform: dict[str, object] = {"version": version}
+    channels = _describe_channels(participants, places, version)
+    with_peers = [member.name for member in members if member.nodes["peers"]]
+    if channels != [{"name": DEFAULT_CHANNEL, "participants": with_peers}]:
+        platform["channels"] = channels
+    return Description(platform=platform, members=members, unknown=unknown)
 
 
 def _find_closest_version(
-    genesis: InstalledRelease, nodes: Sequence[InstalledRelease]
+    genesis: InstalledRelease, places: Sequence[AdoptedNamespace]
 ) -> tuple[str, list[tuple[str, str]]]:
     """The preset's version that is closest to the running one, and a note if they differ."""
+    nodes = [node for place in places for node in place.of(*_NODES)]
     running = next((text for node in (*nodes, genesis) if (text := _read_version(node))), "2.5.4")
     if images.is_supported(running):
         return running, []
@@ -88,8 +86,8 @@ def _find_closest_version(
 
 def _read_version(release: InstalledRelease) -> str:
     """The tag of a node's image. In an export of bevel-tui, it can differ from the chart's version."""
-    changes = release.value("global.containerChanges", {})
-    image = (changes.get(images.BEVEL_ORDERER) or changes.get(images.BEVEL_PEER) or {}).get("image")
+    changes = JsonView(release.value("global.containerChanges"))
+    image = (changes.part(images.BEVEL_ORDERER) or changes.part(images.BEVEL_PEER)).text("image")
     return image.rpartition(":")[2] if image else release.text("global.version")
 
 
@@ -100,87 +98,80 @@ def _organization_name(place: AdoptedNamespace) -> str:
     )
 
 
-def _list_channels(
-    genesis: InstalledRelease, places: Sequence[AdoptedNamespace], creators: Mapping[str, str]
-) -> list[dict[str, Any]]:
-    """The channels of the genesis, then other channels that peers have joined."""
-    members_by_channel = {
-        str(channel["name"]).lower(): [str(name) for name in channel.get("participants") or ()]
-        for channel in genesis.value("channels", ())
-    }
+def _list_participants(genesis: InstalledRelease, places: Sequence[AdoptedNamespace]) -> dict[str, list[str]]:
+    """By channel: first for the channels of the genesis, then for other channels that peers have joined."""
+    declared = map(JsonView, genesis.value("channels", ()))
+    participants = {channel.text("name").lower(): list(channel.texts("participants")) for channel in declared}
     for place in places:
         for join in place.of("fabric-channel-join"):
-            members = members_by_channel.setdefault(_joined_channel(join), [])
+            members = participants.setdefault(_joined_channel(join), [])
             if _organization_name(place) not in members:
                 members.append(_organization_name(place))
-    return [
-        {"name": name, "participants": members, **({"creator": creators[name]} if name in creators else {})}
-        for name, members in members_by_channel.items()
-    ]
+    return participants
+
+
+def _describe_channels(
+    participants: Mapping[str, list[str]], places: Sequence[AdoptedNamespace], version: str
+) -> list[dict[str, object]]:
+    creators = {one.name: _organization_name(place) for place in places for one in place.of("fabric-channel-create")}
+    channels: list[dict[str, object]] = []
+    for name, members in participants.items():
+        channels.append({"name": name, "participants": members})
+        if name in creators and version.startswith("2.2"):
+            channels[-1]["creator"] = creators[name]
+    return channels
 
 
 def _joined_channel(join: InstalledRelease) -> str:
     return join.text("peer.channelName", DEFAULT_CHANNEL).lower()
 
 
-def _describe_member(
-    place: AdoptedNamespace, name: str, founds: bool, channels: Iterable[Mapping[str, Any]]
-) -> AdoptedMember:
-    orderers = [release.name for release in place.of("fabric-orderernode")]
+def _describe_member(place: AdoptedNamespace, channels: Iterable[str], *, is_founder: bool) -> AdoptedMember:
     peers = place.of("fabric-peernode")
-    prefix = "orderer" if founds else f"orderer-{name}-"
-    planned = [f"peer{index}" for index in range(len(peers))]
-    existing_names = {peer: given_names(planned, [p.name for p in peers]).get(peer, peer) for peer in planned}
-    joins = {
-        (join.text("peer.name", "peer0"), _joined_channel(join)): join.name for join in place.of("fabric-channel-join")
-    }
-    names: dict[str, str] = {
-        **given_names([f"{name}-ca"], [release.name for release in place.of("fabric-ca-server")]),
-        **given_names([f"{prefix}{index + 1}" for index in range(len(orderers))], orderers),
-        **{peer: existing_name for peer, existing_name in existing_names.items() if peer != existing_name},
-        **given_names([f"{name}console"], [release.name for release in place.of("fabric-operations-console")]),
-        **given_names(["genesis"], [release.name for release in place.of("fabric-genesis")][:1]),
-    }
-    for channel in channels:
-        for peer, existing_name in existing_names.items():
-            join = joins.get((existing_name, channel["name"]))
-            if join not in (None, join_name(peer, channel["name"])):
-                names[join_name(peer, channel["name"])] = str(join)
-    subjects = [node.text("certs.orgData.componentSubject") for node in place.of(*_NODES)]
-    users = [user for user in _list_users(peers) if _is_valid_user(user)]
-    return AdoptedMember(
-        place=place,
-        name=name,
-        nodes={
-            "orderers": len(orderers),
-            "peers": len(peers),
-            **({"cli": True} if peers and peers[-1].on("peer.cliEnabled") else {}),
-            **({"console": True} if place.of("fabric-operations-console") else {}),
-            **({"users": users} if users else {}),
-        },
-        names=names,
-        more={"subject": subjects[0]} if subjects and _SUBJECT.fullmatch(subjects[0]) else {},
-    )
+    nodes: dict[str, object] = {"orderers": len(place.of("fabric-orderernode")), "peers": len(peers)}
+    if peers and peers[-1].on("peer.cliEnabled"):
+        nodes["cli"] = True
+    if place.of("fabric-operations-console"):
+        nodes["console"] = True
+    if users := [user for user in _list_users(peers) if _is_valid_user(user)]:
+        nodes["users"] = users
+    subject = next((node.text("certs.orgData.componentSubject") for node in place.of(*_NODES)), "")
+    names = _find_given_names(place, channels, is_founder=is_founder)
+    more = {"subject": subject} if _SUBJECT.fullmatch(subject) else {}
+    return AdoptedMember(place=place, name=_organization_name(place), nodes=nodes, names=names, more=more)
 
 
-def _list_users(peers: Sequence[InstalledRelease]) -> list[dict[str, Any]]:
+def _find_given_names(place: AdoptedNamespace, channels: Iterable[str], *, is_founder: bool) -> dict[str, str]:
+    """The names of the releases that bevel-tui would call differently, by its own names for them."""
+    name = _organization_name(place)
+    prefix = "orderer" if is_founder else f"orderer-{name}-"
+    peers = [f"peer{index}" for index in range(len(place.of("fabric-peernode")))]
+    planned_names = {
+        "fabric-ca-server": [f"{name}-ca"],
+        "fabric-orderernode": [f"{prefix}{index + 1}" for index in range(len(place.of("fabric-orderernode")))],
+        "fabric-peernode": peers,
+        "fabric-operations-console": [f"{name}console"],
+    }
+    names: dict[str, str] = {}
+    for chart, planned in planned_names.items():
+        names |= given_names(planned, [release.name for release in place.of(chart)])
+    names |= given_names(["genesis"], [release.name for release in place.of("fabric-genesis")[:1]])
+    joins = {(join.text("peer.name", "peer0"), _joined_channel(join)): join for join in place.of("fabric-channel-join")}
+    for channel, peer in product(channels, peers):
+        if join := joins.get((names.get(peer, peer), channel)):
+            names |= given_names([join_name(peer, channel)], [join.name])
+    return names
+
+
+def _list_users(peers: Sequence[InstalledRelease]) -> Iterator[dict[str, object]]:
     """The identities that the first peer's release enrols."""
-    user_list = peers[0].value("certs.users.usersList", ()) if peers else ()
-    return [
-        {
-            "name": str(user["identity"]),
-            **(
-                {"attributes": {str(a["key"]): str(a["value"]) for a in user["attributes"]}}
-                if user.get("attributes")
-                else {}
-            ),
-        }
-        for user in user_list
-        if user.get("identity")
-    ]
+    for user in map(JsonView, peers[0].value("certs.users.usersList", ()) if peers else ()):
+        if user.flag("identity"):
+            attributes = {str(entry["key"]): str(entry["value"]) for entry in user.parts("attributes")}
+            yield {"name": user.text("identity"), **({"attributes": attributes} if attributes else {})}
 
 
-def _is_valid_user(user: Mapping[str, Any]) -> bool:
+def _is_valid_user(user: Mapping[str, object]) -> bool:
     """Whether a preset can describe this identity."""
     try:
         FabricUser.model_validate(user)
@@ -189,24 +180,16 @@ def _is_valid_user(user: Mapping[str, Any]) -> bool:
     return True
 
 
-def _list_unsupported_settings(place: AdoptedNamespace) -> list[tuple[str, str]]:
-    """Names with which channel updates would not find the organization."""
+def _list_unsupported_settings(place: AdoptedNamespace) -> Iterator[tuple[str, str]]:
+    """Users that a preset cannot have, and names with which channel updates would not find the organization."""
     name = _organization_name(place)
-    unsupported_users = [user["name"] for user in _list_users(place.of("fabric-peernode")) if not _is_valid_user(user)]
-    users = (
-        [("fabric.users", f"a preset cannot describe {', '.join(unsupported_users)}, so these users remain unchanged")]
-        if unsupported_users
-        else []
-    )
-    ids = {
-        node.text(f"{'peer' if node.chart == 'fabric-peernode' else 'orderer'}.localMspId")
-        for node in place.of(*_NODES)
-    }
-    unexpected_ids = sorted(ids - {"", f"{name}MSP"})
-    if not unexpected_ids:
-        return users
-    sentence = f"its MSP is {', '.join(unexpected_ids)}, but bevel-tui can change this organization's channels only if its MSP is {name}MSP"
-    return [*users, ("name", sentence)]
+    if users := [str(user["name"]) for user in _list_users(place.of("fabric-peernode")) if not _is_valid_user(user)]:
+        yield "fabric.users", f"a preset cannot describe {', '.join(users)}, so these users remain unchanged"
+    ids = {node.text("peer.localMspId") for node in place.of("fabric-peernode")}
+    ids |= {node.text("orderer.localMspId") for node in place.of("fabric-orderernode")}
+    if other_ids := ", ".join(sorted(ids - {"", f"{name}MSP"})):
+        limit = f"bevel-tui can change this organization's channels only if its MSP is {name}MSP"
+        yield "name", f"its MSP is {other_ids}, but {limit}"
 
 
 def _report_chaincodes(places: Sequence[AdoptedNamespace]) -> list[tuple[str, str]]:

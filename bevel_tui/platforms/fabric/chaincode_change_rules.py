@@ -32,9 +32,13 @@ def list_chaincode_effects(past: PermanentFacts, recorded: Definitions, wanted: 
         effects += refusals or _describe_commit(chaincode, last)
     yield from dict.fromkeys(effects)
     yield from _find_removed_servers(past, recorded, wanted)
-    wanted_places = dict(list_places(wanted))
+    yield from _find_staying_definitions(past, recorded, wanted)
+
+
+def _find_staying_definitions(past: PermanentFacts, recorded: Definitions, wanted: Network) -> Iterator[Effect]:
+    wanted_places, wanted_names = dict(list_places(wanted)), {chaincode.name for chaincode in chaincodes(wanted)}
     for place, chaincode in list_places(past.applied):
-        is_running = chaincode.name in positions or not _has_server(chaincode)
+        is_running = chaincode.name in wanted_names or not _has_server(chaincode)
         if place in recorded and place not in wanted_places and is_running:
             sentence = (
                 f"{chaincode.name} stays committed on channel {chaincode.channel}: Fabric cannot remove a chaincode"
@@ -113,8 +117,12 @@ def _describe_commit(chaincode: Chaincode, last: Definition | None) -> Iterator[
     number = f"sequence {wanted.sequence}" if wanted.sequence else f"version {wanted.version}"
     call = f", and {chaincode.init[0]} is called" if chaincode.init and committed is None else ""
     yield make_effect("definition-committed", name, f"{number} of {name} is committed on channel {channel}{call}")
-    if committed is None:
-        return
+    if committed is not None:
+        yield from _describe_upgrade(chaincode, committed)
+
+
+def _describe_upgrade(chaincode: Chaincode, committed: Definition) -> Iterator[Effect]:
+    name, channel = chaincode.name, chaincode.channel
     if chaincode.init:
         sentence = (
             f"{chaincode.init[0]} is called again, on the data that {name} has on channel {channel}; "
@@ -148,7 +156,12 @@ def _describe_collections(chaincode: Chaincode, committed: Definition) -> Iterat
 
 def _find_removed_servers(past: PermanentFacts, recorded: Definitions, wanted: Network) -> Iterator[Effect]:
     """A committed chaincode stays on its channel, also without its servers."""
-    served = {one.name for network in (past.deployed, past.applied) for one in chaincodes(network) if _has_server(one)}
+    served = {
+        chaincode.name
+        for network in (past.deployed, past.applied)
+        for chaincode in chaincodes(network)
+        if _has_server(chaincode)
+    }
     served &= {place.partition("/")[0] for place in recorded}
     wanted_chaincodes = {chaincode.name: chaincode for chaincode in chaincodes(wanted)}
     staying = {organization.name for organization in wanted.organizations}
@@ -157,7 +170,12 @@ def _find_removed_servers(past: PermanentFacts, recorded: Definitions, wanted: N
             sentence = f"calls of {name} will fail: it stays committed, but its servers are removed"
             yield make_effect("calls-fail", name, sentence, "warning")
             continue
-        before = {member for one in chaincodes(past.applied) if one.name == name for member in one.organizations}
+        before = {
+            member
+            for chaincode in chaincodes(past.applied)
+            if chaincode.name == name
+            for member in chaincode.organizations
+        }
         if without := sorted(before & staying - set(wanted_chaincodes[name].organizations)):
             sentence = f"calls of {name} will fail at the peers of {', '.join(without)}, whose server is removed"
             yield make_effect("calls-fail", name, sentence, "warning")

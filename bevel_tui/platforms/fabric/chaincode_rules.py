@@ -83,7 +83,9 @@ def check_collections(network: Network) -> Iterator[PresetProblem]:
             path: YamlPath = ("platform", "chaincodes", i, "collections", j)
             if any(earlier.name == collection.name for earlier in chaincode.collections[:j]):
                 yield error("collection-duplicate", (*path, "name"), f"two collections are called {collection.name}")
-            for channel in filter(participants_by_channel.__contains__, chaincode.channels):
+            for channel in chaincode.channels:
+                if channel not in participants_by_channel:
+                    continue
                 problems = _check_members(
                     collection.organizations, (channel,), participants_by_channel, (*path, "organizations")
                 )

@@ -6,18 +6,18 @@ update a channel without bevel-tui, so the user can overrule each refusal that r
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.fabric.chaincode_change_rules import list_chaincode_effects
 from bevel_tui.platforms.fabric.channel_members import (
     ManualChanges,
     UnsignedUpdate,
     Update,
-    find_owner,
     list_orderers,
-    majority,
     name_list,
+    owner_of,
 )
 from bevel_tui.platforms.fabric.history import (
     ChannelHistory,
@@ -38,7 +38,16 @@ from bevel_tui.platforms.fabric.names import (
 from bevel_tui.platforms.fabric.renewal.users import list_users
 from bevel_tui.platforms.fabric.settings import Batch
 from bevel_tui.records.effects import CHANNEL, GENESIS, USER, Effect, make_effect
-from bevel_tui.records.network import Network
+from bevel_tui.records.network import Network, Organization
+
+_ORDERERS_OF_SYSTEM_CHANNEL = (
+    "with Fabric 2.2, the system channel lists the orderers, and new orderers need that channel's latest "
+    "block; Bevel has playbooks for this task, but no chart"
+)
+_ORDERERS_OF_CHANNELS = (
+    "the configuration of every channel lists the organizations that run orderers; you can change "
+    "the number of their orderers, or remove such an organization from the preset"
+)
 
 
 def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
@@ -58,6 +67,8 @@ def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
             yield from _check_consortium(past, channel.name, channel.participants)
     yield from dict.fromkeys(effect for one in planner.unsigned for effect in _describe_unsigned(past, one))
     yield from _describe_channels(past, planned, wanted)
+    if has_system_channel(wanted):
+        yield from _describe_kept_consenters(past, wanted)
     yield from _describe_batches(past, wanted)
     yield from _check_users(past, facts, wanted)
     yield from list_chaincode_effects(past, facts.definitions, wanted)
@@ -87,56 +98,63 @@ def _check_msp_ids(past: PermanentFacts, facts: ChannelHistory, wanted: Network)
 def _check_users(past: PermanentFacts, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
     """A certificate keeps its rights until it is revoked, and a revocation cannot be undone."""
     former_users = {organization.name: list_users(organization) for organization in past.deployed.organizations}
-    unmanaged = facts.participants.keys() - {channel.name for channel in channels(wanted)}
+    unmanaged = sorted(facts.participants.keys() - {channel.name for channel in channels(wanted)})
     for organization in wanted.organizations:
         if not organization.managed or organization.state != "new":
             continue
-        name, users = organization.name, list_users(organization)
-        changed = [user for user, attributes in former_users.get(name, {}).items() if users.get(user) != attributes]
-        for user in changed:
+        name = organization.name
+        revocations = list(_describe_revocations(organization, former_users.get(name, {})))
+        if not revocations:
+            continue
+        yield from revocations
+        if "closed" not in (organization.exposure, past.joined.get(name, organization).exposure):
+            sentence = f"{name} is open, so a revoked user can enrol again until you run `bevel-tui close`"
+            yield make_effect("revocation-incomplete", name, sentence, "warning")
+        if missed := ", ".join(channel for channel in unmanaged if name in facts.list_members(channel)):
+            sentence = f"channels that are no longer in the preset still accept revoked users of {name}: {missed}"
+            yield make_effect("revocation-incomplete", name, sentence, "warning")
+
+
+def _describe_revocations(organization: Organization, former: Mapping[str, Mapping[str, str]]) -> Iterator[Effect]:
+    name, users = organization.name, list_users(organization)
+    for user, attributes in former.items():
+        if users.get(user) != attributes:
             fate = "gets new keys with other attributes" if user in users else "loses access"
             sentence = f"user {user} of {name} {fate}: its current certificates are revoked"
             yield make_effect("user-revoked", f"{name}/{user}", sentence, "risk", f"{USER}{name}/{user}")
-        if changed and "closed" not in (organization.exposure, past.joined.get(name, organization).exposure):
-            sentence = f"{name} is open, so a revoked user can enrol again until you run `bevel-tui close`"
-            yield make_effect("revocation-incomplete", name, sentence, "warning")
-        if changed and (missed := sorted(channel for channel in unmanaged if name in facts.list_members(channel))):
-            sentence = (
-                f"channels that are no longer in the preset still accept revoked users of {name}: {', '.join(missed)}"
-            )
-            yield make_effect("revocation-incomplete", name, sentence, "warning")
 
 
 def _check_orderer_counts(past: PermanentFacts, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
     """Channel updates can add and remove orderers only for organizations that have some already (2.5)."""
-    names = [channel.name for channel in channels(wanted) if channel.name in facts.consenters] or [*facts.consenters]
-    owners = {name: [find_owner(orderer) for orderer in facts.list_consenters(name)] for name in names}
-    for update in facts.updates:
-        if update.orderer and not update.joins and update.state != "done" and update.channel in owners:
-            owners[update.channel].append(update.organization)  # it may still be there
-    founding_owners = [find_owner(orderer) for orderer in list_orderers(past.founding)]
+    owners_by_channel = _list_consenter_owners(facts, wanted)
+    founding_owners = [owner_of(orderer) for orderer in list_orderers(past.founding)]
     for index, organization in enumerate(wanted.organizations):
         name, count = organization.name, fabric_roles(organization).orderers
-        counts = [each.count(name) for each in owners.values()] or [founding_owners.count(name)]
-        if count == max(counts) == min(counts) or (count and min(counts) and not has_system_channel(wanted)):
+        counts = [owners.count(name) for owners in owners_by_channel.values()] or [founding_owners.count(name)]
+        can_update = count > 0 and not has_system_channel(wanted)
+        if set(counts) == {count} or (can_update and 0 not in counts):
             continue
-        if count and name in founding_owners and not has_system_channel(wanted):
-            for channel in (channel for channel, each in owners.items() if name not in each):
-                reason = f"{name} has left the orderers of {channel}, and can take part again only with peers"
-                yield _make_refusal(channel, "orderers-left", "0 orderers", str(count), reason)
+        if can_update and name in founding_owners:
+            for channel, owners in owners_by_channel.items():
+                if name not in owners:
+                    reason = f"{name} has left the orderers of {channel}, and can take part again only with peers"
+                    yield _make_refusal(channel, "orderers-left", "0 orderers", str(count), reason)
         elif count or name in list_organizations_with_keys(past):
+            reason = _ORDERERS_OF_SYSTEM_CHANNEL if has_system_channel(wanted) else _ORDERERS_OF_CHANNELS
             yield Effect(
-                f"organizations[{index}].fabric.orderers",
-                str(max(counts)),
-                str(count),
-                "found",
-                GENESIS,
-                "with Fabric 2.2, the system channel lists the orderers, and new orderers need that channel's latest "
-                "block; Bevel has playbooks for this task, but no chart"
-                if has_system_channel(wanted)
-                else "the configuration of every channel lists the organizations that run orderers; you can change "
-                "the number of their orderers, or remove such an organization from the preset",
+                f"organizations[{index}].fabric.orderers", str(max(counts)), str(count), "found", GENESIS, reason
             )
+
+
+def _list_consenter_owners(facts: ChannelHistory, wanted: Network) -> dict[str, list[str]]:
+    """The organization of each consenter, by channel: for the preset's existing channels, or else for all."""
+    names = [channel.name for channel in channels(wanted) if channel.name in facts.consenters] or [*facts.consenters]
+    owners = {name: [owner_of(orderer) for orderer in facts.list_consenters(name)] for name in names}
+    for update in facts.updates:
+        may_remain = update.orderer and not update.joins and update.state != "done"
+        if may_remain and update.channel in owners:
+            owners[update.channel].append(update.organization)
+    return owners
 
 
 def _check_member_keys(
@@ -166,7 +184,8 @@ def _describe_unsigned(past: PermanentFacts, unsigned: UnsignedUpdate) -> Iterat
     """A join without a majority is refused. A removal is left out, and the run that asks for it says so."""
     update, voters = unsigned.update, ", ".join(unsigned.voters)
     name, channel = update.organization, update.channel
-    lack = f"{majority(unsigned.voters)} of {voters} must sign, and only {', '.join(update.signers) or 'nobody'} can"
+    signers = ", ".join(update.signers) or "nobody"
+    lack = f"{count_majority(len(unsigned.voters))} of {voters} must sign, and only {signers} can"
     if update.joins:
         reason = (
             f"{update.orderer or name} cannot join: {lack}. The configuration also lists organizations that left without a "
@@ -199,13 +218,15 @@ def _describe_channels(past: PermanentFacts, planned: ChannelHistory, wanted: Ne
     for update in planned.updates:
         if update.state != "done" and update.channel in names:
             yield _describe_update(update)
-    if has_system_channel(wanted):
-        staying = {organization.name for organization in wanted.organizations}
-        for orderer in list_orderers(past.applied):
-            owner, _, name = orderer.partition("/")
-            if owner not in staying:
-                sentence = f"{name} of {owner} stays a consenter and counts as failed: Fabric 2.2 keeps its orderers"
-                yield make_effect("consenter-stays", owner, sentence, "warning")
+
+
+def _describe_kept_consenters(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+    staying = {organization.name for organization in wanted.organizations}
+    for orderer in list_orderers(past.applied):
+        owner, _, name = orderer.partition("/")
+        if owner not in staying:
+            sentence = f"{name} of {owner} stays a consenter and counts as failed: Fabric 2.2 keeps its orderers"
+            yield make_effect("consenter-stays", owner, sentence, "warning")
 
 
 def _describe_batches(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
@@ -237,7 +258,7 @@ def bound(past: PermanentFacts, organization: str) -> str | None:
     names = [
         channel.name
         for channel in channels(past.applied)
-        if organization in (*facts.list_members(channel.name), *map(find_owner, facts.list_consenters(channel.name)))
+        if organization in (*facts.list_members(channel.name), *map(owner_of, facts.list_consenters(channel.name)))
     ]
     if not names:
         return None

@@ -14,8 +14,10 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Literal
 
+from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.common.shared_names import HELM_RELEASE, shorten_name
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel, orderer_name
+from bevel_tui.platforms.fabric.settings import Channel
 from bevel_tui.records.network import Network
 
 #: participants or orderers of each channel at its creation
@@ -78,11 +80,6 @@ class ManualChanges:
     removed: tuple[str, ...] = ()
 
 
-def majority(members: Collection[object]) -> int:
-    """The number of required signatures: more than half."""
-    return len(members) // 2 + 1
-
-
 def members_of_channel(channel: str, made: NamesByChannel, updates: Iterable[Update]) -> tuple[str, ...]:
     """The organizations in a channel's configuration."""
     changes = ((u.organization, u.joins) for u in updates if u.channel == channel and not u.orderer)
@@ -115,15 +112,15 @@ def list_orderers(network: Network) -> tuple[str, ...]:
     )
 
 
-def find_owner(orderer: str) -> str:
+def owner_of(orderer: str) -> str:
     """The organization of one of `list_orderers`."""
     return orderer.partition("/")[0]
 
 
 def list_ordering_organizations(channel: str, made: NamesByChannel, updates: Sequence[Update]) -> tuple[str, ...]:
     """The organizations in a channel's group of orderers. One leaves the group with its last consenter."""
-    owners = {find_owner(name) for name in consenters_of_channel(channel, made, updates)}
-    return tuple(name for name in dict.fromkeys(map(find_owner, made.get(channel, ()))) if name in owners)
+    owners = {owner_of(name) for name in consenters_of_channel(channel, made, updates)}
+    return tuple(name for name in dict.fromkeys(map(owner_of, made.get(channel, ()))) if name in owners)
 
 
 def withdraw_update(update: Update) -> tuple[Update, ...]:
@@ -169,14 +166,16 @@ class UpdatePlanner:
         for channel in channels(self._network):
             if channel.name not in made:
                 continue
-            wanted = [name for name in channel.participants if name in self._staying]
-            present = members_of_channel(channel.name, made, self.updates)
-            changes = [(name, False) for name in present if name not in wanted]
-            changes += [(name, True) for name in wanted if name not in present or name in self._returning]
-            for name, joins in changes:
+            for name, joins in self._list_member_changes(channel, made):
                 others = [member for member in members_of_channel(channel.name, made, self.updates) if member != name]
                 # an organization that leaves signs last, so that others decide if possible
                 self._add(Update(channel.name, 0, name, joins, ()), others if joins else [*others, name])
+
+    def _list_member_changes(self, channel: Channel, made: NamesByChannel) -> list[tuple[str, bool]]:
+        wanted = [name for name in channel.participants if name in self._staying]
+        present = members_of_channel(channel.name, made, self.updates)
+        removals = [(name, False) for name in present if name not in wanted]
+        return removals + [(name, True) for name in wanted if name not in present or name in self._returning]
 
     def plan_orderers(self, made: NamesByChannel) -> None:
         """Change one consenter at a time, as Raft requires.
@@ -189,41 +188,49 @@ class UpdatePlanner:
         for channel in channels(self._network):
             if channel.name not in made:
                 continue
-            present = consenters_of_channel(channel.name, made, self.updates)
-            owners = {*map(find_owner, present)}
-            owners |= {
-                u.organization for u in self.updates if u.channel == channel.name and u.orderer and u.state == "unknown"
-            }
-            wanted = [name for name in list_orderers(self._network) if find_owner(name) in owners]
-            changes = [(name, True) for name in wanted if name not in present]
-            changes += [(name, False) for name in present if name not in wanted and find_owner(name) in self._staying]
-            # the Jobs of an organization that leaves use its first orderer, which therefore goes last
-            changes += [(name, False) for name in reversed(present) if find_owner(name) not in self._staying]
-            for name, joins in changes:
+            for name, joins in self._list_orderer_changes(channel.name, made):
                 owner, _, orderer = name.partition("/")
                 group = list_ordering_organizations(channel.name, made, self.updates)
                 others = [other for other in group if other != owner]
                 # the owner has the orderer's certificate and signs for its addresses; it never submits its own removal
                 self._add(Update(channel.name, 0, owner, joins, (), orderer), [owner, *others])
 
+    def _list_orderer_changes(self, channel: str, made: NamesByChannel) -> list[tuple[str, bool]]:
+        present = consenters_of_channel(channel, made, self.updates)
+        owners = {owner_of(name) for name in present}
+        for update in self.updates:
+            if update.channel == channel and update.orderer and update.state == "unknown":
+                owners.add(update.organization)
+        wanted = [name for name in list_orderers(self._network) if owner_of(name) in owners]
+        changes = [(name, True) for name in wanted if name not in present]
+        changes += [(name, False) for name in present if name not in wanted and owner_of(name) in self._staying]
+        # the Jobs of an organization that leaves use its first orderer, which therefore goes last
+        return changes + [(name, False) for name in reversed(present) if owner_of(name) not in self._staying]
+
+    def _choose_signers(self, voters: Sequence[str]) -> tuple[str, ...]:
+        """A majority of the voters, or else all that can sign."""
+        needed = count_majority(len(voters))
+        signers = [name for name in voters if name in self._staying]
+        # other operators do not plan the Jobs of an organization that their preset lacks
+        if len(signers) < needed and all(self._staying[name].managed for name in signers):
+            signers = [name for name in voters if name in self._staying or name in self._leaving]
+        return tuple(signers[:needed])
+
     def _add(self, update: Update, voters: Sequence[str]) -> None:
         """Add an update with its signers. Without a majority, a join is still tried: the record may be wrong."""
         group = name_list(update.channel, "Orderer" if update.orderer else "Application")
         changes = self._manual_changes.get(group, ManualChanges())
         voters = [*(name for name in voters if name not in changes.removed), *changes.added]
-        needed = majority(voters)
-        signers = [name for name in voters if name in self._staying]
-        # other operators do not plan the Jobs of an organization that their preset lacks
-        if len(signers) < needed and all(self._staying[name].managed for name in signers):
-            signers = [name for name in voters if name in self._staying or name in self._leaving]
-        update = replace(update, signers=tuple(signers[:needed]))
-        if len(signers) < needed:
+        update = replace(update, signers=self._choose_signers(voters))
+        if len(update.signers) < count_majority(len(voters)):
             self.unsigned.append(UnsignedUpdate(update, tuple(voters)))
-            if not update.joins or not signers:
+            if not update.joins or not update.signers:
                 return
         earlier = next((other for other in self.updates if other.subject == update.subject), None)
         update = replace(update, number=self._choose_number(update), replaces=earlier)
-        self.updates = [*(other for other in self.updates if other is not earlier), update]
+        if earlier is not None:
+            self.updates.remove(earlier)
+        self.updates.append(update)
 
     def _choose_number(self, update: Update) -> int:
         """The number of the same prepared update, whose signatures are still valid, or else a new one."""

@@ -9,13 +9,10 @@ is that of fabric-channel-join, which contains ``configtxlator`` and ``jq``.
 
 from __future__ import annotations
 
-from typing import Any
-
 from bevel_tui.platforms.common import manifest_builders, shared_charts
-from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.fabric.channel_update_scripts import make_script, read_keeping_script
-from bevel_tui.platforms.fabric.chart_facts import ADMIN_MSP, TOOLS_IMAGE
-from bevel_tui.records.objects import Object
+from bevel_tui.platforms.fabric.chart_facts import FabricChart, list_admin_msp_items
+from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import describe_pods, init_container, job_container
 from bevel_tui.records.steps import ReleaseStep
 
@@ -34,17 +31,62 @@ behaviours = {
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """All objects of the chart."""
-    chart = Chart(step)
+    chart = FabricChart(step)
     release, namespace = chart.release, chart.namespace
+    inputs = _list_inputs(chart)
+    mounts = {"admin-msp": "/crypto/msp", "orderer-ca": "/orderer/tls", "package-manager": "/scripts", "work": "/work"}
+    mounts |= {volume["name"]: f"/{volume['name']}" for volume in inputs}
+    volumes = [
+        {"name": "admin-msp", "secret": {"secretName": "admin-msp", "items": list_admin_msp_items()}},
+        manifest_builders.from_config_map("orderer-ca", chart.text("peer.ordererCa"), "cacert"),
+        shared_charts.packages_volume(),
+        manifest_builders.empty("work"),
+        *inputs,
+    ]
     makes, submits, joins = chart.on("update.makes"), chart.on("update.submits"), chart.on("update.joins")
-    orderer, batch = chart.text("update.orderer"), chart.text("update.batch")
-    leaver = chart.text("update.leaver")
-    subject = "batch" if batch else "orderer" if orderer else "group" if leaver else "member"
+    script = make_script(makes=makes, submits=submits, joins=joins, subject=_find_subject(chart)).splitlines()
+    env = manifest_builders.env(_list_variables(chart))
+    update = manifest_builders.container("channel-update", chart.tools_image, script=script, env=env, mounts=mounts)
+    keep = manifest_builders.container(
+        "keep",
+        shared_charts.ALPINE,
+        script=read_keeping_script().splitlines(),
+        env=manifest_builders.env({"NAME": release, "NAMESPACE": namespace}),
+        mounts={"work": "/work"},
+    )
+    labels = chart.build_labels(release, "fabric-channel-update-job", CHART)
+    template = chart.build_pod(labels, keep, init=[update], volumes=volumes)
+    return shared_charts.with_placement([manifest_builders.job(release, namespace, template, backoff=6)], chart)
+
+
+def _find_subject(chart: FabricChart) -> str:
+    if chart.text("update.batch"):
+        return "batch"
+    if chart.text("update.orderer"):
+        return "orderer"
+    return "group" if chart.text("update.leaver") else "member"
+
+
+def _list_inputs(chart: FabricChart) -> list[MutableObject]:
+    """The volume with the update so far, or with what describes the newcomer. Its name is also its path."""
+    if not chart.on("update.makes"):
+        return [manifest_builders.from_config_map("handed", chart.text("update.handed"), UPDATE_KEY)]
+    if not chart.on("update.joins"):
+        return []
+    if chart.text("update.orderer"):
+        source = {"secretName": chart.text("update.certificate"), "items": [{"key": "servercrt", "path": "servercrt"}]}
+        return [{"name": "certificate", "secret": source}]
+    definition = chart.text("update.definition")
+    return [manifest_builders.from_config_map("definition", definition, definition)]
+
+
+def _list_variables(chart: FabricChart) -> dict[str, str]:
+    orderer, leaver, batch = chart.text("update.orderer"), chart.text("update.leaver"), chart.text("update.batch")
     host, _, port = orderer.partition(":")
-    environment = {
+    variables = {
         "CHANNEL_NAME": chart.text("update.channel"),
         "MEMBER": chart.text("update.member"),
-        "JOINS": "true" if joins else "false",
+        "JOINS": "true" if chart.on("update.joins") else "false",
         **({"ORDERER_HOST": host, "ORDERER_PORT": port} if orderer else {}),
         **({"ORDERER_NAME": leaver} if leaver else {}),
         **({"BATCH": batch} if batch else {}),
@@ -56,52 +98,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
         "CORE_PEER_TLS_ENABLED": "true",
         "CORE_PEER_TLS_ROOTCERT_FILE": "/crypto/msp/tlscacerts/tlsca.crt",
     }
-    mounts = {"admin-msp": "/crypto/msp", "orderer-ca": "/orderer/tls", "package-manager": "/scripts", "work": "/work"}
-    items = [{"key": key, "path": f"{key}/{file}"} for key, file in ADMIN_MSP]
-    volumes: list[dict[str, Any]] = [
-        {"name": "admin-msp", "secret": {"secretName": "admin-msp", "items": items}},
-        manifest_builders.from_config_map("orderer-ca", chart.text("peer.ordererCa"), "cacert"),
-        shared_charts.packages_volume(),
-        manifest_builders.empty("work"),
-    ]
-    if not makes:
-        volumes.append(manifest_builders.from_config_map("handed", chart.text("update.handed"), UPDATE_KEY))
-        mounts["handed"] = "/handed"
-    elif joins and orderer:
-        source = {"secretName": chart.text("update.certificate"), "items": [{"key": "servercrt", "path": "servercrt"}]}
-        volumes.append({"name": "certificate", "secret": source})
-        mounts["certificate"] = "/certificate"
-    elif joins:
-        definition = chart.text("update.definition")
-        anchor_host, _, anchor_port = chart.text("update.anchor").partition(":")
-        environment |= {"DEFINITION": definition, "ANCHOR_HOST": anchor_host, "ANCHOR_PORT": anchor_port}
-        volumes.append(manifest_builders.from_config_map("definition", definition, definition))
-        mounts["definition"] = "/definition"
-    labels = manifest_builders.labels(
-        release, namespace, name=release, component="fabric-channel-update-job", part_of=CHART, app=release
-    )
-    template = manifest_builders.pod(
-        labels,
-        chart.account,
-        [
-            manifest_builders.container(
-                "keep",
-                shared_charts.ALPINE,
-                script=read_keeping_script().splitlines(),
-                env=manifest_builders.env({"NAME": release, "NAMESPACE": namespace}),
-                mounts={"work": "/work"},
-            )
-        ],
-        init=[
-            manifest_builders.container(
-                "channel-update",
-                f"{TOOLS_IMAGE}:{chart.text('global.version', '2.5.4')}",
-                script=make_script(makes=makes, submits=submits, joins=joins, subject=subject).splitlines(),
-                env=manifest_builders.env(environment),
-                mounts=mounts,
-            )
-        ],
-        volumes=volumes,
-        pull_secret=chart.pull_secret,
-    )
-    return shared_charts.with_placement([manifest_builders.job(release, namespace, template, backoff=6)], chart)
+    if chart.on("update.makes") and chart.on("update.joins") and not orderer:
+        host, _, port = chart.text("update.anchor").partition(":")
+        variables |= {"DEFINITION": chart.text("update.definition"), "ANCHOR_HOST": host, "ANCHOR_PORT": port}
+    return variables

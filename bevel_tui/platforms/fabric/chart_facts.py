@@ -2,19 +2,28 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
-from bevel_tui.platforms.common import manifest_builders
+from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.fabric.images import BEVEL_CA, BEVEL_TOOLS
 from bevel_tui.platforms.fabric.patch_names import NO_GRPC_WEB, OPERATIONS_ROUTE, PEER_WAIT
 from bevel_tui.records.objects import MutableObject
+from bevel_tui.records.steps import ReleaseStep
 
 #: as in the charts; `images` has those of a network
 CA_IMAGE = f"{BEVEL_CA}:latest"
 TOOLS_IMAGE = BEVEL_TOOLS
 CA_CERTS = "fabric-ca-server-certs"
 ORDERER_TLS = "orderer-tls-cacert"
+#: the charts with a Job that works on a chaincode at a peer
+CHAINCODE_JOBS = (
+    "fabric-chaincode-install",
+    "fabric-chaincode-approve",
+    "fabric-chaincode-commit",
+    "fabric-chaincode-invoke",
+    "fabric-external-chaincode-install",
+)
 #: entries of the administrator's MSP in its Secret, and their file names for the peer command
 ADMIN_MSP = (
     ("admincerts", "admin.crt"),
@@ -30,6 +39,55 @@ INIT_ONCE_LINE = 'case "${SAID}" in *"is already initialized but called as init"
 #: the paths of an operations service that `check` and `ledger` read through the gateway
 PUBLIC_OPERATIONS = ("/healthz", "/metrics")
 CRYPTO = "/opt/gopath/src/github.com/hyperledger/fabric/crypto"
+Parts = Sequence[MutableObject]
+
+
+class FabricChart(Chart):
+    """A release of a Fabric chart, with the parts that the manifests of these charts share."""
+
+    def __init__(self, step: ReleaseStep) -> None:
+        super().__init__(step)
+        self.patches = step.patches
+        self.version = self.text("global.version", "2.2.2" if step.chart == "fabric-channel-create" else "2.5.4")
+        self.tools_image = f"{TOOLS_IMAGE}:{self.version}"
+        self.has_system_channel = not channel_participation(self.version)
+        self.ingress_class = self.text("global.ingressClass", "haproxy")
+
+    def build_labels(self, name: str, component: str, part_of: str) -> MutableObject:
+        """The labels of a pod of this release."""
+        return manifest_builders.labels(
+            self.release, self.namespace, name=name, component=component, part_of=part_of, app=self.release
+        )
+
+    def build_pod(
+        self, labels: Mapping[str, str], *containers: MutableObject, init: Parts = (), volumes: Parts = ()
+    ) -> MutableObject:
+        """A pod template with the release's account and pull secret."""
+        return manifest_builders.pod(
+            labels, self.account, containers, init=init, volumes=volumes, pull_secret=self.pull_secret
+        )
+
+    def build_claim(self, name: str, size_path: str = "storage.size") -> MutableObject:
+        """A claim template with the release's StorageClass."""
+        size = self.text(size_path, "512Mi")
+        return manifest_builders.claim(name, storage_class=f"storage-{self.release}", size=size)
+
+    def build_certificates_init(self, *script: str, **variables: str) -> MutableObject:
+        """The init container that fetches keys and certificates from Secrets or from Vault."""
+        env = manifest_builders.env({**self.vault_env, "MOUNT_PATH": "/secret", **variables})
+        mounts = {"certificates": "/secret", "scripts-volume": "/scripts"}
+        return manifest_builders.container(
+            "certificates-init", shared_charts.ALPINE, script=script, env=env, mounts=mounts
+        )
+
+    def list_certificate_volumes(self) -> list[MutableObject]:
+        """The volumes of a pod with that init container."""
+        return [manifest_builders.empty("certificates"), *shared_charts.vault_ca(self), shared_charts.scripts_volume()]
+
+    def build_cleanup(self, name: str, labels: Mapping[str, str], script: Sequence[str]) -> MutableObject:
+        """The hook that deletes what the release's Jobs have stored."""
+        container = manifest_builders.container("delete-secrets", shared_charts.ALPINE, script=script)
+        return shared_charts.cleanup_hook(self, name, labels, container)
 
 
 def asking_peer(chart: Chart, script: Sequence[str]) -> list[str]:
@@ -40,17 +98,6 @@ def asking_peer(chart: Chart, script: Sequence[str]) -> list[str]:
 def channel_participation(version: str) -> bool:
     """Fabric 2.5, without a system channel. The charts search for these characters in the version."""
     return "2.5" in version
-
-
-def ingress_class(chart: Chart) -> str:
-    """``haproxy``, as in the charts, or the class from the patch."""
-    return chart.text("global.ingressClass", "haproxy")
-
-
-def fullname(chart: str, release: str) -> str:
-    """The name of a StatefulSet. It starts with the chart's name unless the release's name contains that
-    (_helpers.tpl)."""
-    return release if chart in release else f"{chart}-{release}"
 
 
 def ca_host(chart: Chart) -> str:
@@ -67,32 +114,36 @@ def orderer_ca_map(chart: Chart, peer: str, orderer_address: str) -> str:
     return ORDERER_TLS if is_own_orderer else f"{peer}-{ORDERER_TLS}"
 
 
-def ingresses(chart: Chart, grpc: int) -> list[MutableObject]:
+def build_block_volume(volume: str, config_map: str) -> MutableObject:
+    """A volume with a genesis block, from the ConfigMap that the genesis Job has made."""
+    items = [{"key": f"{config_map}_base64", "path": "genesis.block.base64"}]
+    return {"name": volume, "configMap": {"name": config_map, "items": items}}
+
+
+def list_admin_msp_items(folder: str = "") -> list[MutableObject]:
+    """The items of a volume with the administrator's MSP, as the peer command reads it. `folder` ends with a slash."""
+    return [{"key": key, "path": f"{folder}{key}/{file}"} for key, file in ADMIN_MSP]
+
+
+def ingresses(chart: FabricChart, grpc: int) -> list[MutableObject]:
     if chart.proxy != "haproxy":
         return []
     release, namespace = chart.release, chart.namespace
     zone = f"{namespace}.{chart.suffix}"
     proxy_routes = [] if NO_GRPC_WEB in chart.step.patches else [(f"{release}-proxy.{zone}", release, 7443)]
-    return [
-        manifest_builders.ingress(
-            release,
-            namespace,
-            [(f"{release}.{zone}", release, grpc), *proxy_routes],
-            passthrough=True,
-            ingress_class=ingress_class(chart),
-        ),
-        operations_ingress(chart, release),
-    ]
+    routes = [(f"{release}.{zone}", release, grpc), *proxy_routes]
+    ingress = manifest_builders.ingress(release, namespace, routes, passthrough=True, ingress_class=chart.ingress_class)
+    return [ingress, operations_ingress(chart, release)]
 
 
-def operations_ingress(chart: Chart, service: str) -> MutableObject:
+def operations_ingress(chart: FabricChart, service: str) -> MutableObject:
     """The route to the operations service behind the Service with this name."""
     ingress = manifest_builders.ingress(
         f"{chart.release}-ops",
         chart.namespace,
         [(f"{service}-ops.{chart.namespace}.{chart.suffix}", service, 9443)],
         passthrough=False,
-        ingress_class=ingress_class(chart),
+        ingress_class=chart.ingress_class,
     )
     if OPERATIONS_ROUTE in chart.step.patches:
         routes = ingress["spec"]["rules"][0]["http"]

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from typing import Any
+from collections.abc import Iterable, Mapping, Sequence
 
 from bevel_tui.platforms.common.module_protocols import PublicText
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -18,7 +17,7 @@ def wanted(network: Network, endpoints: Sequence[Endpoint]) -> tuple[PublicText,
     return tuple(dict.fromkeys(place for place in places if place is not None))
 
 
-def documents(network: Network, endpoints: Sequence[Endpoint], texts: Mapping[PublicText, str]) -> dict[str, Any]:
+def documents(network: Network, endpoints: Sequence[Endpoint], texts: Mapping[PublicText, str]) -> dict[str, object]:
     """A profile for each organization with peers, named after it. It is also written as YAML."""
     return {
         organization.name: _make_profile(network, endpoints, texts, organization)
@@ -37,61 +36,50 @@ def _certificate_place(endpoint: Endpoint) -> PublicText | None:
 
 def _make_profile(
     network: Network, endpoints: Sequence[Endpoint], texts: Mapping[PublicText, str], organization: Organization
-) -> dict[str, Any]:
+) -> dict[str, object]:
     """The Common Connection Profile of an organization: its own peers and CA, all orderers, and its channels.
 
+    Each component is named after its host, because peers of several organizations are called peer0.
     [hyperledger-fabric.readthedocs.io, Common Connection Profile; version 1.0.0]
     """
-    nodes = [e for e in _select_endpoints(endpoints, "fabric-grpc") if not e.id.endswith("/proxy")]
-    peers = [e for e in nodes if e.organization == organization.name and e.release.startswith("peer")]
-    orderers = [e for e in nodes if not e.release.startswith("peer")]
-    authorities = [e for e in _select_endpoints(endpoints, "fabric-ca") if e.organization == organization.name]
-    joined = [channel for channel in channels(network) if organization.name in channel.participants]
-    msp = find_msp_id(list_stated_ids(network), organization.name)
+    name = organization.name
+    orderers, peers, authorities = {}, {}, {}
+    for endpoint in _select_endpoints(endpoints, "fabric-grpc", "fabric-ca"):
+        is_own = endpoint.organization == name
+        if endpoint.probe == "fabric-ca":
+            if is_own:
+                authorities[endpoint.host] = _authority_settings(endpoint, texts, namespace_of(network, organization))
+        elif not endpoint.release.startswith("peer"):
+            orderers[endpoint.host] = _node_settings(endpoint, texts)
+        elif is_own:
+            peers[endpoint.host] = _node_settings(endpoint, texts)
+    joined = [channel.name for channel in channels(network) if name in channel.participants]
+    msp = find_msp_id(list_stated_ids(network), name)
     return {
-        "name": f"{network.name}-{organization.name}",
+        "name": f"{network.name}-{name}",
         "version": "1.0.0",
-        "client": {"organization": organization.name, "connection": {"timeout": {"peer": {"endorser": "300"}}}},
-        "organizations": {
-            organization.name: {
-                "mspid": msp,
-                "peers": [_profile_name(peer) for peer in peers],
-                "certificateAuthorities": [_profile_name(authority) for authority in authorities],
-            }
-        },
-        "channels": {
-            channel.name: {
-                "orderers": [_profile_name(orderer) for orderer in orderers],
-                "peers": {
-                    _profile_name(peer): {
-                        "endorsingPeer": True,
-                        "chaincodeQuery": True,
-                        "ledgerQuery": True,
-                        "eventSource": True,
-                    }
-                    for peer in peers
-                },
-            }
-            for channel in joined
-        },
-        "orderers": {_profile_name(orderer): _node_settings(orderer, texts) for orderer in orderers},
-        "peers": {_profile_name(peer): _node_settings(peer, texts) for peer in peers},
-        "certificateAuthorities": {
-            _profile_name(authority): {
-                "url": f"https://{_certified_host(authority)}:{authority.port}",
-                # FABRIC_CA_SERVER_CA_NAME [fabric-ca-server/templates/statefulset.yaml]
-                "caName": f"{authority.release}.{namespace_of(network, organization)}",
-                "httpOptions": {"verify": True},
-                **_certificate_settings(authority, texts, many=True),
-            }
-            for authority in authorities
-        },
+        "client": {"organization": name, "connection": {"timeout": {"peer": {"endorser": "300"}}}},
+        "organizations": {name: {"mspid": msp, "peers": list(peers), "certificateAuthorities": list(authorities)}},
+        "channels": {channel: _channel_settings(orderers, peers) for channel in joined},
+        "orderers": orderers,
+        "peers": peers,
+        "certificateAuthorities": authorities,
     }
 
 
-def _profile_name(endpoint: Endpoint) -> str:
-    """A unique name within a profile, because peers of several organizations are called peer0."""
-    return endpoint.host
+def _channel_settings(orderers: Iterable[str], peers: Iterable[str]) -> dict[str, object]:
+    roles = ("endorsingPeer", "chaincodeQuery", "ledgerQuery", "eventSource")
+    return {"orderers": list(orderers), "peers": {peer: dict.fromkeys(roles, True) for peer in peers}}
+
+
+def _authority_settings(endpoint: Endpoint, texts: Mapping[PublicText, str], namespace: str) -> dict[str, object]:
+    return {
+        "url": f"https://{_certified_host(endpoint)}:{endpoint.port}",
+        # FABRIC_CA_SERVER_CA_NAME [fabric-ca-server/templates/statefulset.yaml]
+        "caName": f"{endpoint.release}.{namespace}",
+        "httpOptions": {"verify": True},
+        **_certificate_settings(endpoint, texts, many=True),
+    }
 
 
 def _certified_host(endpoint: Endpoint) -> str:
@@ -99,7 +87,7 @@ def _certified_host(endpoint: Endpoint) -> str:
     return endpoint.certificate_names[0] if endpoint.certificate_names else endpoint.host
 
 
-def _node_settings(endpoint: Endpoint, texts: Mapping[PublicText, str]) -> dict[str, Any]:
+def _node_settings(endpoint: Endpoint, texts: Mapping[PublicText, str]) -> dict[str, object]:
     host = _certified_host(endpoint)
     return {
         "url": f"grpcs://{endpoint.host}:{endpoint.port}",
@@ -108,7 +96,9 @@ def _node_settings(endpoint: Endpoint, texts: Mapping[PublicText, str]) -> dict[
     }
 
 
-def _certificate_settings(endpoint: Endpoint, texts: Mapping[PublicText, str], *, many: bool = False) -> dict[str, Any]:
+def _certificate_settings(
+    endpoint: Endpoint, texts: Mapping[PublicText, str], *, many: bool = False
+) -> dict[str, object]:
     place = _certificate_place(endpoint)
     text = texts.get(place) if place is not None else None
     if not text:

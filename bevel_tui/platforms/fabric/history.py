@@ -8,7 +8,7 @@ configurations, and the definitions of its chaincodes.
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -16,18 +16,17 @@ from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.fabric.channel_members import (
-    ListedPart,
     ManualChanges,
     NamesByChannel,
     State,
     Update,
     UpdatePlanner,
     consenters_of_channel,
-    find_owner,
     list_orderers,
     list_ordering_organizations,
     members_of_channel,
     name_list,
+    owner_of,
     withdraw_update,
 )
 from bevel_tui.platforms.fabric.definitions import committed
@@ -139,29 +138,31 @@ def find_manual_changes(past: PermanentFacts, network: Network) -> dict[str, Man
 
     Empty for a network with several operators. They ask the ledger at different times, but must plan the same signers.
     """
-    if not past.listed.members or not all(one.managed for one in (*past.applied.organizations, *network.organizations)):
+    organizations = (*past.applied.organizations, *network.organizations)
+    if not past.listed.members or not all(organization.managed for organization in organizations):
         return {}
     facts = read_facts(past)
     msp_ids = {**facts.msp_ids, **list_stated_ids(past.applied), **list_stated_ids(network)}
-    own_names = {organization.name for organization in network.organizations}
+    own_ids = {find_msp_id(msp_ids, organization.name) for organization in network.organizations}
     changes = {}
-    for channel in facts.participants:
-        unsettled = {one.organization for one in facts.updates if one.channel == channel and one.state != "done"}
-        groups: dict[ListedPart, tuple[str, ...]] = {
-            "Application": facts.list_members(channel),
-            "Orderer": list_ordering_organizations(channel, facts.consenters, facts.updates),
-        }
-        for part, recorded in groups.items():
-            listed = past.listed.members.get(name_list(channel, part))
-            if listed is None:
-                continue
-            known = {find_msp_id(msp_ids, name) for name in (*recorded, *unsettled, *own_names)}
-            settled = (name for name in recorded if name not in unsettled)
-            changes[name_list(channel, part)] = ManualChanges(
-                added=tuple(sorted(listed.keys() - known)),
-                removed=tuple(name for name in settled if find_msp_id(msp_ids, name) not in listed),
-            )
+    for group, recorded, unsettled in _list_groups(facts):
+        listed = past.listed.members.get(group)
+        if listed is None:
+            continue
+        known_ids = own_ids | {find_msp_id(msp_ids, name) for name in (*recorded, *unsettled)}
+        removed = [name for name in recorded if name not in unsettled and find_msp_id(msp_ids, name) not in listed]
+        changes[group] = ManualChanges(added=tuple(sorted(listed.keys() - known_ids)), removed=tuple(removed))
     return changes
+
+
+def _list_groups(facts: ChannelHistory) -> Iterator[tuple[str, tuple[str, ...], set[str]]]:
+    """For each group of each channel: its `name_list`, its organizations, and those with open updates in the channel."""
+    for channel in facts.participants:
+        open_updates = (update for update in facts.updates if update.channel == channel and update.state != "done")
+        unsettled = {update.organization for update in open_updates}
+        ordering = list_ordering_organizations(channel, facts.consenters, facts.updates)
+        yield name_list(channel, "Application"), facts.list_members(channel), unsettled
+        yield name_list(channel, "Orderer"), ordering, unsettled
 
 
 def list_organizations_with_keys(past: PermanentFacts) -> set[str]:
@@ -202,17 +203,25 @@ def settle(past: PermanentFacts, releases: Releases) -> ChannelHistory:
     if is_unseen:
         return _confirm(ledger, {"planned"})
     if past.is_complete:
-        done = _confirm(ledger, {"planned", "prepared", "unknown"})
-        places = {place for place, _ in committed.list_places(past.applied)}
-        unknown = {p: one for p, one in ledger.definitions.items() if one.state == "unknown" and p not in places}
-        updates = _drop_departed_signers(done.updates, {one.name for one in past.applied.organizations})
-        return replace(done, updates=updates, definitions={**done.definitions, **unknown})
+        return _settle_complete_run(ledger, past.applied)
     settled = replace(
         ledger,
         updates=tuple(kept for update in ledger.updates for kept in _settle_update(past, releases, update)),
         definitions=_settle_definitions(past, releases, ledger.definitions),
     )
     return _settle_channels(past, releases, settled)
+
+
+def _settle_complete_run(ledger: ChannelHistory, applied: Network) -> ChannelHistory:
+    """Everything is done, except the unknown definitions of chaincodes that the run did not have."""
+    done = _confirm(ledger, {"planned", "prepared", "unknown"})
+    places = dict(committed.list_places(applied))
+    definitions = dict(done.definitions)
+    for place, definition in ledger.definitions.items():
+        if definition.state == "unknown" and place not in places:
+            definitions[place] = definition
+    names = {organization.name for organization in applied.organizations}
+    return replace(done, updates=_drop_departed_signers(done.updates, names), definitions=definitions)
 
 
 def _find(past: PermanentFacts, releases: Releases, organization: Organization, release: str) -> Installed:
@@ -223,24 +232,30 @@ def _settle_update(past: PermanentFacts, releases: Releases, update: Update) -> 
     """The update with its state, or what it replaces if none of its releases exists."""
     if update.state == "done":
         return (update,)
-    organizations = {one.name: one for one in past.add_leaving(past.applied).organizations}
-    own_signers = [
-        organizations[name] for name in update.signers if name in organizations and organizations[name].managed
-    ]
-    progress = [_find(past, releases, signer, update.release).progress for signer in own_signers]
-    is_submitter = bool(own_signers) and own_signers[-1].name == update.signers[-1]
-    has_every_signer = all(name in organizations for name in update.signers) or channels_of(past).is_presumed
-    if (is_submitter and progress[-1] == "done") or (has_every_signer and all(one == "done" for one in progress)):
+    organizations = {organization.name: organization for organization in past.add_leaving(past.applied).organizations}
+    progress = {
+        name: _find(past, releases, organizations[name], update.release).progress
+        for name in update.signers
+        if name in organizations and organizations[name].managed
+    }
+    is_submitted = bool(update.signers) and progress.get(update.signers[-1]) == "done"
+    has_every_signer = organizations.keys() >= set(update.signers) or channels_of(past).is_presumed
+    if is_submitted or (has_every_signer and set(progress.values()) <= {"done"}):
         return (replace(update, state="done", replaces=None),)
-    ledger = channels_of(past)
-    parties = {*ledger.list_members(update.channel), *map(find_owner, ledger.list_consenters(update.channel))}
     # operators see different releases, but must give the next update the same number
-    is_shared = any(not one.managed for one in organizations.values() if one.name in parties - {update.organization})
-    if update.state == "unknown" or is_shared or "absent" not in progress:
+    if update.state == "unknown" or _concerns_other_operators(past, update) or "absent" not in progress.values():
         return (replace(update, state="unknown"),)
-    if len(progress) == len(update.signers) and set(progress) == {"absent"}:
+    if all(progress.get(name) == "absent" for name in update.signers):
         return withdraw_update(update)
     return (replace(update, state="prepared"),)
+
+
+def _concerns_other_operators(past: PermanentFacts, update: Update) -> bool:
+    ledger = channels_of(past)
+    parties = {*ledger.list_members(update.channel), *map(owner_of, ledger.list_consenters(update.channel))}
+    parties.discard(update.organization)
+    organizations = past.add_leaving(past.applied).organizations
+    return any(organization.name in parties and not organization.managed for organization in organizations)
 
 
 def _settle_definitions(past: PermanentFacts, releases: Releases, definitions: Definitions) -> dict[str, Definition]:
@@ -264,20 +279,24 @@ def _settle_definitions(past: PermanentFacts, releases: Releases, definitions: D
 
 def _settle_channels(past: PermanentFacts, releases: Releases, ledger: ChannelHistory) -> ChannelHistory:
     """Forget the channels without a genesis block. Other operators would not, so with them, every channel counts."""
-    organizations = past.applied.organizations
-    later = ledger.new_channels.keys() - {channel.name for channel in channels(past.founding)}
+    if not all(organization.managed for organization in past.applied.organizations):
+        return replace(ledger, new_channels={})
     new_channels: dict[str, State] = {}
-    for name in later if all(one.managed for one in organizations) else ():
-        creations = [
-            _find(past, releases, organization, name).progress
-            for organization in organizations
-            if any(release.name == name for release in releases_by_role(past.applied, organization).get("channel", ()))
-        ]
-        if set(creations) == {"absent"}:
+    for name in ledger.new_channels.keys() - {channel.name for channel in channels(past.founding)}:
+        if _read_creation_progress(past, releases, name) == {"absent"}:
             has_block = _find(past, releases, founder(past.applied), f"genesis-{name}").progress != "absent"
             new_channels[name] = "prepared" if has_block else ledger.new_channels[name]
     unmade = {name for name, state in new_channels.items() if state == "planned"}
     return _forget_channels(replace(ledger, new_channels=new_channels), unmade)
+
+
+def _read_creation_progress(past: PermanentFacts, releases: Releases, channel: str) -> set[str]:
+    return {
+        _find(past, releases, organization, channel).progress
+        for organization in past.applied.organizations
+        for release in releases_by_role(past.applied, organization).get("channel", ())
+        if release.name == channel
+    }
 
 
 # ---------------------------------------------------------------- stored form
@@ -308,13 +327,13 @@ def to_data(ledger: ChannelHistory) -> dict[str, str]:
     }
 
 
-def _dump_update(update: Update) -> dict[str, Any]:
+def _dump_update(update: Update) -> dict[str, object]:
     return {
         name: getattr(update, name) for name in ("channel", "number", "organization", "joins", "signers", "orderer")
     }
 
 
-def _dump_state(update: Update) -> dict[str, Any]:
+def _dump_state(update: Update) -> dict[str, object]:
     return {
         "state": update.state,
         "replaces": update.replaces and _dump_update(update.replaces) | _dump_state(update.replaces),
@@ -328,10 +347,9 @@ def _load_update(data: Mapping[str, Any]) -> Update:
 
 def of_data(data: Mapping[str, str], founding: Network) -> ChannelHistory:
     """Read the entries. Raises ValueError, KeyError or TypeError for invalid data."""
-    participants = {name: tuple(names) for name, names in json.loads(data.get("channels.json") or "{}").items()}
+    participants = _load_names(data.get("channels.json"))
     # data from before orderers could change has the founding orderers
-    ordering = json.loads(data.get("consenters.json") or "{}") or dict.fromkeys(participants, list_orderers(founding))
-    consenters = {name: tuple(orderer_names) for name, orderer_names in ordering.items()}
+    consenters = _load_names(data.get("consenters.json")) or dict.fromkeys(participants, list_orderers(founding))
     entries = json.loads(data.get("updates.json") or "[]")
     if "facts.json" not in data:
         sequences = json.loads(data.get("sequences.json") or "{}")
@@ -354,6 +372,10 @@ def of_data(data: Mapping[str, str], founding: Network) -> ChannelHistory:
         facts["used_numbers"],
         msp_ids=facts.get("msp_ids", {}),
     )
+
+
+def _load_names(text: str | None) -> NamesByChannel:
+    return {channel: tuple(names) for channel, names in json.loads(text or "{}").items()}
 
 
 def _presume_replaced(update: Update) -> Update:

@@ -20,7 +20,7 @@ from bevel_tui.records.errors import BevelError
 
 if TYPE_CHECKING:
     from bevel_tui.platforms.common.access.contract_access import ContractAccess
-    from bevel_tui.records.network import Network
+    from bevel_tui.records.network import Network, Organization
 
 #: the fields of a ConfigGroup
 _GROUPS, _VALUES = 2, 3
@@ -34,20 +34,22 @@ async def read_members(network: Network, access: ContractAccess) -> dict[str, di
     unread = {channel.name: channel.participants for channel in channels(network)}
     for organization in network.organizations:
         names = [name for name, participants in unread.items() if organization.name in participants]
-        is_usable = organization.managed and organization.cluster in access.clusters
-        if not (names and is_usable and fabric_roles(organization).peers):
+        if not names or not _has_usable_peer(organization, access):
             continue
         with contextlib.suppress(BevelError):
             async with open_gateway(network, access, organization) as gateway:
                 for name in names:
                     with contextlib.suppress(BevelError, KeyError):
-                        lists |= read_lists(
-                            name, await gateway.evaluate(ChaincodeProposal(name, "cscc", ("GetChannelConfig", name)))
-                        )
+                        config = await gateway.evaluate(ChaincodeProposal(name, "cscc", ("GetChannelConfig", name)))
+                        lists |= read_lists(name, config)
                         del unread[name]
     if not lists:
         raise LedgerUnreadable("no peer has reported the configuration of a channel")
     return lists
+
+
+def _has_usable_peer(organization: Organization, access: ContractAccess) -> bool:
+    return organization.managed and organization.cluster in access.clusters and fabric_roles(organization).peers > 0
 
 
 def read_lists(channel: str, config: bytes) -> dict[str, dict[str, str]]:

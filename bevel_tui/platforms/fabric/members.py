@@ -10,7 +10,7 @@ from bevel_tui.platforms.common.membership import Member, Membership
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
-from bevel_tui.platforms.fabric.channel_members import name_list
+from bevel_tui.platforms.fabric.channel_members import UpdatePlanner, name_list
 from bevel_tui.platforms.fabric.history import ChannelHistory, plan_changes, read_facts
 from bevel_tui.platforms.fabric.names import channels
 from bevel_tui.records.effects import CHANNEL
@@ -24,8 +24,7 @@ def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membersh
     """Two lists for each channel: the one that must accept the updates, and the one after them."""
     facts, (planned, planner) = read_facts(past), plan_changes(past, wanted)
     signers = {organization.name for organization in past.add_leaving(wanted).organizations}
-    updates = [update for update in planned.updates if update.state != "done"]
-    updates += [unsigned.update for unsigned in planner.unsigned if unsigned.update.joins]
+    updated_channels = _list_updated_channels(planned, planner)
     for channel in (channel.name for channel in channels(wanted) if channel.name in facts.participants):
         before = _list_consenters(facts, channel, signers)
         after = _list_consenters(planned, channel, set())
@@ -36,7 +35,7 @@ def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membersh
             needed=count_majority(len(after)),
             list_name=name_list(channel, "consenters"),
             count_needed=count_majority,
-            has_updates=any(update.channel == channel for update in updates),
+            has_updates=channel in updated_channels,
             advice=_ADVICE,
             keeps_leavers=False,
             code="too-few-consenters",
@@ -46,6 +45,11 @@ def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membersh
         yield replace(membership, members=before, needed=count_majority(len(before)), is_interim=True)
         staying = {member.node for member in after}
         yield replace(membership, removed=tuple(member for member in before if member.node not in staying))
+
+
+def _list_updated_channels(planned: ChannelHistory, planner: UpdatePlanner) -> set[str]:
+    open_channels = {update.channel for update in planned.updates if update.state != "done"}
+    return open_channels | {unsigned.update.channel for unsigned in planner.unsigned if unsigned.update.joins}
 
 
 def _list_consenters(ledger: ChannelHistory, channel: str, running: set[str]) -> tuple[Member, ...]:

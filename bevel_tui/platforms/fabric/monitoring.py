@@ -7,8 +7,7 @@ certificate.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
-from typing import Any
+from collections.abc import Iterator, Sequence
 
 from bevel_tui.platforms.common.monitoring import alert_rules, grafana_dashboard, monitoring_chart
 from bevel_tui.platforms.common.monitoring.alert_rules import build_alert, select_network
@@ -17,7 +16,7 @@ from bevel_tui.platforms.common.monitoring.monitoring_chart import MetricsPort
 from bevel_tui.platforms.fabric.expected import manifests
 from bevel_tui.platforms.fabric.names import channels, fabric_roles
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.objects import MutableObject, Object
+from bevel_tui.records.objects import JsonView, MutableObject, Object
 from bevel_tui.records.steps import ReleaseStep
 
 CHART = "fabric-monitoring"
@@ -40,19 +39,24 @@ def build_step(network: Network, organization: Organization, planned: Sequence[R
     step = monitoring_chart.build_step(network, organization, CHART, nodes, targets, ledger)
     if step is None:
         return None
-    homes = {member.name: member.cluster for member in network.organizations if fabric_roles(member).peers}
-    spanning = [one.name for one in channels(network) if len({homes[n] for n in one.participants if n in homes}) > 1]
-    step = monitoring_chart.add_verdict_facts(step, spanningChannels=spanning)
+    step = monitoring_chart.add_verdict_facts(step, spanningChannels=_list_spanning_channels(network))
     return monitoring_chart.finish_step(step, build_manifests(step))
+
+
+def _list_spanning_channels(network: Network) -> list[str]:
+    """The channels that have peers in several clusters."""
+    homes = {member.name: member.cluster for member in network.organizations if fabric_roles(member).peers}
+    return [one.name for one in channels(network) if len({homes[n] for n in one.participants if n in homes}) > 1]
 
 
 def build_manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """All objects of the chart."""
-    rules = alert_rules.build_groups(str(step.namespace), step.values, build_rules(step.values))
-    return monitoring_chart.build_manifests(step, rules, build_dashboard(step.values))
+    values = JsonView(step.values)
+    rules = alert_rules.build_groups(str(step.namespace), values, build_rules(values))
+    return monitoring_chart.build_manifests(step, rules, build_dashboard(values))
 
 
-def build_rules(values: Mapping[str, Any]) -> list[MutableObject]:
+def build_rules(values: JsonView) -> list[MutableObject]:
     """The rules about the whole ledger. They are equal for all organizations, so Alertmanager sends each alert once."""
     nodes = select_network(values)
     height = f"ledger_blockchain_height{nodes}"
@@ -106,7 +110,7 @@ def build_rules(values: Mapping[str, Any]) -> list[MutableObject]:
     ]
 
 
-def _build_verdict_rules(values: Mapping[str, Any]) -> Iterator[MutableObject]:
+def _build_verdict_rules(values: JsonView) -> Iterator[MutableObject]:
     if names := values["verdict"]["spanningChannels"]:
         selector = f'{select_network(values)[:-1]},channel=~"{"|".join(names)}"}}'
         yield alert_rules.build_partition_rule(
@@ -124,7 +128,7 @@ def _build_verdict_rules(values: Mapping[str, Any]) -> Iterator[MutableObject]:
     )
 
 
-def build_dashboard(values: Mapping[str, Any]) -> MutableObject:
+def build_dashboard(values: JsonView) -> MutableObject:
     """The dashboard of the network."""
     network = values["network"]
     nodes = f'{{bevel_network="{network}",{CLUSTERS}}}'

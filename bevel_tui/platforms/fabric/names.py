@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Iterator, Mapping
+from itertools import product
 
 from bevel_tui.platforms.common.computed_once import compute_once
 from bevel_tui.platforms.common.naming import NamedHost, NamedRelease, PortMap
@@ -87,44 +88,32 @@ def releases(network: Network, organization: Organization) -> tuple[NamedRelease
     ]
     if roles.console:
         all_releases.append(NamedRelease(f"{organization.name}console", "console", "fabric-operations-console"))
-    all_channels = channels(network)
     if organization.name == founder(network).name:
         all_releases.append(NamedRelease("genesis", "genesis", "fabric-genesis"))
-    if has_system_channel(network):
-        all_releases += [
-            NamedRelease(
-                c.name, "channel", "fabric-channel-create", i, channel=c.name, declared_at=_channel_path(network, i)
-            )
-            for i, c in enumerate(all_channels)
-            if c.creator == organization.name
-        ]
-    elif roles.orderers or organization.name == founder(network).name:
-        all_releases += [
-            NamedRelease(
-                c.name,
-                "channel",
-                "fabric-osnadmin-channel-create",
-                i,
-                channel=c.name,
-                declared_at=_channel_path(network, i),
-            )
-            for i, c in enumerate(all_channels)
-        ]
-    joins = [
-        (f"peer{i}", c.name, _channel_path(network, position))
-        for position, c in enumerate(all_channels)
-        if organization.name in c.participants
-        for i in range(roles.peers)
-    ]
-    all_releases += [
-        NamedRelease(
-            join_name(peer, channel), "join", "fabric-channel-join", i, peer=peer, channel=channel, declared_at=declared
-        )
-        for i, (peer, channel, declared) in enumerate(joins)
-    ]
+    all_releases += _list_creations(network, organization)
+    all_releases += _list_joins(network, organization)
     for i, chaincode in enumerate(chaincodes(network)):
         all_releases += chaincode_releases(network, organization, chaincode, i)
     return with_preserved_names(organization, all_releases)
+
+
+def _list_creations(network: Network, organization: Organization) -> Iterator[NamedRelease]:
+    by_peer = has_system_channel(network)
+    chart = "fabric-channel-create" if by_peer else "fabric-osnadmin-channel-create"
+    orders = fabric_roles(organization).orderers > 0 or organization.name == founder(network).name
+    for index, channel in enumerate(channels(network)):
+        creates = channel.creator == organization.name if by_peer else orders
+        if creates:
+            path = _channel_path(network, index)
+            yield NamedRelease(channel.name, "channel", chart, index, channel=channel.name, declared_at=path)
+
+
+def _list_joins(network: Network, organization: Organization) -> Iterator[NamedRelease]:
+    peers = [f"peer{i}" for i in range(fabric_roles(organization).peers)]
+    joined = [(i, one.name) for i, one in enumerate(channels(network)) if organization.name in one.participants]
+    for index, ((position, channel), peer) in enumerate(product(joined, peers)):
+        name, path = join_name(peer, channel), _channel_path(network, position)
+        yield NamedRelease(name, "join", "fabric-channel-join", index, peer=peer, channel=channel, declared_at=path)
 
 
 @compute_once
@@ -208,22 +197,23 @@ def chaincodes(network: Network) -> tuple[Chaincode, ...]:
     """
     if not isinstance(network.platform, Fabric):
         return ()
+    return tuple(_complete_chaincode(network, chaincode) for chaincode in network.platform.chaincodes)
+
+
+def _complete_chaincode(network: Network, chaincode: Chaincode) -> Chaincode:
     participants = {channel.name: channel.participants for channel in channels(network)}
-    complete_chaincodes = []
-    for chaincode in network.platform.chaincodes:
-        names = chaincode.channels or (chaincode.channel or next(iter(participants)),)
-        members = tuple(dict.fromkeys(member for name in names for member in participants.get(name, ())))
-        fields: dict[str, object] = {
-            "channel": names[0],
-            "channels": names,
-            "organizations": chaincode.organizations or members,
-        }
-        if chaincode.source is not None:
-            registry = chaincode.registry or (network.registry.server if network.registry else None)
-            image = f"{registry}/{chaincode.name}:{chaincode.version}"
-            fields |= {"registry": registry, "external": ExternalChaincode.model_construct(image=image)}
-        complete_chaincodes.append(chaincode.model_copy(update=fields))
-    return tuple(complete_chaincodes)
+    names = chaincode.channels or (chaincode.channel or next(iter(participants)),)
+    members = tuple(dict.fromkeys(member for name in names for member in participants.get(name, ())))
+    fields: dict[str, object] = {
+        "channel": names[0],
+        "channels": names,
+        "organizations": chaincode.organizations or members,
+    }
+    if chaincode.source is not None:
+        registry = chaincode.registry or (network.registry.server if network.registry else None)
+        image = f"{registry}/{chaincode.name}:{chaincode.version}"
+        fields |= {"registry": registry, "external": ExternalChaincode.model_construct(image=image)}
+    return chaincode.model_copy(update=fields)
 
 
 def split_by_channel(network: Network, chaincode: Chaincode) -> tuple[Chaincode, ...]:

@@ -3,27 +3,26 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 from bevel_tui.platforms.common import organizations, shared_names
 from bevel_tui.platforms.fabric import chaincode_rules, names
 from bevel_tui.platforms.fabric.settings import Channel, Fabric, FabricRoles
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.spelling_suggestions import suggest_word
 
 #: attributes that both fabric-ca-client (`--csr.names`) and the chart's openssl support [fabric-ca: clientconfig]
 CA_SUBJECT_KEYS = ("C", "ST", "L", "O", "OU")
 
 
-def msp_is_a_word(network: Network) -> Iterator[PresetProblem]:
+def check_organization_names(network: Network) -> Iterator[PresetProblem]:
     """The anchor peer's Job uses ``<org>MSP`` as a bare key in a jq path, so it must start with a letter and contain
     only letters and digits.
 
     [fabric-channel-join/templates/anchorpeer.yaml]
     """
-    if not isinstance(network.platform, Fabric):
-        return
     for i, organization in enumerate(network.organizations):
         if not re.fullmatch(r"[a-z][a-z0-9]*", organization.name):
             yield error(
@@ -36,8 +35,6 @@ def msp_is_a_word(network: Network) -> Iterator[PresetProblem]:
 
 def check_msp_ids(network: Network) -> Iterator[PresetProblem]:
     """A channel tells its organizations apart by their MSP ids."""
-    if not isinstance(network.platform, Fabric):
-        return
     stated_ids = names.list_stated_ids(network)
     owners: dict[str, str] = {}
     for i, organization in enumerate(network.organizations):
@@ -52,8 +49,6 @@ def check_orderers(network: Network) -> Iterator[PresetProblem]:
 
     The genesis is created in the first organization's namespace, and organizations without orderers use its orderers.
     """
-    if not isinstance(network.platform, Fabric):
-        return
     founder = names.fabric_roles(organizations.founder(network)).orderers
     count = sum(names.fabric_roles(organization).orderers for organization in network.organizations)
     path = ("organizations", 0, "fabric", "orderers")
@@ -74,28 +69,18 @@ def check_orderers(network: Network) -> Iterator[PresetProblem]:
 
 def check_nodes(network: Network) -> Iterator[PresetProblem]:
     """An organization needs a peer or an orderer."""
-    if not isinstance(network.platform, Fabric):
-        return
     for i, organization in enumerate(network.organizations):
         roles = names.fabric_roles(organization)
-        if i > 0 and roles.peers + roles.orderers == 0:
-            yield error(
-                "organization-empty",
-                ("organizations", i, "fabric", "peers"),
-                f"{organization.name} would have no nodes",
-            )
-        if roles.cli and not roles.peers:
-            yield error(
-                "cli-without-peer",
-                ("organizations", i, "fabric", "cli"),
-                "a CLI needs a peer, but this organization has no peers",
-            )
-        if roles.users and not roles.peers:
-            yield error(
-                "users-without-peer",
-                ("organizations", i, "fabric", "users"),
-                "users are enrolled by the first peer's Job, but this organization has no peers",
-            )
+        if roles.peers:
+            continue
+        path = ("organizations", i, "fabric")
+        if i > 0 and not roles.orderers:
+            yield error("organization-empty", (*path, "peers"), f"{organization.name} would have no nodes")
+        if roles.cli:
+            yield error("cli-without-peer", (*path, "cli"), "a CLI needs a peer, but this organization has no peers")
+        if roles.users:
+            text = "users are enrolled by the first peer's Job, but this organization has no peers"
+            yield error("users-without-peer", (*path, "users"), text)
 
 
 def check_channels(network: Network) -> Iterator[PresetProblem]:
@@ -104,7 +89,6 @@ def check_channels(network: Network) -> Iterator[PresetProblem]:
         return
     peer_counts = {o.name: names.fabric_roles(o).peers for o in network.organizations}
     channel_names: set[str] = set()
-    participants = [channel.participants for channel in names.channels(network)]
     for i, channel in enumerate(network.platform.channels):
         path = ("platform", "channels", i)
         if channel.name in channel_names:
@@ -112,37 +96,37 @@ def check_channels(network: Network) -> Iterator[PresetProblem]:
                 "channel-duplicate", (*path, "name"), f"two channels are called {channel.name}; rename one of them"
             )
         channel_names.add(channel.name)
-        joined: set[str] = set()
-        for j, participant in enumerate(channel.participants):
-            here = (*path, "participants", j)
-            if participant in joined:
-                yield error("participant-duplicate", here, f"{participant} is listed twice")
-            elif participant not in peer_counts:
-                yield error(
-                    "participant-unknown",
-                    here,
-                    f"there is no organization called {participant}{suggest_word(participant, peer_counts)}",
-                )
-            elif not peer_counts[participant]:
-                yield error("participant-without-peer", here, f"{participant} has no peer that can join")
-            joined.add(participant)
+        yield from _check_participants(channel, peer_counts, path)
         if channel.creator is not None:
             yield from _check_creator(network, channel, path)
-        elif (
-            names.has_system_channel(network)
-            and i > 0
-            and (lacking := sorted(set(participants[i]) - set(participants[0])))
-        ):
-            yield error(
-                "channel-consortium",
-                (*path, "participants"),
-                f"{', '.join(lacking)} {'is' if len(lacking) == 1 else 'are'} not in the first channel: with Fabric "
-                "2.2, only participants in the first channel can be in other channels; start the list with a channel "
-                "that includes all participants",
-            )
+        elif names.has_system_channel(network):
+            yield from _check_consortium(names.channels(network)[0], names.channels(network)[i], path)
     if not any(peer_counts.values()):
         yield error(
             "channel-empty", ("organizations",), "no organization has a peer, so no organization can join a channel"
+        )
+
+
+def _check_participants(channel: Channel, peer_counts: Mapping[str, int], path: YamlPath) -> Iterator[PresetProblem]:
+    for j, participant in enumerate(channel.participants):
+        here = (*path, "participants", j)
+        if participant in channel.participants[:j]:
+            yield error("participant-duplicate", here, f"{participant} is listed twice")
+        elif participant not in peer_counts:
+            text = f"there is no organization called {participant}{suggest_word(participant, peer_counts)}"
+            yield error("participant-unknown", here, text)
+        elif not peer_counts[participant]:
+            yield error("participant-without-peer", here, f"{participant} has no peer that can join")
+
+
+def _check_consortium(first: Channel, channel: Channel, path: YamlPath) -> Iterator[PresetProblem]:
+    if lacking := sorted(set(channel.participants) - set(first.participants)):
+        yield error(
+            "channel-consortium",
+            (*path, "participants"),
+            f"{', '.join(lacking)} {'is' if len(lacking) == 1 else 'are'} not in the first channel: with Fabric "
+            "2.2, only participants in the first channel can be in other channels; start the list with a channel "
+            "that includes all participants",
         )
 
 
@@ -176,8 +160,6 @@ def _check_creator(network: Network, channel: Channel, path: YamlPath) -> Iterat
 def check_users(network: Network) -> Iterator[PresetProblem]:
     """A user's Secrets are ``<name>-msp`` and ``<name>-tls``, so the name must differ from those of nodes and of the
     administrator."""
-    if not isinstance(network.platform, Fabric):
-        return
     for i, organization in enumerate(network.organizations):
         reserved_names = {"admin"} | {
             release.name for release in names.releases(network, organization) if release.role in ("orderer", "peer")
@@ -204,22 +186,20 @@ def check_subjects(network: Network) -> Iterator[PresetProblem]:
         keys = [part.partition("=")[0].strip() for part in organization.subject.split(",")]
         unknown = [key for key in keys if key.upper() not in CA_SUBJECT_KEYS]
         if unknown:
-            supported_keys = f"{', '.join(CA_SUBJECT_KEYS[:-1])} and {CA_SUBJECT_KEYS[-1]}"
             yield error(
                 "subject",
                 ("organizations", i, "subject"),
-                f"contains {unknown[0]}; Fabric's CA only accepts {supported_keys}",
+                f"contains {unknown[0]}; Fabric's CA only accepts {join_names(CA_SUBJECT_KEYS)}",
             )
 
 
 def check_ca_names(network: Network) -> Iterator[PresetProblem]:
     """The common name of a CA is its host. [fabric-ca-server/templates/statefulset.yaml]"""
-    if not isinstance(network.platform, Fabric):
-        return
 
     def authority(organization: Organization) -> list[str]:
         domain = organizations.domain_of(network, organization) if network.gateway.type != "none" else None
-        return [".".join(filter(None, ("ca", organizations.namespace_of(network, organization), domain)))]
+        host = f"ca.{organizations.namespace_of(network, organization)}"
+        return [f"{host}.{domain}" if domain else host]
 
     yield from shared_names.check_common_names(network, authority)
 
@@ -236,7 +216,7 @@ def check_console_route(network: Network) -> Iterator[PresetProblem]:
 
 RULES = (
     check_console_route,
-    msp_is_a_word,
+    check_organization_names,
     check_msp_ids,
     check_ca_names,
     check_orderers,

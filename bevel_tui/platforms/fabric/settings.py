@@ -5,7 +5,7 @@ from __future__ import annotations
 import pathlib
 import re
 from dataclasses import dataclass, field
-from typing import Annotated, Any, Literal
+from typing import Annotated, Literal
 
 from pydantic import BeforeValidator, Field, PrivateAttr, field_validator, model_validator
 
@@ -105,7 +105,7 @@ class ExternalChaincode(Model):
     )
 
     @model_validator(mode="after")
-    def _one(self) -> ExternalChaincode:
+    def _require_one(self) -> ExternalChaincode:
         if (self.image is None) == (self.address is None):
             raise ValueError("exactly one of image and address must be specified")
         return self
@@ -224,7 +224,7 @@ class Chaincode(Model):
 
     _origin: _Origin = PrivateAttr(_Origin())
 
-    def model_post_init(self, context: Any, /) -> None:
+    def model_post_init(self, context: object, /) -> None:
         """Keep the preset's folder, which `network.load` passes as the context of the validation."""
         if isinstance(context, pathlib.Path):
             self._origin = _Origin(context)
@@ -246,7 +246,7 @@ class Chaincode(Model):
         return re.fullmatch(r"h[0-9a-f]{9}", self.version) is not None
 
     @model_validator(mode="after")
-    def _one(self) -> Chaincode:
+    def _check_code(self) -> Chaincode:
         if [self.source, self.repository, self.external].count(None) != 2:
             raise ValueError("exactly one of source, repository and external must be specified")
         if self.channel and self.channels:
@@ -259,11 +259,15 @@ class Chaincode(Model):
             raise ValueError("omit version and sequence: with source, they follow from the code")
         if self.indexes and not (self.source and self.has_source_version):
             raise ValueError("omit indexes: they come from META-INF/statedb/couchdb in the folder of source")
-        if self.init is not None and not self.init:
+        return self
+
+    @model_validator(mode="after")
+    def _check_calls(self) -> Chaincode:
+        if self.init == ():
             raise ValueError(
                 "init needs a function name; omit the field if the chaincode does not require initialization"
             )
-        if self.check is not None and not self.check:
+        if self.check == ():
             raise ValueError("check needs a function name; omit the field to use a transaction that changes nothing")
         return self
 

@@ -6,7 +6,6 @@ import base64
 import json
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import Any
 
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.fabric.contracts.client_files import RUN_CLIENT, read_client_files
@@ -64,11 +63,7 @@ async def deploy(network: Network, access: ContractAccess, source: ContractSourc
     try:
         async with open_gateway(network, access, organization) as gateway:
             definition = (await _read_definitions(gateway, channel.name)).get(name, b"")
-        details = {
-            "version": read_text(definition, 3),
-            "sequence": str(read_number(definition, 2)),
-            **details,
-        }
+        details = {"version": read_text(definition, 3), "sequence": str(read_number(definition, 2)), **details}
     except BevelError as error:
         note = f"The chaincode is deployed, but this machine cannot call it yet. {error.message}"
     return ContractResult(
@@ -136,34 +131,32 @@ def _choose_place(network: Network, access: ContractAccess, call: ContractCall) 
             "Fabric 2.2 peers have no Gateway service.",
             remedy="Call chaincodes with the `peer` command (`fabric.cli: true`).",
         )
-    chaincode = next((one for one in chaincodes(network) if one.name == call.contract), None)
-    candidates = [channel for channel in channels(network) if chaincode is None or channel.name in chaincode.channels]
-    if chaincode is not None:
-        candidates.sort(key=lambda channel: chaincode.channels.index(channel.name))
-    if call.channel:
-        names = [channel.name for channel in candidates]
-        candidates = [channel for channel in candidates if channel.name == call.channel]
-        if not candidates:
-            owner = f"Network {network.name}" if chaincode is None else f"Chaincode {chaincode.name}"
-            raise BevelError(
-                Code.USAGE,
-                f"{owner} has no channel {printable(call.channel)}.",
-                remedy=f"Use one of: {', '.join(names)}.",
-            )
+    chaincode = next((chaincode for chaincode in chaincodes(network) if chaincode.name == call.contract), None)
+    candidates = _list_channels(network, chaincode, call.channel)
     senders = {o.name: o for o in network.organizations if o.managed and call.organization in ("", o.name)}
     for channel in candidates:
-        members = [
-            senders[name]
-            for name in (*_list_hosts(network, chaincode, channel), *channel.participants)
-            if name in senders
-        ]
-        if members:
+        names = (*_list_hosts(network, chaincode, channel), *channel.participants)
+        if members := [senders[name] for name in names if name in senders]:
             return channel, next((member for member in members if member.cluster in access.clusters), members[0])
     raise BevelError(
         Code.USAGE,
         f"{call.organization or 'Your organization'} does not participate in channel {candidates[0].name}.",
         remedy=f"Its participants are: {', '.join(candidates[0].participants)}.",
     )
+
+
+def _list_channels(network: Network, chaincode: Chaincode | None, stated: str) -> list[Channel]:
+    """The stated channel, or else all on which a call is possible, the preferred one first. Raises BevelError."""
+    by_name = {channel.name: channel for channel in channels(network)}
+    if chaincode is not None:
+        by_name = {name: by_name[name] for name in chaincode.channels if name in by_name}
+    if not stated:
+        return list(by_name.values())
+    if stated not in by_name:
+        owner = f"Network {network.name}" if chaincode is None else f"Chaincode {chaincode.name}"
+        remedy = f"Use one of: {', '.join(by_name)}."
+        raise BevelError(Code.USAGE, f"{owner} has no channel {printable(stated)}.", remedy=remedy)
+    return [by_name[stated]]
 
 
 def _list_hosts(network: Network, chaincode: Chaincode | None, channel: Channel) -> Sequence[str]:
@@ -215,7 +208,7 @@ def _make_result(
     )
 
 
-def decode_payload(payload: bytes) -> Any:
+def decode_payload(payload: bytes) -> object:
     """A chaincode's answer as JSON data: an object or a list if it is one, or else its text. Other bytes are ``{"base64": ...}``."""
     try:
         text = payload.decode()

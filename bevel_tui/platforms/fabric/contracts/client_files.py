@@ -9,9 +9,9 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
 
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
+from bevel_tui.platforms.common.access.ledger_access import NodeAccess
 from bevel_tui.platforms.fabric.contracts.gateway import (
     ADMINISTRATOR,
     PEER_PORT,
@@ -66,11 +66,9 @@ def _choose_organization(network: Network, access: ContractAccess, identity: Cli
     for organization in own:
         if organization.name == identity.organization if identity else organization.cluster in access.clusters:
             return organization
-    message = (
-        f"{identity.organization} has no peer for a client."
-        if identity
-        else "None of your organizations has a peer for a client."
-    )
+    message = "None of your organizations has a peer for a client."
+    if identity:
+        message = f"{identity.organization} has no peer for a client."
     raise BevelError(
         Code.USAGE, message, remedy=f"Organizations with peers: {', '.join(o.name for o in own) or 'none'}."
     )
@@ -78,9 +76,25 @@ def _choose_organization(network: Network, access: ContractAccess, identity: Cli
 
 async def _read_settings(
     network: Network, access: ContractAccess, organization: Organization, user: str
-) -> dict[str, Any]:
+) -> dict[str, object]:
     peer = (await list_peers(network, access, organization))[0]
-    settings: dict[str, Any] = {"address": f"{peer.endpoint.host}:{peer.endpoint.port}", "host": peer.endpoint.host}
+    own_channels = [channel.name for channel in channels(network) if organization.name in channel.participants]
+    places = {one.name: [name for name in one.channels if name in own_channels] for one in chaincodes(network)}
+    return _describe_route(network, access, organization, peer) | {
+        "mspId": msp_id(organization),
+        "identity": f"{organization.name}/{user}",
+        "certificate": f"{organization.name}-{user}.crt",
+        "key": f"{organization.name}-{user}.key",
+        "channel": next(iter(own_channels), ""),
+        "chaincodes": {name: names[0] for name, names in places.items() if names},
+        "tlsCa": await read_authority(access, peer),
+    }
+
+
+def _describe_route(
+    network: Network, access: ContractAccess, organization: Organization, peer: NodeAccess
+) -> dict[str, object]:
+    settings: dict[str, object] = {"address": f"{peer.endpoint.host}:{peer.endpoint.port}", "host": peer.endpoint.host}
     if peer.target is None:
         cluster = network.cluster(organization.cluster)
         command = kubectl(cluster.context, FabricView(network).namespace(organization), kubeconfig=cluster.kubeconfig)
@@ -93,14 +107,4 @@ async def _read_settings(
         settings["address"] = f"{address}:{port}"
         if access.is_simulated(organization.cluster):
             settings["note"] = "The sandbox does not run your code: every call returns nothing."
-    own_channels = [channel.name for channel in channels(network) if organization.name in channel.participants]
-    places = {one.name: [name for name in one.channels if name in own_channels] for one in chaincodes(network)}
-    return settings | {
-        "mspId": msp_id(organization),
-        "identity": f"{organization.name}/{user}",
-        "certificate": f"{organization.name}-{user}.crt",
-        "key": f"{organization.name}-{user}.key",
-        "channel": next(iter(own_channels), ""),
-        "chaincodes": {name: names[0] for name, names in places.items() if names},
-        "tlsCa": await read_authority(access, peer),
-    }
+    return settings

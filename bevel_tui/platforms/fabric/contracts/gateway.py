@@ -15,8 +15,8 @@ from dataclasses import dataclass
 
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
+from bevel_tui.platforms.common.shared_names import whole_name
 from bevel_tui.platforms.fabric import gateway_messages as messages
-from bevel_tui.platforms.fabric.chart_facts import fullname
 from bevel_tui.platforms.fabric.gateway_messages import ChaincodeProposal, Endorsed, Signer
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import VALIDATION_CODES
 from bevel_tui.platforms.fabric.names import fabric_roles
@@ -27,6 +27,7 @@ from bevel_tui.reachability.protocols.grpc_call import GrpcConnection, GrpcError
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.preset_problem import printable
 from bevel_tui.records.steps import ObjectRef
 
@@ -171,8 +172,8 @@ async def read_signer(network: Network, access: ContractAccess, organization: Or
 async def _read_secret(access: ContractAccess, cluster: str, ref: ObjectRef, *keys: str) -> list[bytes]:
     if cluster not in access.clusters:
         raise BevelError(Code.CLUSTER_UNREACHABLE, f"Cluster {cluster} cannot be read.")
-    data = (await access.get_object(cluster, ref) or {}).get("data") or {}
-    if not all(map(data.get, keys)):
+    data = KubeObject(await access.get_object(cluster, ref)).data
+    if not all(data.get(key) for key in keys):
         message = f"Cluster {cluster} has no Secret {ref.namespace}/{ref.name} with {' and '.join(keys)}."
         raise BevelError(Code.USAGE, message, remedy="Deploy the preset first: bevel-tui deploy --preset FILE")
     return [base64.b64decode(data[key]) for key in keys]
@@ -197,7 +198,7 @@ async def read_authority(access: ContractAccess, peer: NodeAccess) -> str:
 
 def name_pod(peer: NodeAccess) -> str:
     """The name of a peer's pod."""
-    return f"{fullname('fabric-peernode', peer.endpoint.release)}-0"
+    return f"{whole_name('fabric-peernode', peer.endpoint.release)}-0"
 
 
 @asynccontextmanager

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import os
 import re
+from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
 
 from pydantic import ValidationError
 
@@ -20,6 +20,9 @@ from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import format_path, printable
 from bevel_tui.records.text import text_files
 
+#: the fields of an entry that a folder replaces
+_REPLACED = {"external", "repository", "version", "sequence", "indexes"}
+
 
 def choose_name(network: Network, source: ContractSource, preset_folder: Path | None = None) -> str:
     """The stated name, that of the chaincode with this folder, or the folder's name in the form of a chaincode's."""
@@ -33,49 +36,48 @@ def add_to_preset(network: Network, source: ContractSource, preset_folder: Path 
     name, settings = choose_name(network, source, preset_folder), FabricView(network).platform
     entries = {chaincode.name: chaincode for chaincode in settings.chaincodes}
     folder = source.path.resolve()
-    if name in entries and not source.name and not _has_source(entries[name], folder, preset_folder):
+    keeps_source = name in entries and _has_source(entries[name], folder, preset_folder)
+    if name in entries and not source.name and not keeps_source:
         raise BevelError(
             Code.USAGE,
             f"Network {network.name} has a chaincode {name} already, whose code is not in {printable(str(folder), 300)}.",
             remedy=f"To add another chaincode, choose its name with --name. To replace the code of {name}, add: --name {name}",
         )
-    fields = entries[name].model_dump(exclude_defaults=True) if name in entries else {"name": name}
-    for replaced_field in ("external", "repository", "version", "sequence", "indexes"):
-        fields.pop(replaced_field, None)
+    fields = entries[name].model_dump(exclude_defaults=True, exclude=_REPLACED) if name in entries else {"name": name}
     fields |= _read_request(network, source, name)
-    if source.default_registry and not (network.registry and network.registry.server):
+    has_registry = network.registry is not None and bool(network.registry.server)
+    if source.default_registry and not has_registry:
         fields.setdefault("registry", source.default_registry)
     if preset_folder is None:
         fields["source"] = str(folder)
-    elif name not in entries or not _has_source(entries[name], folder, preset_folder):
+    elif not keeps_source:
         fields["source"] = _make_relative(folder, preset_folder.resolve())
-    try:
-        entries[name] = Chaincode.model_validate(fields, context=preset_folder)
-    except ValidationError as error:
-        details = tuple(f"{format_path(problem['loc'])}: {problem['msg']}" for problem in error.errors())
-        remedy = "Correct the options. A name has up to 28 lower-case letters, digits and dashes; set it with --name."
-        raise BevelError(
-            Code.USAGE, f"A preset cannot have this chaincode {printable(name)}.", details=details, remedy=remedy
-        ) from None
+    entries[name] = _validate_entry(name, fields, preset_folder)
     read_source(entries[name])
-    if entries[name].registry is None and not (network.registry and network.registry.server):
+    if entries[name].registry is None and not has_registry:
         remedy = "Add --registry HOST/PATH with a registry that you can push to and that the clusters can pull from."
         raise BevelError(Code.USAGE, f"The preset names no registry for the image of chaincode {name}.", remedy=remedy)
     return network.model_copy(update={"platform": settings.model_copy(update={"chaincodes": tuple(entries.values())})})
+
+
+def _validate_entry(name: str, fields: Mapping[str, object], preset_folder: Path | None) -> Chaincode:
+    try:
+        return Chaincode.model_validate(fields, context=preset_folder)
+    except ValidationError as error:
+        details = tuple(f"{format_path(problem['loc'])}: {problem['msg']}" for problem in error.errors())
+        remedy = "Correct the options. A name has up to 28 lower-case letters, digits and dashes; set it with --name."
+        message = f"A preset cannot have this chaincode {printable(name)}."
+        raise BevelError(Code.USAGE, message, details=details, remedy=remedy) from None
 
 
 def _has_source(chaincode: Chaincode, folder: Path, preset_folder: Path | None) -> bool:
     return chaincode.source is not None and locate_source(chaincode, preset_folder).resolve() == folder
 
 
-def _read_request(network: Network, source: ContractSource, name: str) -> dict[str, Any]:
+def _read_request(network: Network, source: ContractSource, name: str) -> dict[str, object]:
     """The fields that the request states. A channel is added to those that the chaincode has."""
-    fields: dict[str, Any] = {
-        "registry": source.registry.rstrip("/"),
-        "endorsement": source.policy,
-        "init": source.arguments,
-    }
-    fields = {key: value for key, value in fields.items() if value}
+    stated = {"registry": source.registry.rstrip("/"), "endorsement": source.policy, "init": source.arguments}
+    fields: dict[str, object] = {key: value for key, value in stated.items() if value}
     channels = next((chaincode.channels for chaincode in chaincodes(network) if chaincode.name == name), ())
     if source.channel and source.channel not in channels:
         fields |= (

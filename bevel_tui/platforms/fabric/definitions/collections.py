@@ -11,7 +11,7 @@ from bevel_tui.platforms.fabric.names import find_msp_id, find_msp_owner
 from bevel_tui.platforms.fabric.settings import Collection
 
 #: Fabric's key -> the preset's field, and the value that Fabric uses without the key
-_KEYS: dict[str, tuple[str, Any]] = {
+_KEYS: dict[str, tuple[str, object]] = {
     "requiredPeerCount": ("required_peers", 0),
     "maxPeerCount": ("max_peers", 1),
     "blockToLive": ("blocks_to_live", 0),
@@ -25,7 +25,7 @@ def format_collections(collections: Iterable[Collection], stated_ids: Mapping[st
     entries = []
     for collection in collections:
         members = ",".join(f"'{find_msp_id(stated_ids or {}, name)}.member'" for name in collection.organizations)
-        entry: dict[str, Any] = {"name": collection.name, "policy": f"OR({members})"}
+        entry: dict[str, object] = {"name": collection.name, "policy": f"OR({members})"}
         entry |= {key: getattr(collection, field) for key, (field, _) in _KEYS.items()}
         if collection.endorsement:
             entry["endorsementPolicy"] = {"signaturePolicy": collection.endorsement}
@@ -44,7 +44,7 @@ def parse_collections(text: str, stated_ids: Mapping[str, str] | None = None) ->
     return [_parse_collection(entry, stated_ids or {}) for entry in entries]
 
 
-def _parse_collection(entry: dict[str, Any], stated_ids: Mapping[str, str]) -> dict[str, Any]:
+def _parse_collection(entry: dict[str, object], stated_ids: Mapping[str, str]) -> dict[str, object]:
     name = entry.get("name")
     try:
         principals = parse_policy(str(entry.get("policy", ""))[:2000]).list_principals()

@@ -118,11 +118,8 @@ def settle_definition(tried: Definition, commit: Installed, stated_ids: Mapping[
     if installed is None:
         return replace(tried, state="unknown")
     if (installed.sequence, installed.version) == (tried.sequence, tried.version or installed.version):
-        return (
-            replace(tried, state="done", replaces=None)
-            if commit.progress == "done"
-            else replace(tried, state="unknown")
-        )
+        is_done = commit.progress == "done"
+        return replace(tried, state="done", replaces=None) if is_done else replace(tried, state="unknown")
     if tried.state == "unknown":
         return tried
     return tried.replaces or replace(installed, state="done" if commit.progress == "done" else "unknown")
@@ -148,7 +145,7 @@ def _read_values(values: Mapping[str, Any], tried: Definition, stated_ids: Mappi
         return None
 
 
-def dump_definition(definition: Definition) -> dict[str, Any]:
+def dump_definition(definition: Definition) -> dict[str, object]:
     """The definition as data for JSON."""
     return {
         "sequence": definition.sequence,

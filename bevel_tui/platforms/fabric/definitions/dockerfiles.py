@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import posixpath
 import re
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from pathlib import PurePosixPath
 
 _USER = "USER 65532:65532"
@@ -65,14 +65,7 @@ def _find_main_package(files: Mapping[str, bytes], main_directory: str) -> str:
         for path, content in files.items()
         if path.endswith(".go") and not path.endswith("_test.go") and not path.startswith("vendor/")
     }
-    if not any(b"ChaincodeServer" in code for code in own_code.values()):
-        if any(b"shim.Start(" in code for code in own_code.values()):
-            raise ValueError("shim.Start cannot run as a server; use the contract API, or shim.ChaincodeServer")
-        if _OLD_CONTRACT_API.search(files["go.mod"]) and b"fabric-contract-api-go =>" not in files["go.mod"]:
-            raise ValueError(
-                "its version of the contract API cannot run as a server; "
-                "run `go get github.com/hyperledger/fabric-contract-api-go@v1.2.2 && go mod tidy` there"
-            )
+    _refuse_go_without_server(files["go.mod"], own_code.values())
     main_folders = {
         path.parent for path, code in own_code.items() if re.search(rb"^package main\b", code, re.MULTILINE)
     }
@@ -80,6 +73,18 @@ def _find_main_package(files: Mapping[str, bytes], main_directory: str) -> str:
         if PurePosixPath(folder) in main_folders:
             return folder
     raise ValueError(f"package main is neither at its top nor in {main_directory}; set main_directory")
+
+
+def _refuse_go_without_server(module: bytes, own_code: Collection[bytes]) -> None:
+    if any(b"ChaincodeServer" in code for code in own_code):
+        return
+    if any(b"shim.Start(" in code for code in own_code):
+        raise ValueError("shim.Start cannot run as a server; use the contract API, or shim.ChaincodeServer")
+    if _OLD_CONTRACT_API.search(module) and b"fabric-contract-api-go =>" not in module:
+        raise ValueError(
+            "its version of the contract API cannot run as a server; "
+            "run `go get github.com/hyperledger/fabric-contract-api-go@v1.2.2 && go mod tidy` there"
+        )
 
 
 def _refuse_outside_modules(files: Mapping[str, bytes]) -> None:

@@ -24,6 +24,10 @@ class Principal(NamedTuple):
     msp: str
     role: str
 
+    def is_satisfied_by(self, msps: Container[str]) -> bool:
+        """Whether a peer of one of these organizations has this identity."""
+        return self.msp in msps and can_endorse(self)
+
 
 @dataclass(frozen=True, slots=True)
 class Policy:
@@ -42,13 +46,7 @@ class Policy:
 
     def is_satisfied_by(self, msps: Container[str]) -> bool:
         """Whether peers of these organizations can satisfy the policy, if each has enough of them."""
-        satisfied_count = 0
-        for part in self.parts:
-            if isinstance(part, Principal):
-                satisfied_count += part.msp in msps and can_endorse(part)
-            else:
-                satisfied_count += part.is_satisfied_by(msps)
-        return satisfied_count >= self.needed
+        return len([part for part in self.parts if part.is_satisfied_by(msps)]) >= self.needed
 
 
 def can_endorse(principal: Principal) -> bool:

@@ -141,11 +141,7 @@ def read_source(chaincode: Chaincode) -> dict[str, bytes]:
 
 def _list_files(top: Path, folder: Path, build_results: set[Path]) -> Iterator[Path]:
     for path in sorted(folder.iterdir()):
-        if (
-            path in build_results
-            or path.name == "node_modules"
-            or (path.name[0] == "." and path.name not in _NEEDED_HIDDEN)
-        ):
+        if path in build_results or _is_unneeded(path.name):
             continue
         if path.is_symlink() and not (path.is_file() and path.resolve().is_relative_to(top.resolve())):
             raise ValueError(f"{path.relative_to(top)} is a link, but not to a file in that folder")
@@ -153,6 +149,10 @@ def _list_files(top: Path, folder: Path, build_results: set[Path]) -> Iterator[P
             yield from _list_files(top, path, build_results)
         elif path.is_file():
             yield path
+
+
+def _is_unneeded(name: str) -> bool:
+    return name == "node_modules" or (name.startswith(".") and name not in _NEEDED_HIDDEN)
 
 
 def _compute_version(chaincode: Chaincode, files: Mapping[str, bytes]) -> str:

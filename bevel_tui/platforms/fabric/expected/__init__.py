@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.common.shared_charts import with_placement
+from bevel_tui.platforms.fabric.chart_facts import FabricChart
 from bevel_tui.platforms.fabric.expected import chaincode
 from bevel_tui.platforms.fabric.expected.ca import ca
 from bevel_tui.platforms.fabric.expected.channels import create, join, osnadmin
@@ -17,7 +17,7 @@ from bevel_tui.platforms.fabric.expected.nodes import orderer, peer
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.steps import ReleaseStep
 
-BUILDERS: dict[str, Callable[[Chart], list[MutableObject]]] = {
+BUILDERS: dict[str, Callable[[FabricChart], list[MutableObject]]] = {
     "fabric-ca-server": ca,
     "fabric-orderernode": orderer,
     "fabric-peernode": peer,
@@ -37,5 +37,5 @@ BUILDERS: dict[str, Callable[[Chart], list[MutableObject]]] = {
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """The objects of a Fabric release. Raises KeyError for a chart of another platform."""
-    chart = Chart(step)
+    chart = FabricChart(step)
     return with_placement(BUILDERS[step.chart](chart), chart)

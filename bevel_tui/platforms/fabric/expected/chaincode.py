@@ -9,34 +9,30 @@ import base64
 from collections.abc import Mapping, Sequence
 
 from bevel_tui.platforms.common import manifest_builders, shared_charts
-from bevel_tui.platforms.common.chart_values import Chart
-from bevel_tui.platforms.fabric.chart_facts import CRYPTO, INIT_ONCE_LINE, TOOLS_IMAGE, asking_peer
-from bevel_tui.platforms.fabric.patch_names import (
-    CHANNEL_JOB,
-    CLOSED_CONSOLE,
-    INIT_ONCE,
-    KEPT_APPROVAL,
-    LEDGER_SEQUENCE,
-    NO_JOB_TOKEN,
-    SERVER_ID,
-    SERVER_MSP,
-    SERVER_READINESS,
-)
+from bevel_tui.platforms.fabric import patch_names
+from bevel_tui.platforms.fabric.chart_facts import CRYPTO, INIT_ONCE_LINE, TOOLS_IMAGE, FabricChart, asking_peer
 from bevel_tui.platforms.fabric.patched_scripts import SERVER_PROBE, read_approval_check, read_sequence_lines
 from bevel_tui.records.objects import MutableObject
 
 
-def _pod_labels(chart: Chart, app: str, name: str) -> MutableObject:
+def _pod_labels(chart: FabricChart, name: str) -> MutableObject:
     return {
-        "app": app,
+        "app": name,
         "app.kubernetes.io/name": name,
         "helm.sh/chart": f"{chart.step.chart}-{chart.step.chart_version}",
         "app.kubernetes.io/instance": chart.release,
     }
 
 
+def _build_pod(chart: FabricChart, name: str, container: MutableObject, *volumes: MutableObject) -> MutableObject:
+    account, pull_secret = chart.text("vault.serviceaccountname", "vault-auth"), chart.text("vault.imagesecretname")
+    return manifest_builders.pod(
+        _pod_labels(chart, name), account, [container], volumes=volumes, pull_secret=pull_secret
+    )
+
+
 def _make_job(
-    chart: Chart,
+    chart: FabricChart,
     name: str,
     container: str,
     script: Sequence[str],
@@ -55,37 +51,27 @@ def _make_job(
         "CHAINCODE_VERSION": chart.text("chaincode.version", "1"),
         **env,
     }
-    template = manifest_builders.pod(
-        _pod_labels(chart, name, name),
-        chart.text("vault.serviceaccountname", "vault-auth"),
-        [
-            manifest_builders.container(
-                container,
-                chart.text("metadata.images.fabrictools"),
-                script=asking_peer(chart, script),
-                env=manifest_builders.env(environment),
-                mounts={"certificates": CRYPTO, **(mounts or {})},
-            )
-        ],
-        volumes=[
-            {"name": "certificates", "projected": {"sources": chart.value("global.material", [])}},
-            shared_charts.scripts_volume(),
-            *volumes,
-        ],
-        pull_secret=chart.text("vault.imagesecretname") or None,
+    tools = manifest_builders.container(
+        container,
+        chart.text("metadata.images.fabrictools"),
+        script=asking_peer(chart, script),
+        env=manifest_builders.env(environment),
+        mounts={"certificates": CRYPTO, **(mounts or {})},
     )
-    if NO_JOB_TOKEN in chart.step.patches:
+    certificates = {"name": "certificates", "projected": {"sources": chart.value("global.material", [])}}
+    template = _build_pod(chart, name, tools, certificates, shared_charts.scripts_volume(), *volumes)
+    if patch_names.NO_JOB_TOKEN in chart.patches:
         template["spec"]["automountServiceAccountToken"] = False
     return manifest_builders.job(name, namespace, template, backoff=6)
 
 
-def _job_name(chart: Chart, prefix: str, *more: str) -> str:
-    if CHANNEL_JOB in chart.step.patches:
+def _job_name(chart: FabricChart, prefix: str, *more: str) -> str:
+    if patch_names.CHANNEL_JOB in chart.patches:
         more = (chart.text("channel.abbreviation") or chart.text("channel.name"), "")
     return "-".join((prefix, *more, chart.text("chaincode.name", "example"), chart.text("chaincode.version", "1")))
 
 
-def install(chart: Chart) -> list[MutableObject]:
+def install(chart: FabricChart) -> list[MutableObject]:
     peer = chart.text("peer.name", "peer0")
     repository = "chaincode.repository"
     url = f"{chart.text(f'{repository}.git_username', 'user')}:$git_password@{chart.text(f'{repository}.url')}"
@@ -102,7 +88,7 @@ def install(chart: Chart) -> list[MutableObject]:
     return [_make_job(chart, name, "installchaincode", script, env, volumes=[shared_charts.packages_volume()])]
 
 
-def install_external(chart: Chart) -> list[MutableObject]:
+def install_external(chart: FabricChart) -> list[MutableObject]:
     name, version = chart.text("chaincode.name", "example"), chart.text("chaincode.version", "1")
     config = f"{chart.release}-package"
     package: MutableObject = {
@@ -123,7 +109,7 @@ def install_external(chart: Chart) -> list[MutableObject]:
     return [package, job]
 
 
-def _definition_env(chart: Chart) -> dict[str, str]:
+def _definition_env(chart: FabricChart) -> dict[str, str]:
     return {
         "CHAINCODE_SEQUENCE": chart.text("chaincode.sequence", "1"),
         "CHANNEL_NAME": chart.text("channel.name", "mychannel"),
@@ -134,7 +120,7 @@ def _definition_env(chart: Chart) -> dict[str, str]:
     }
 
 
-def _endorser_env(chart: Chart) -> dict[str, str]:
+def _endorser_env(chart: FabricChart) -> dict[str, str]:
     return {
         "ENDORSERS_CORE_PEER_ADDR": chart.text("endorsers.corepeeraddress"),
         "ENDORSING_ORG_NAMES": chart.text("endorsers.name"),
@@ -142,10 +128,15 @@ def _endorser_env(chart: Chart) -> dict[str, str]:
 
 
 def _make_definition_objects(
-    chart: Chart, name: str, container: str, script: Sequence[str], env: Mapping[str, str], *volumes: MutableObject
+    chart: FabricChart,
+    name: str,
+    container: str,
+    script: Sequence[str],
+    env: Mapping[str, str],
+    *volumes: MutableObject,
 ) -> list[MutableObject]:
     """The Job that approves or commits a definition, and the ConfigMap with its collections."""
-    if LEDGER_SEQUENCE in chart.step.patches:
+    if patch_names.LEDGER_SEQUENCE in chart.patches:
         script = [*script[:-1], *read_sequence_lines(), script[-1]]
     if not chart.on("chaincode.pdc.enabled"):
         return [_make_job(chart, name, container, script, env, volumes=volumes)]
@@ -158,65 +149,55 @@ def _make_definition_objects(
     ]
 
 
-def approve(chart: Chart) -> list[MutableObject]:
+def approve(chart: FabricChart) -> list[MutableObject]:
     name = f"{_job_name(chart, 'approvecc', chart.text('peer.name', 'peer0'))}-{chart.text('chaincode.sequence', '1')}"
-    approval_check = read_approval_check().splitlines() if KEPT_APPROVAL in chart.step.patches else []
+    approval_check = read_approval_check().splitlines() if patch_names.KEPT_APPROVAL in chart.patches else []
     script = [*approval_check, "peer lifecycle chaincode approveformyorg"]
     return _make_definition_objects(chart, name, "approvechaincode", script, _definition_env(chart))
 
 
-def commit(chart: Chart) -> list[MutableObject]:
+def commit(chart: FabricChart) -> list[MutableObject]:
     name = f"{_job_name(chart, 'commitcc')}-{chart.text('chaincode.sequence', '1')}"
     env = {**_definition_env(chart), **_endorser_env(chart)}
     script = ["peer lifecycle chaincode commit"]
     return _make_definition_objects(chart, name, "commitchaincode", script, env, shared_charts.packages_volume())
 
 
-def invoke(chart: Chart) -> list[MutableObject]:
+def invoke(chart: FabricChart) -> list[MutableObject]:
     env = {
         "CHANNEL_NAME": chart.text("channel.name", "mychannel"),
         "ORDERER_URL": chart.text("orderer.address"),
         "INVOKE_ARGUMENTS": chart.text("chaincode.invokearguments"),
         **_endorser_env(chart),
     }
-    script = ["peer chaincode invoke --isInit", *([INIT_ONCE_LINE] if INIT_ONCE in chart.step.patches else [])]
+    script = ["peer chaincode invoke --isInit", *([INIT_ONCE_LINE] if patch_names.INIT_ONCE in chart.patches else [])]
     name = _job_name(chart, "invokecc", chart.text("peer.name", "peer0"))
     return [_make_job(chart, name, "invokechaincode", script, env)]
 
 
-def server(chart: Chart) -> list[MutableObject]:
+def server(chart: FabricChart) -> list[MutableObject]:
     """fabric-external-chaincode: a chaincode server for the peers."""
     name = f"cc-{chart.text('chaincode.name', 'example')}"
+    variables = {"CHAINCODE_ID": chart.text("chaincode.ccid")}
+    if patch_names.SERVER_ID in chart.patches:
+        variables["CORE_CHAINCODE_ID_NAME"] = chart.text("chaincode.ccid")
+    if patch_names.SERVER_MSP in chart.patches:
+        variables["CORE_PEER_LOCALMSPID"] = chart.text("chaincode.localMspId")
+    variables |= {"CHAINCODE_SERVER_ADDRESS": "0.0.0.0:9999", "CHAINCODE_TLS_DISABLED": "true"}
     container = manifest_builders.container(
         f"{chart.text('chaincode.name', 'example')}-{chart.text('chaincode.version', '1')}",
         chart.text("metadata.images.external_chaincode"),
-        env=manifest_builders.env(
-            {
-                "CHAINCODE_ID": chart.text("chaincode.ccid"),
-                "CHAINCODE_SERVER_ADDRESS": "0.0.0.0:9999",
-                "CHAINCODE_TLS_DISABLED": "true",
-            }
-        ),
+        env=manifest_builders.env(variables),
     )
-    if SERVER_MSP in chart.step.patches:
-        container["env"].insert(1, {"name": "CORE_PEER_LOCALMSPID", "value": chart.text("chaincode.localMspId")})
-    if SERVER_ID in chart.step.patches:
-        container["env"].insert(1, {"name": "CORE_CHAINCODE_ID_NAME", "value": chart.text("chaincode.ccid")})
-    if SERVER_READINESS in chart.step.patches:
+    if patch_names.SERVER_READINESS in chart.patches:
         container["readinessProbe"] = SERVER_PROBE
     container["ports"] = [{"containerPort": 9999}]
-    template = manifest_builders.pod(
-        _pod_labels(chart, name, name),
-        chart.text("vault.serviceaccountname", "vault-auth"),
-        [container],
-        pull_secret=chart.text("vault.imagesecretname") or None,
-    )
     service = manifest_builders.service(name, chart.namespace, selector={"app": name}, ports=[("grpc", 7052)])
     service["spec"]["ports"] = [{"name": "grpc", "port": 7052, "targetPort": 9999}]
-    return [manifest_builders.deployment(name, chart.namespace, template), service]
+    return [manifest_builders.deployment(name, chart.namespace, _build_pod(chart, name, container)), service]
 
 
-def console(chart: Chart) -> list[MutableObject]:
+def console(chart: FabricChart) -> list[MutableObject]:
     """fabric-operations-console, with the database of its users."""
     name, namespace = chart.text("service.name", "fabconsole"), chart.namespace
     host = f"{name}.{namespace}.{chart.text('proxy.external_url_suffix')}"
@@ -237,7 +218,7 @@ def console(chart: Chart) -> list[MutableObject]:
         ports={"configtxlator": 7059},
     )
     template = manifest_builders.pod(
-        _pod_labels(chart, name, name),
+        _pod_labels(chart, name),
         chart.text("service.serviceaccountname", "default"),
         [couchdb, server, translator],
         volumes=[
@@ -246,6 +227,8 @@ def console(chart: Chart) -> list[MutableObject]:
         ],
         pull_secret=chart.text("service.imagesecretname") or None,
     )
+    couchdb_ports = [] if patch_names.CLOSED_CONSOLE in chart.patches else [("couchdb", 5984)]
+    ports = [("console", 3000), *couchdb_ports, ("configtxlator", 7059)]
     objects = [
         manifest_builders.config_map(config, namespace, {"config.yaml": f"host_url: https://{host}\n"}),
         manifest_builders.stateful_set(name, namespace, template, service=name, claims=()),
@@ -255,23 +238,11 @@ def console(chart: Chart) -> list[MutableObject]:
             size=chart.text("storage.couchdb.storagesize", "512Mi"),
             namespace=namespace,
         ),
-        manifest_builders.service(
-            name,
-            namespace,
-            selector={"app": name},
-            ports=[
-                ("console", 3000),
-                *([] if CLOSED_CONSOLE in chart.step.patches else [("couchdb", 5984)]),
-                ("configtxlator", 7059),
-            ],
-            headless=True,
-        ),
+        manifest_builders.service(name, namespace, selector={"app": name}, ports=ports, headless=True),
     ]
     if chart.text("proxy.provider", "haproxy") == "haproxy":
         ingress = manifest_builders.ingress(name, namespace, [(host, name, 3000)], passthrough=False, ingress_class="")
-        ingress["metadata"]["annotations"] = {
-            "kubernetes.io/ingress.class": chart.text("global.ingressClass", "haproxy")
-        }
+        ingress["metadata"]["annotations"] = {"kubernetes.io/ingress.class": chart.ingress_class}
         del ingress["spec"]["ingressClassName"]
         ingress["spec"]["tls"] = [{"hosts": [host]}]
         objects.append(ingress)

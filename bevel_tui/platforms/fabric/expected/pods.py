@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
 from bevel_tui.platforms.common.shared_charts import VAULT_MGMT
 from bevel_tui.platforms.fabric.exposure.password_names import SETTING_CONTAINER
@@ -36,18 +38,14 @@ CERTS = (
     job_container(r"{release}-certs-cleanup", r"delete-secrets", 0.3, "fabric-certs-cleanup"),
 )
 
+#: an init container that waits for Secrets
+_wait = partial(init_container, patience=300.0)
 #: fabric-cli, alias peer: a shell beside a peer
 CLI = (
-    init_container(
-        r"{release}-cli",
-        r"certificates-init",
-        0.2,
-        kind="Deployment",
-        waits_for=("admin-msp", "admin-tls"),
-        patience=300.0,
-    ),
+    _wait(r"{release}-cli", r"certificates-init", 0.2, kind="Deployment", waits_for=("admin-msp", "admin-tls")),
     server_container(r"{release}-cli", r"cli", 0.3, kind="Deployment"),
 )
+_NODE_SECRETS = ("{release}-tls", "{release}-msp")
 
 GRPC_WEB = ServedPort(7443, "tls", tls=NODE_TLS)
 
@@ -72,13 +70,7 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
         VERSION,
         *CERTS,
         init_container(r"fabric-orderernode-{release}", r"kafka-healthcheck", 0.1),
-        init_container(
-            r"fabric-orderernode-{release}",
-            r"certificates-init",
-            0.2,
-            waits_for=("{release}-tls", "{release}-msp"),
-            patience=300.0,
-        ),
+        _wait(r"fabric-orderernode-{release}", r"certificates-init", 0.2, waits_for=_NODE_SECRETS),
         # the log of consensus: fabric, orderer/consensus/etcdraft/chain.go
         server_container(
             r"fabric-orderernode-{release}",
@@ -103,13 +95,7 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
     "fabric-peernode": describe_pods(
         VERSION,
         *CERTS,
-        init_container(
-            r"fabric-peernode-{release}",
-            r"certificates-init",
-            0.2,
-            waits_for=("{release}-tls", "{release}-msp"),
-            patience=300.0,
-        ),
+        _wait(r"fabric-peernode-{release}", r"certificates-init", 0.2, waits_for=_NODE_SECRETS),
         server_container(r"fabric-peernode-{release}", r"couchdb", 0.3, ServedPort(5984, "http")),
         server_container(r"fabric-peernode-{release}", r"grpc-web", 0.2, GRPC_WEB),
         # the container has the release's name

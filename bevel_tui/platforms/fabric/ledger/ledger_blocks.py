@@ -12,10 +12,12 @@ import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
+from bevel_tui.platforms.common.renewal.renewal_records import parse_certificate, subject_values
 from bevel_tui.protobuf import read_fields
 from bevel_tui.records.ledger import DetailValue, LedgerBlock, LedgerTransaction
+from bevel_tui.records.objects import JsonView
 
 #: a node's validation codes [fabric-protos: peer/transaction.proto, TxValidationCode]
 VALIDATION_CODES = {
@@ -72,7 +74,7 @@ class BlockParts:
         #: the number of the last block of each channel
         self._last: dict[str, int] = {}
 
-    def add(self, part: Mapping[str, Any]) -> LedgerBlock | None:
+    def add(self, part: JsonView) -> LedgerBlock | None:
         """The block, if this is the last part of it."""
         channel, number = str(part["channel"]), int(part["number"])
         try:
@@ -90,7 +92,12 @@ class BlockParts:
         left_out = f"blocks {last + 1} to {number - 1}" if last + 2 < number else f"block {last + 1}"
         return replace(block, details={**block.details, "left out before it": left_out})
 
-    def _join(self, channel: str, part: Mapping[str, Any]) -> LedgerBlock | None:
+    def add_line(self, line: str) -> LedgerBlock | None:
+        """Like `add`, for any line of a pod."""
+        document = parse_line(line)
+        return self.add(document) if document is not None and "transactions" in document else None
+
+    def _join(self, channel: str, part: JsonView) -> LedgerBlock | None:
         if not part["start"]:
             self._transactions[channel] = []
         earlier = self._transactions.setdefault(channel, [])
@@ -101,25 +108,27 @@ class BlockParts:
 
 
 def _make_block(
-    part: Mapping[str, Any], transactions: tuple[LedgerTransaction, ...], organizations: Mapping[str, str]
+    part: JsonView, transactions: tuple[LedgerTransaction, ...], organizations: Mapping[str, str]
 ) -> LedgerBlock:
     number = int(part["number"])
     previous, data = (base64.b64decode(part[key] or "") for key in ("previous", "data"))
-    orderer = read_orderer(base64.b64decode(part.get("orderer") or ""))
+    orderer = read_orderer(base64.b64decode(part.text("orderer")))
     details: dict[str, DetailValue] = {"transactions": str(len(transactions)), "previous block": previous.hex()}
+    proposer, organization = "", ""
     if orderer is not None:
         details["ordered by"] = _describe_identity(orderer, organizations)
+        proposer, organization = orderer.name.partition(".")[0], organizations.get(orderer.msp, "")
     invalid_count = sum(transaction.valid is False for transaction in transactions)
     if invalid_count:
         details["not valid"] = str(invalid_count)
-    last = part["transactions"][-1] if part["transactions"] else {}
+    entries = part.parts("transactions")
     return LedgerBlock(
         channel=str(part["channel"]),
         number=number,
         hash=hash_header(number, previous, data),
-        time=_read_time(last.get("time")),
-        proposer=orderer.name.partition(".")[0] if orderer else "",
-        organization=organizations.get(orderer.msp, "") if orderer else "",
+        time=_read_time(entries[-1].text("time")) if entries else None,
+        proposer=proposer,
+        organization=organization,
         transactions=transactions,
         details={key: value for key, value in details.items() if value},
     )
@@ -135,29 +144,19 @@ def hash_header(number: int, previous: bytes, data: bytes) -> str:
 # ---------------------------------------------------------------- transactions
 
 
-def _read_transactions(part: Mapping[str, Any], organizations: Mapping[str, str]) -> Iterator[LedgerTransaction]:
+def _read_transactions(part: JsonView, organizations: Mapping[str, str]) -> Iterator[LedgerTransaction]:
     identities = [read_identity(entry) for entry in part["identities"]]
-    codes = base64.b64decode(part.get("codes") or "")
-    for index, entry in enumerate(part["transactions"], int(part["start"])):
+    codes = base64.b64decode(part.text("codes"))
+    for index, entry in enumerate(map(JsonView, part["transactions"]), int(part["start"])):
         code = codes[index] if index < len(codes) else None
         creator = identities[entry["creator"]]
-        details: dict[str, DetailValue] = {
+        kind, content = _describe_content(entry, identities, organizations)
+        details = {
             "channel": str(part["channel"]),
             "block": str(part["number"]),
             "creator": _describe_identity(creator, organizations),
+            **content,
         }
-        if "chaincode" in entry:
-            kind, call_details = _describe_call(entry)
-            endorsers = tuple(_describe_identity(identities[i], organizations) for i in entry["endorsers"])
-            details |= {**call_details, "endorsed by": endorsers}
-            for label, key in (("keys read", "read"), ("keys written", "written"), ("private data", "private")):
-                details[label] = tuple(_clean_text(text) for text in entry[key])
-            details |= {"event": entry.get("event") or "", "message": _clean_text(entry.get("message") or "")}
-        elif entry["type"] == _CONFIG:
-            kind, config_details = _describe_configuration(entry, organizations)
-            details |= config_details
-        else:
-            kind = f"transaction of type {entry['type']}"
         yield LedgerTransaction(
             id=entry["id"] or "",  # updates of the configuration have none
             kind=kind,
@@ -169,7 +168,22 @@ def _read_transactions(part: Mapping[str, Any], organizations: Mapping[str, str]
         )
 
 
-def _describe_call(entry: Mapping[str, Any]) -> tuple[str, dict[str, DetailValue]]:
+def _describe_content(
+    entry: JsonView, identities: Sequence[CertificateOwner], organizations: Mapping[str, str]
+) -> tuple[str, dict[str, DetailValue]]:
+    """The kind of a transaction, in a few words, and its details."""
+    if "chaincode" in entry:
+        kind, details = _describe_call(entry)
+        details["endorsed by"] = tuple(_describe_identity(identities[i], organizations) for i in entry["endorsers"])
+        for label, key in (("keys read", "read"), ("keys written", "written"), ("private data", "private")):
+            details[label] = tuple(_clean_text(text) for text in entry[key])
+        return kind, details | {"event": entry.text("event"), "message": _clean_text(entry.text("message"))}
+    if entry["type"] == _CONFIG:
+        return _describe_configuration(entry, organizations)
+    return f"transaction of type {entry['type']}", {}
+
+
+def _describe_call(entry: JsonView) -> tuple[str, dict[str, DetailValue]]:
     """What a transaction calls, in a few words, and the details of the call."""
     chaincode, arguments = str(entry["chaincode"]), list(entry["arguments"])
     function, *rest = [_read_argument(argument) for argument in arguments] or [""]
@@ -179,7 +193,7 @@ def _describe_call(entry: Mapping[str, Any]) -> tuple[str, dict[str, DetailValue
         sequence = int.from_bytes(definition.get(1, [b""])[-1], "little")
         defined = f"{name}, version {version}, sequence {sequence}"
         return f"{_LIFECYCLE[function]} {name}", {"chaincode": chaincode, "function": function, "definition": defined}
-    version = str(entry.get("version") or "")
+    version = entry.text("version")
     details: dict[str, DetailValue] = {
         "chaincode": f"{chaincode}, version {version}" if version else chaincode,
         "function": function,
@@ -188,16 +202,14 @@ def _describe_call(entry: Mapping[str, Any]) -> tuple[str, dict[str, DetailValue
     return f"{chaincode} {function}".rstrip(), details
 
 
-def _describe_configuration(
-    entry: Mapping[str, Any], organizations: Mapping[str, str]
-) -> tuple[str, dict[str, DetailValue]]:
+def _describe_configuration(entry: JsonView, organizations: Mapping[str, str]) -> tuple[str, dict[str, DetailValue]]:
     if "members" in entry:
         members = tuple(organizations.get(msp, msp) for msp in entry["members"])
         return "first configuration", {"members": members}
-    changed = sorted(entry.get("changed") or ())
+    changed = sorted(entry.texts("changed"))
     # a changed value also gives a new version to the groups above it
     narrowest = [path for path in changed if not any(other.startswith(f"{path}/") for other in changed)]
-    signers = tuple(organizations.get(msp, msp) for msp in entry.get("signers") or ())
+    signers = tuple(organizations.get(msp, msp) for msp in entry.texts("signers"))
     more = f" and {len(narrowest) - 1} more" if len(narrowest) > 1 else ""
     kind = f"configuration update: {narrowest[0]}{more}" if narrowest else "configuration update"
     return kind, {"changed": tuple(narrowest), "signed by": signers}
@@ -222,7 +234,7 @@ def _clean_text(text: str) -> str:
     return text.strip("\0").replace("\0", " ")
 
 
-def _read_time(text: str | None) -> float | None:
+def _read_time(text: str) -> float | None:
     return datetime.fromisoformat(text).timestamp() if text else None
 
 
@@ -231,7 +243,7 @@ def _describe_identity(identity: CertificateOwner, organizations: Mapping[str, s
     return f"{identity.name} of {owner}" if identity.name else owner
 
 
-def parse_line(line: str) -> dict[str, Any] | None:
+def parse_line(line: str) -> JsonView | None:
     """One line of the pod as JSON. None for other output, such as a message of the shell."""
     if not line.startswith("{"):
         return None
@@ -239,15 +251,13 @@ def parse_line(line: str) -> dict[str, Any] | None:
         document = json.loads(line)
     except ValueError:
         return None
-    return document if isinstance(document, dict) else None
+    return JsonView(document) if isinstance(document, dict) else None
 
 
 def read_blocks(lines: Sequence[str], organizations: Mapping[str, str]) -> list[LedgerBlock]:
     """All complete blocks in a pod's output."""
     parts = BlockParts(organizations)
-    documents = (parse_line(line) for line in lines)
-    blocks = (parts.add(document) for document in documents if document is not None and "transactions" in document)
-    return [block for block in blocks if block is not None]
+    return [block for line in lines if (block := parts.add_line(line)) is not None]
 
 
 class CertificateOwner(NamedTuple):
@@ -283,11 +293,7 @@ def read_orderer(metadata: bytes) -> CertificateOwner | None:
 @functools.lru_cache(maxsize=256)
 def read_common_name(certificate: bytes) -> str:
     """The common name in a certificate (PEM). Empty if it cannot be read."""
-    from cryptography import x509
-    from cryptography.x509.oid import NameOID
-
     try:
-        names = x509.load_pem_x509_certificate(certificate).subject.get_attributes_for_oid(NameOID.COMMON_NAME)
+        return next(iter(subject_values(parse_certificate(certificate), "CN")), "")
     except ValueError:
         return ""
-    return str(names[0].value) if names else ""

@@ -12,7 +12,7 @@ from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 from bevel_tui.reachability.protocols.http import http
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.ledger import NodeHeight
-from bevel_tui.records.network import Organization
+from bevel_tui.records.network import Network, Organization
 
 OPERATIONS = "fabric-operations"
 #: seconds between two readings of the metrics if no block arrives
@@ -33,25 +33,21 @@ class FabricNode:
 
 def list_nodes(view: FabricView, channel: str = "") -> list[FabricNode]:
     """All peers and orderers with their channels, or only those of one channel."""
-    names = [each.name for each in channels(view.network) if channel in {"", each.name}]
-    members = {each.name: each.participants for each in channels(view.network)}
+    selected = select_channels(view.network, channel)
     nodes = []
     for organization in view.network.organizations:
-        namespace = view.namespace(organization)
-        for role in ("orderer", "peer"):
-            joined = tuple(name for name in names if role == "orderer" or organization.name in members[name])
-            nodes += [
-                FabricNode(
-                    organization,
-                    release.name,
-                    role if role == "orderer" else "",
-                    joined,
-                    f"{release.name}.{namespace}:9443",
-                )
-                for release in view.of_role(organization, role)
-                if joined
-            ]
+        joined = tuple(name for name, participants in selected.items() if organization.name in participants)
+        for release in (*view.of_role(organization, "orderer"), *view.of_role(organization, "peer")):
+            role, names = ("orderer", tuple(selected)) if release.role == "orderer" else ("", joined)
+            if names:
+                operations = f"{release.name}.{view.namespace(organization)}:9443"
+                nodes.append(FabricNode(organization, release.name, role, names, operations))
     return nodes
+
+
+def select_channels(network: Network, name: str) -> dict[str, tuple[str, ...]]:
+    """The participants of the channel with this name, or of all channels if it is empty."""
+    return {channel.name: channel.participants for channel in channels(network) if name in ("", channel.name)}
 
 
 @dataclass(slots=True)

@@ -4,7 +4,7 @@ operations services of all nodes."""
 from __future__ import annotations
 
 import re
-from collections.abc import AsyncGenerator, Collection, Iterator, Sequence
+from collections.abc import AsyncGenerator, Collection, Iterator, Mapping, Sequence
 from contextlib import aclosing
 from datetime import UTC, datetime
 from typing import NamedTuple
@@ -12,9 +12,15 @@ from typing import NamedTuple
 from bevel_tui.platforms.common.access.ledger_access import WATCH, LedgerAccess, PodUnavailable
 from bevel_tui.platforms.common.pod_commands import PodCommand
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import BlockParts, parse_line
-from bevel_tui.platforms.fabric.ledger.ledger_heights import OPERATIONS, FabricNode, Heights, follow_node, list_nodes
+from bevel_tui.platforms.fabric.ledger.ledger_heights import (
+    OPERATIONS,
+    FabricNode,
+    Heights,
+    follow_node,
+    list_nodes,
+    select_channels,
+)
 from bevel_tui.platforms.fabric.ledger.ledger_script import find_command, follow_command
-from bevel_tui.platforms.fabric.names import channels
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.reachability.joined_streams import join_streams
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
@@ -39,23 +45,31 @@ def group_channels(view: FabricView, clusters: Collection[str], channel: str = "
     Raises PodUnavailable if no organization in these clusters can read any of them.
     """
     candidates = [o for o in view.network.organizations if o.managed and o.cluster in clusters]
-    members = {each.name: each.participants for each in channels(view.network) if channel in {"", each.name}}
+    unread = select_channels(view.network, channel)
     groups = []
-    while members:
-        readers = [(sum(o.name in names for names in members.values()), o) for o in candidates]
-        count, best = max(readers, key=lambda entry: entry[0], default=(0, None))
-        if best is None or not count:
-            break
-        group = tuple(name for name, names in members.items() if best.name in names)
-        others = (o for o in candidates if o is not best and all(o.name in members[name] for name in group))
-        groups.append(ChannelGroup(group, (best, *others)))
-        members = {name: names for name, names in members.items() if name not in group}
+    while group := _find_largest_group(candidates, unread):
+        groups.append(group)
+        for name in group.channels:
+            del unread[name]
     if not groups:
         what = f"channel {channel}" if channel else "the channels"
         raise PodUnavailable(
             f"no organization in {what} has its administrator in a cluster that this machine can reach"
         )
     return groups
+
+
+def _find_largest_group(
+    candidates: Sequence[Organization], members: Mapping[str, Sequence[str]]
+) -> ChannelGroup | None:
+    """The channels of the candidate that is in most of them. None if no candidate is in any."""
+    joined = {
+        candidate.name: tuple(channel for channel, names in members.items() if candidate.name in names)
+        for candidate in candidates
+    }
+    largest = max(joined.values(), key=len, default=())
+    readers = tuple(candidate for candidate in candidates if joined[candidate.name] == largest)
+    return ChannelGroup(largest, readers) if largest else None
 
 
 async def follow(
@@ -128,18 +142,20 @@ class _GroupReader:
             all_refused = len(refusals) == len(self._group.readers)
             if all_refused and not self._has_heights:
                 raise refusals[0][1]
-            for reader, refusal in refusals if all_refused else ():
-                for height in self._refuse(reader, f"its blocks cannot be read: {refusal.problem.cause}"):
+            if all_refused:
+                for height in self._report_refusals(refusals):
                     yield height
             if not self._query.follow:
                 return
             await self._access.pause(_RETRY if all_refused else 1.0)
 
-    def _refuse(self, reader: Organization, problem: str) -> Iterator[NodeHeight]:
-        for peer in self._peers.values():
-            if peer.organization is reader:
-                for channel in self._group.channels:
-                    yield from self._heights.refuse_blocks(peer, channel, problem)
+    def _report_refusals(self, refusals: Sequence[tuple[Organization, PodUnavailable]]) -> Iterator[NodeHeight]:
+        for reader, refusal in refusals:
+            problem = f"its blocks cannot be read: {refusal.problem.cause}"
+            for peer in self._peers.values():
+                if peer.organization is reader:
+                    for channel in self._group.channels:
+                        yield from self._heights.refuse_blocks(peer, channel, problem)
 
     def _make_command(self, reader: Organization) -> PodCommand:
         since = self._query.since
@@ -185,11 +201,12 @@ async def read(
         parts = BlockParts(names_by_msp(network))
         async with aclosing(_search_group(view, access, group, wanted)) as lines:
             async for line in lines:
-                document = parse_line(line)
-                block = parts.add(document) if document is not None and "transactions" in document else None
-                if block is not None and wanted in {str(block.number), block.hash}:
+                block = parts.add_line(line)
+                if block is None:
+                    continue
+                if wanted in {str(block.number), block.hash}:
                     return block
-                for transaction in block.transactions if block is not None else ():
+                for transaction in block.transactions:
                     if transaction.id == wanted:
                         return transaction
     return None

@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from bevel_tui.platforms.common.pod_commands import PodCommand
-from bevel_tui.platforms.fabric.chart_facts import ADMIN_MSP
+from bevel_tui.platforms.fabric.chart_facts import list_admin_msp_items
 from bevel_tui.platforms.fabric.images import choose_tools_image
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.records.network import Organization
@@ -72,9 +72,8 @@ def _make_command(
     arguments: Sequence[str] = (),
 ) -> PodCommand:
     namespace = view.namespace(reader)
-    msp_items = [{"key": key, "path": f"{key}/{file}"} for key, file in ADMIN_MSP]
     # a pod whose Secret is missing would wait for it
-    material = {"secret": {"secretName": "admin-msp", "items": msp_items, "optional": True}}
+    material = {"secret": {"secretName": "admin-msp", "items": list_admin_msp_items(), "optional": True}}
     return PodCommand(
         cluster=reader.cluster,
         namespace=namespace,

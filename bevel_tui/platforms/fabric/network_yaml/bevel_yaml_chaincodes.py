@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterable
-from typing import Any
 
 from pydantic import ValidationError
 
@@ -13,35 +12,16 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml import ImportedPlatform,
 from bevel_tui.platforms.fabric.definitions.collections import parse_collections
 from bevel_tui.platforms.fabric.settings import Chaincode
 
+_DIFFERS = "differs from the definition on the first peer that has this chaincode; the preset uses that definition"
+
 
 def read(reading: YamlReading, part: ImportedPlatform) -> None:
     """Add the chaincodes that a preset can hold to `part`. Note the reason for leaving out others.
 
     Bevel's deployment installs no chaincode. Its users run further playbooks afterwards.
     """
-    chaincodes: dict[str, dict[str, Any]] = {}
-    places: dict[str, list[YamlValue]] = {}
-    for organization in reading.organizations:
-        for peer in organization.get("services").items("peers"):
-            # `chaincode` with a single mapping is the key's older name
-            for node in (*peer.items("chaincodes"), *peer.get("chaincode").items_or_one()):
-                name = node.text("name").lower()
-                if name != node.text("name"):
-                    node.get("name").note("changed", f"Bevel's playbooks convert chaincode names to lower case: {name}")
-                chaincode = _read_chaincode(reading, node)
-                first_description = chaincodes.setdefault(name, chaincode)
-                places.setdefault(name, []).append(node)
-                organizations = first_description.setdefault("organizations", [])
-                if organization.text("name") not in organizations:
-                    organizations.append(organization.text("name"))
-                if any(
-                    first_description.get(key) != value for key, value in chaincode.items() if key != "organizations"
-                ):
-                    node.note(
-                        "doubt",
-                        "differs from the definition on the first peer that has this chaincode; the preset uses that definition",
-                    )
-    valid_chaincodes: list[dict[str, Any]] = []
+    chaincodes, places = _read_descriptions(reading)
+    valid_chaincodes: list[dict[str, object]] = []
     for name, chaincode in chaincodes.items():
         chaincode.update(_find_channels(reading, name))
         if _is_supported(reading, part, chaincode, places[name]):
@@ -55,8 +35,30 @@ def read(reading: YamlReading, part: ImportedPlatform) -> None:
         part.platform["chaincodes"] = valid_chaincodes
 
 
-def _read_chaincode(reading: YamlReading, node: YamlValue) -> dict[str, Any]:
-    chaincode: dict[str, Any] = {"name": node.text("name").lower(), "version": node.text("version", "1")}
+def _read_descriptions(reading: YamlReading) -> tuple[dict[str, dict[str, object]], dict[str, list[YamlValue]]]:
+    """By name: each chaincode as its first peer describes it, with all its organizations, and all its descriptions."""
+    chaincodes: dict[str, dict[str, object]] = {}
+    places: dict[str, list[YamlValue]] = {}
+    owners: dict[str, list[str]] = {}
+    for organization in reading.organizations:
+        for peer in organization.get("services").items("peers"):
+            # `chaincode` with a single mapping is the key's older name
+            for node in (*peer.items("chaincodes"), *peer.get("chaincode").items_or_one()):
+                name = node.text("name").lower()
+                if name != node.text("name"):
+                    node.get("name").note("changed", f"Bevel's playbooks convert chaincode names to lower case: {name}")
+                chaincode = _read_chaincode(reading, node)
+                first = chaincodes.setdefault(name, chaincode)
+                if any(first.get(key) != value for key, value in chaincode.items()):
+                    node.note("doubt", _DIFFERS)
+                places.setdefault(name, []).append(node)
+                owners.setdefault(name, []).append(organization.text("name"))
+                first["organizations"] = list(dict.fromkeys(owners[name]))
+    return chaincodes, places
+
+
+def _read_chaincode(reading: YamlReading, node: YamlValue) -> dict[str, object]:
+    chaincode: dict[str, object] = {"name": node.text("name").lower(), "version": node.text("version", "1")}
     if node.text("sequence", "1").isdigit():
         chaincode["sequence"] = int(node.text("sequence", "1"))
     if node.on("external_chaincode"):
@@ -65,19 +67,22 @@ def _read_chaincode(reading: YamlReading, node: YamlValue) -> dict[str, Any]:
     else:
         chaincode["lang"] = node.text("lang", "golang")
         chaincode["main_directory"] = node.text("maindirectory", "cmd")
-        source = node.get("repository")
-        repository: dict[str, Any] = {"url": source.text("url").removeprefix("https://").removesuffix("/")}
-        repository |= {key: source.text(key).rstrip("/") for key in ("branch", "path") if source.text(key)}
-        password = reading.secret(source.get("password"), "GIT_PASSWORD")
-        if source.text("username") and password:
-            repository |= {"username": source.text("username"), "password": password}
-        chaincode["repository"] = repository
+        chaincode["repository"] = _read_repository(reading, node.get("repository"))
     if node.text("endorsements"):
         chaincode["endorsement"] = node.text("endorsements")
     arguments, init_required = _read_arguments(node.get("arguments")), node.get("init_required")
     if arguments and (node.on("init_required") or not init_required):
         chaincode["init"] = arguments
     return chaincode
+
+
+def _read_repository(reading: YamlReading, source: YamlValue) -> dict[str, object]:
+    repository: dict[str, object] = {"url": source.text("url").removeprefix("https://").removesuffix("/")}
+    repository |= {key: source.text(key).rstrip("/") for key in ("branch", "path") if source.text(key)}
+    password = reading.secret(source.get("password"), "GIT_PASSWORD")
+    if source.text("username") and password:
+        repository |= {"username": source.text("username"), "password": password}
+    return repository
 
 
 _SPECIAL = re.compile(r"[^A-Za-z0-9_.,:/@%+=-]")
@@ -113,7 +118,7 @@ def _escape_character(character: str) -> str:
     return "".join(f"\\\\u{units[i : i + 2].hex()}" for i in range(0, len(units), 2))
 
 
-def _find_channels(reading: YamlReading, name: str) -> dict[str, Any]:
+def _find_channels(reading: YamlReading, name: str) -> dict[str, object]:
     """The fields for the channels that list the chaincode. The first channel alone is the default."""
     channels = {
         channel.text("channel_name").lower(): i
@@ -126,7 +131,7 @@ def _find_channels(reading: YamlReading, name: str) -> dict[str, Any]:
     return {"channel": channel} if channel and channels[channel] else {}
 
 
-def _read_collections(reading: YamlReading, node: YamlValue) -> list[dict[str, Any]]:
+def _read_collections(reading: YamlReading, node: YamlValue) -> list[dict[str, object]]:
     """The collections that Bevel's playbooks pass to Fabric. Raises ValueError with a sentence for users.
 
     [roles/helm_component/templates/approve_chaincode_job.tpl]
@@ -151,7 +156,7 @@ def _read_collections(reading: YamlReading, node: YamlValue) -> list[dict[str, A
 
 
 def _is_supported(
-    reading: YamlReading, part: ImportedPlatform, chaincode: dict[str, Any], nodes: list[YamlValue]
+    reading: YamlReading, part: ImportedPlatform, chaincode: dict[str, object], nodes: list[YamlValue]
 ) -> bool:
     """Whether a preset can hold the chaincode that `nodes` describe. Otherwise the reason is noted."""
     reason = "" if chaincode.get("external") is None else _find_version_problem(part)

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import ImportedPlatform, YamlReading, YamlValue
 from bevel_tui.platforms.fabric.images import BEVEL_VERSIONS, SUPPORTED_VERSIONS, is_supported
 from bevel_tui.platforms.fabric.names import CONSORTIUM
@@ -21,8 +19,7 @@ def read(reading: YamlReading) -> ImportedPlatform:
     _read_version(network, part)
     for organization in reading.organizations:
         _read_organization(reading, part, organization)
-    channels = [_read_channel(reading, part, node) for node in network.items("channels")]
-    part.platform["channels"] = [channel for channel in channels if channel is not None]
+    part.platform["channels"] = [_read_channel(reading, part, node) for node in network.items("channels")]
     for i, node in enumerate(network.items("channels")):
         part.origins["platform", "channels", i] = node
     if not part.platform["channels"]:
@@ -73,17 +70,12 @@ def _read_organization(reading: YamlReading, part: ImportedPlatform, organizatio
     name = organization.text("name")
     services = organization.get("services")
     orderers, peers = services.items("orderers"), services.items("peers")
-    roles: dict[str, Any] = {"orderers": len(orderers), "peers": len(peers)}
+    roles: dict[str, object] = {"orderers": len(orderers), "peers": len(peers)}
     for role, nodes in (("orderer", orderers), ("peer", peers)):
         for i, node in enumerate(nodes):
             part.names[name, role, i] = node.get("name")
-    clis = [peer for peer in peers if peer.on("cli")]
-    if organization.on("cli") and not peers:
-        organization.get("cli").note("changed", "a CLI needs a peer, and this organization has none")
-    elif clis or organization.on("cli"):
+    if _read_cli(organization, peers):
         roles["cli"] = True
-        if [peer.path for peer in clis] != [peers[-1].path]:
-            (clis[0].get("cli") if clis else organization.get("cli")).note("changed", "the CLI uses the last peer")
     if organization.on("fabric_console"):
         roles["console"] = True
     users = [_read_user(node) for node in organization.items("users")]
@@ -96,7 +88,20 @@ def _read_organization(reading: YamlReading, part: ImportedPlatform, organizatio
     part.roles[name] = roles
 
 
-def _read_user(node: YamlValue) -> dict[str, Any]:
+def _read_cli(organization: YamlValue, peers: list[YamlValue]) -> bool:
+    """Whether the organization gets a CLI. The organization or any of its peers can ask for one."""
+    askers = [node for node in (*peers, organization) if node.on("cli")]
+    if not askers:
+        return False
+    if not peers:
+        organization.get("cli").note("changed", "a CLI needs a peer, and this organization has none")
+        return False
+    if askers[0] is not peers[-1]:
+        askers[0].get("cli").note("changed", "the CLI uses the last peer")
+    return True
+
+
+def _read_user(node: YamlValue) -> dict[str, object]:
     identity = node.text("identity")
     if identity != identity.lower():
         node.get("identity").note(
@@ -106,7 +111,7 @@ def _read_user(node: YamlValue) -> dict[str, Any]:
     return {"name": identity.lower(), **({"attributes": attributes} if attributes else {})}
 
 
-def _read_channel(reading: YamlReading, part: ImportedPlatform, node: YamlValue) -> dict[str, Any] | None:
+def _read_channel(reading: YamlReading, part: ImportedPlatform, node: YamlValue) -> dict[str, object]:
     name = node.text("channel_name")
     for item in node.get("orderer").items_or_one():  # older files have one
         item.text("name")
@@ -128,7 +133,7 @@ def _read_channel(reading: YamlReading, part: ImportedPlatform, node: YamlValue)
         node.get("participants").note(
             "doubt", f"a channel can have only one creator, but this channel has {len(creators)}"
         )
-    channel: dict[str, Any] = {"name": name.lower(), "participants": participants}
+    channel: dict[str, object] = {"name": name.lower(), "participants": participants}
     if creators and creators[0] != participants[0]:
         channel["creator"] = creators[0]
     return channel

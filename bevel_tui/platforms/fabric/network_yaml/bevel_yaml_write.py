@@ -3,19 +3,18 @@
 from __future__ import annotations
 
 import re
-from typing import Any
 
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import YamlWriting, format_lookup
-from bevel_tui.platforms.common.organizations import founder, namespace_of
+from bevel_tui.platforms.common.organizations import find_organization, founder, namespace_of
 from bevel_tui.platforms.fabric.images import chart_version, has_makers_nodes
 from bevel_tui.platforms.fabric.names import CONSORTIUM, chaincodes, channels, fabric_roles, orderer_name
 from bevel_tui.platforms.fabric.network_yaml.bevel_yaml_chaincodes import invoke_arguments
-from bevel_tui.platforms.fabric.settings import Chaincode, Fabric
+from bevel_tui.platforms.fabric.settings import Chaincode, Channel, Fabric, FabricUser
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.preset_problem import YamlPath
 
 
-def write_network(writing: YamlWriting) -> dict[str, Any]:
+def write_network(writing: YamlWriting) -> dict[str, object]:
     """Write `version`, `consensus`, `orderers` and `channels`."""
     network = writing.network
     platform = network.platform
@@ -24,18 +23,7 @@ def write_network(writing: YamlWriting) -> dict[str, Any]:
     written = _select_chaincodes(writing)
     founder_name = founder(network).name
     owners = [o.name for o in network.organizations if fabric_roles(o).orderers]
-    for i, channel in enumerate(platform.channels):
-        _note_long_name(writing, ("platform", "channels", i, "name"), channel.name, 11)
-        if channel.batch is not None:
-            writing.lose(("platform", "channels", i, "batch"), "network.yaml has no batch settings")
-        if not channel.participants or channel.creator in (None, *channel.participants[:1]):
-            continue
-        if channel.creator not in channel.participants:
-            writing.lose(("platform", "channels", i, "creator"), "is no participant")
-    if has_makers_nodes(network):
-        writing.lose(("platform", "version"), f"Bevel has no images for it; the file uses {chart_version(network)}")
-    if platform.state_database != "couchdb":
-        writing.lose(("platform", "state_database"), "Bevel's peers always use CouchDB")
+    _note_lost_settings(writing, platform)
     return {
         "version": chart_version(network),
         "consensus": {"name": "raft"},
@@ -43,12 +31,12 @@ def write_network(writing: YamlWriting) -> dict[str, Any]:
             {
                 "orderer": None,
                 "type": "orderer",
-                "name": orderer_name(network, o, i),
-                "org_name": o.name,
-                "uri": _public_address(writing, o, orderer_name(network, o, i), 7050),
+                "name": name,
+                "org_name": owner.name,
+                "uri": _public_address(writing, owner, name, 7050),
             }
-            for o in network.organizations
-            for i in range(fabric_roles(o).orderers)
+            for owner in network.organizations
+            for name in _list_orderers(network, owner)
         ],
         "channels": [
             {
@@ -59,17 +47,32 @@ def write_network(writing: YamlWriting) -> dict[str, Any]:
                 "osn_creator_org": {"name": founder_name},
                 "chaincodes": [c.name for c in written if channel.name in c.channels],
                 "orderers": owners,
-                "participants": [
-                    _write_participant(writing, _by_name(network, name), creator=name == channel.creator)
-                    for name in channel.participants
-                ],
+                "participants": [_write_participant(writing, name, channel) for name in channel.participants],
             }
             for channel in channels(network)
         ],
     }
 
 
-def write_organization(writing: YamlWriting, index: int) -> dict[str, Any]:
+def _note_lost_settings(writing: YamlWriting, platform: Fabric) -> None:
+    for i, channel in enumerate(platform.channels):
+        _note_long_name(writing, ("platform", "channels", i, "name"), channel.name, 11)
+        if channel.batch is not None:
+            writing.lose(("platform", "channels", i, "batch"), "network.yaml has no batch settings")
+        if channel.participants and channel.creator not in (None, *channel.participants):
+            writing.lose(("platform", "channels", i, "creator"), "is no participant")
+    if has_makers_nodes(writing.network):
+        version = chart_version(writing.network)
+        writing.lose(("platform", "version"), f"Bevel has no images for it; the file uses {version}")
+    if platform.state_database != "couchdb":
+        writing.lose(("platform", "state_database"), "Bevel's peers always use CouchDB")
+
+
+def _list_orderers(network: Network, organization: Organization) -> list[str]:
+    return [orderer_name(network, organization, i) for i in range(fabric_roles(organization).orderers)]
+
+
+def write_organization(writing: YamlWriting, index: int) -> dict[str, object]:
     """Write an organization's subject, users, CA, orderers and peers."""
     organization = writing.network.organizations[index]
     roles = fabric_roles(organization)
@@ -77,7 +80,7 @@ def write_organization(writing: YamlWriting, index: int) -> dict[str, Any]:
     if roles.ca_admin is not None:
         writing.lose(("organizations", index, "fabric", "ca_admin"), "Bevel's playbooks have no such setting")
     place = writing.place(organization)
-    services: dict[str, Any] = {
+    services: dict[str, object] = {
         "ca": {
             "name": "ca",
             "subject": f"/C={place['country']}/ST={place['state']}/L={place['location']}/O={organization.name.capitalize()}",
@@ -90,40 +93,21 @@ def write_organization(writing: YamlWriting, index: int) -> dict[str, Any]:
         services["orderers"] = [
             {
                 "orderer": None,
-                "name": orderer_name(writing.network, organization, i),
+                "name": name,
                 "type": "orderer",
                 "consensus": "raft",
                 "grpc": {"port": 7050},
-                "ordererAddress": _public_address(
-                    writing, organization, orderer_name(writing.network, organization, i), 7050
-                ),
+                "ordererAddress": _public_address(writing, organization, name, 7050),
             }
-            for i in range(roles.orderers)
+            for name in _list_orderers(writing.network, organization)
         ]
     if roles.peers:
-        installed = [
-            _write_chaincode(writing, c) for c in _select_chaincodes(writing) if organization.name in c.organizations
-        ]
-        services["peers"] = [
-            {
-                "peer": None,
-                "name": f"peer{i}",
-                "type": "nonanchor" if i else "anchor",
-                "gossippeeraddress": f"peer{i}.{namespace_of(writing.network, organization)}:7051",
-                "peerAddress": _public_address(writing, organization, f"peer{i}", 7051),
-                "cli": "enabled" if roles.cli and i == roles.peers - 1 else "disabled",
-                "grpc": {"port": 7051},
-                "events": {"port": 7053},
-                "couchdb": {"port": 5984},
-                **({"chaincodes": installed} if installed else {}),
-            }
-            for i in range(roles.peers)
-        ]
+        services["peers"] = _write_peers(writing, organization)
     elif roles.cli:
         writing.lose(("organizations", index, "fabric", "cli"), "needs a peer, but this organization has no peers")
     if roles.msp_id is not None:
         writing.lose(("organizations", index, "fabric", "msp_id"), f"Bevel's playbooks use {organization.name}MSP")
-    settings = {
+    settings: dict[str, object] = {
         **place,
         "subject": writing.subject(organization),
         "org_status": "new",
@@ -131,15 +115,34 @@ def write_organization(writing: YamlWriting, index: int) -> dict[str, Any]:
         "fabric_console": "enabled" if roles.console else "disabled",
     }
     if roles.users:
-        settings["users"] = [
-            {
-                "user": None,
-                "identity": user.name,
-                "attributes": [{"key": key, "value": value} for key, value in user.attributes.items()],
-            }
-            for user in roles.users
-        ]
+        settings["users"] = [_write_user(user) for user in roles.users]
     return {**settings, "services": services}
+
+
+def _write_peers(writing: YamlWriting, organization: Organization) -> list[dict[str, object]]:
+    roles = fabric_roles(organization)
+    own_chaincodes = [one for one in _select_chaincodes(writing) if organization.name in one.organizations]
+    installed = [_write_chaincode(writing, chaincode) for chaincode in own_chaincodes]
+    return [
+        {
+            "peer": None,
+            "name": f"peer{i}",
+            "type": "nonanchor" if i else "anchor",
+            "gossippeeraddress": f"peer{i}.{namespace_of(writing.network, organization)}:7051",
+            "peerAddress": _public_address(writing, organization, f"peer{i}", 7051),
+            "cli": "enabled" if roles.cli and i == roles.peers - 1 else "disabled",
+            "grpc": {"port": 7051},
+            "events": {"port": 7053},
+            "couchdb": {"port": 5984},
+            **({"chaincodes": installed} if installed else {}),
+        }
+        for i in range(roles.peers)
+    ]
+
+
+def _write_user(user: FabricUser) -> dict[str, object]:
+    attributes = [{"key": key, "value": value} for key, value in user.attributes.items()]
+    return {"user": None, "identity": user.name, "attributes": attributes}
 
 
 def _note_long_name(writing: YamlWriting, path: YamlPath, name: str, limit: int) -> None:
@@ -156,16 +159,12 @@ def _public_address(writing: YamlWriting, organization: Organization, release: s
     return f"{release}.{namespace}.{writing.host(organization)}:443"
 
 
-def _by_name(network: Network, name: str) -> Organization:
-    return next(o for o in network.organizations if o.name == name)
-
-
-def _write_participant(writing: YamlWriting, organization: Organization, *, creator: bool) -> dict[str, Any]:
-    network_founder = founder(writing.network)
+def _write_participant(writing: YamlWriting, name: str, channel: Channel) -> dict[str, object]:
+    organization, network_founder = find_organization(writing.network, name), founder(writing.network)
     return {
         "organization": None,
         "name": organization.name,
-        "type": "creator" if creator else "joiner",
+        "type": "creator" if name == channel.creator else "joiner",
         "org_status": "new",
         "peers": [
             {
@@ -212,8 +211,8 @@ def _select_chaincodes(writing: YamlWriting) -> list[Chaincode]:
     return supported_chaincodes
 
 
-def _write_chaincode(writing: YamlWriting, chaincode: Chaincode) -> dict[str, Any]:
-    settings: dict[str, Any] = {
+def _write_chaincode(writing: YamlWriting, chaincode: Chaincode) -> dict[str, object]:
+    settings: dict[str, object] = {
         "name": chaincode.name,
         "version": chaincode.version if chaincode.version.isdigit() else "1",
         "sequence": str(chaincode.sequence),

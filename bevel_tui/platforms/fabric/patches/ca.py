@@ -4,18 +4,13 @@ from __future__ import annotations
 
 from textwrap import indent
 
-from bevel_tui.platforms.fabric import exposure
+from bevel_tui.platforms.fabric import exposure, patch_names
 from bevel_tui.platforms.fabric.exposure.password_names import (
     CA_SCRIPTS,
     CA_SCRIPTS_PATH,
     GENERATED,
     MOUNT_PATH,
     SETTING_CONTAINER,
-)
-from bevel_tui.platforms.fabric.patch_names import (
-    CA_PASSWORDS,
-    STOP_SIGNAL,
-    UTF8_SUBJECT,
 )
 from bevel_tui.records.chart_files import Tree, replace_all, replace_in_templates
 from bevel_tui.records.patches import define_patch
@@ -56,7 +51,7 @@ data:
 """
 
 
-@define_patch(UTF8_SUBJECT, "fabric-ca-server")
+@define_patch(patch_names.UTF8_SUBJECT, "fabric-ca-server")
 def utf8_subject(tree: Tree) -> Tree:
     """Let openssl read the CA's subject as UTF-8, so that company names keep their letters.
 
@@ -67,7 +62,7 @@ def utf8_subject(tree: Tree) -> Tree:
     )
 
 
-@define_patch(CA_PASSWORDS, "fabric-ca-server", after=(STOP_SIGNAL,))
+@define_patch(patch_names.CA_PASSWORDS, "fabric-ca-server", after=(patch_names.STOP_SIGNAL,))
 def set_ca_passwords(tree: Tree) -> Tree:
     """Let the CA take its passwords from Secrets whenever it starts, and keep them out of its log.
 

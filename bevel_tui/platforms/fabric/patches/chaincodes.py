@@ -5,39 +5,17 @@ from __future__ import annotations
 import json
 import re
 
-from bevel_tui.platforms.fabric import patched_scripts
-from bevel_tui.platforms.fabric.chart_facts import INIT_ONCE_LINE
-from bevel_tui.platforms.fabric.patch_names import (
-    APPROVED_COLLECTIONS,
-    CHAINCODE_MATERIAL,
-    CHAINCODE_PACKAGE,
-    CHANNEL_JOB,
-    INIT_ONCE,
-    KEPT_APPROVAL,
-    LEDGER_SEQUENCE,
-    NO_JOB_TOKEN,
-    SERVER_ID,
-    SERVER_MSP,
-    SERVER_READINESS,
-    SHORT_CHANNEL_JOB,
-    SOURCE_PACKAGE,
-)
+from bevel_tui.platforms.fabric import patch_names, patched_scripts
+from bevel_tui.platforms.fabric.chart_facts import CHAINCODE_JOBS, INIT_ONCE_LINE
 from bevel_tui.platforms.fabric.patched_scripts import COLLECTIONS_FILE, SERVER_PROBE, read_sequence_lines
-from bevel_tui.records.chart_files import Tree, UnexpectedError, replace_in_templates, templates
+from bevel_tui.records.chart_files import Tree, UnexpectedError, replace_all, replace_in_templates, templates
 from bevel_tui.records.patches import define_patch
 
 _INIT = re.compile(r"^ {6}initContainers:\n(?:(?! {6}containers:).*\n)+(?= {6}containers:)", re.MULTILINE)
 _VOLUME = r"^( +)- name: {name}\n\1  emptyDir:\n\1    medium: Memory\n"
 
 
-@define_patch(
-    CHAINCODE_MATERIAL,
-    "fabric-chaincode-install",
-    "fabric-chaincode-approve",
-    "fabric-chaincode-commit",
-    "fabric-chaincode-invoke",
-    "fabric-external-chaincode-install",
-)
+@define_patch(patch_names.CHAINCODE_MATERIAL, *CHAINCODE_JOBS)
 def chaincode_material(tree: Tree) -> Tree:
     """Fill the volume of certificates from ``global.material`` (sources of a projected volume), without init
     containers.
@@ -64,14 +42,7 @@ def chaincode_material(tree: Tree) -> Tree:
     return patched
 
 
-@define_patch(
-    NO_JOB_TOKEN,
-    "fabric-chaincode-install",
-    "fabric-chaincode-approve",
-    "fabric-chaincode-commit",
-    "fabric-chaincode-invoke",
-    "fabric-external-chaincode-install",
-)
+@define_patch(patch_names.NO_JOB_TOKEN, *CHAINCODE_JOBS)
 def remove_job_token(tree: Tree) -> Tree:
     """Take the token from a chaincode's Job, which calls no API after `chaincode_material`. It may build the user's source code.
 
@@ -82,7 +53,7 @@ def remove_job_token(tree: Tree) -> Tree:
     )
 
 
-@define_patch(CHAINCODE_PACKAGE, "fabric-external-chaincode-install")
+@define_patch(patch_names.CHAINCODE_PACKAGE, "fabric-external-chaincode-install")
 def chaincode_package(tree: Tree) -> Tree:
     """Mount the package of an external chaincode from a ConfigMap with ``global.package`` (base64).
 
@@ -109,13 +80,14 @@ binaryData:
     return patched
 
 
-@define_patch(SOURCE_PACKAGE, "fabric-chaincode-install")
+@define_patch(patch_names.SOURCE_PACKAGE, "fabric-chaincode-install")
 def package_source_only(tree: Tree) -> Tree:
     """Let the Job package a chaincode's source without downloading `dep`, Java and Gradle. The peer builds Java chaincodes itself.
 
     [fabric-chaincode-install/templates/install_chaincode.yaml]
     """
-    for what, pattern, new, times in (
+    return replace_all(
+        tree,
         ("the download of dep", r" && curl https://\S+/install\.sh \| sh", "", 1),
         ("a call of dep", r" && dep ensure", "", 2),
         ("a key for SSH, which the clone does not use", r"^ +ssh-keyscan .*\n", "", 1),
@@ -125,13 +97,11 @@ def package_source_only(tree: Tree) -> Tree:
             r'\1CC_SRC_PATH="$GOPATH/src/github.com/chaincode"\n',
             1,
         ),
-    ):
-        tree = replace_in_templates(tree, pattern, new, what=what, times=times)
-    return tree
+    )
 
 
 @define_patch(
-    KEPT_APPROVAL,
+    patch_names.KEPT_APPROVAL,
     "fabric-chaincode-approve",
     revision=2,
     reason="An organization that has just joined can approve before its peer has the channel's blocks, which fails.",
@@ -153,7 +123,7 @@ def kept_approval(tree: Tree) -> Tree:
     )
 
 
-@define_patch(APPROVED_COLLECTIONS, "fabric-chaincode-approve", after=(KEPT_APPROVAL,))
+@define_patch(patch_names.APPROVED_COLLECTIONS, "fabric-chaincode-approve", after=(patch_names.KEPT_APPROVAL,))
 def check_approved_collections(tree: Tree) -> Tree:
     """Include the collections when `kept_approval` asks whether the channel has this approval."""
     if not any(COLLECTIONS_FILE in text for text in templates(tree).values()):
@@ -166,7 +136,12 @@ def check_approved_collections(tree: Tree) -> Tree:
     )
 
 
-@define_patch(LEDGER_SEQUENCE, "fabric-chaincode-approve", "fabric-chaincode-commit", after=(KEPT_APPROVAL,))
+@define_patch(
+    patch_names.LEDGER_SEQUENCE,
+    "fabric-chaincode-approve",
+    "fabric-chaincode-commit",
+    after=(patch_names.KEPT_APPROVAL,),
+)
 def take_sequence_from_ledger(tree: Tree) -> Tree:
     """Let the Jobs count the sequence. A number from this machine would be wrong after a run that failed before its commit.
 
@@ -178,7 +153,7 @@ def take_sequence_from_ledger(tree: Tree) -> Tree:
     return replace_in_templates(tree, pattern, lines + r"\g<0>", what="a query for the committed definition")
 
 
-@define_patch(CHANNEL_JOB, "fabric-chaincode-approve", "fabric-chaincode-commit", "fabric-chaincode-invoke")
+@define_patch(patch_names.CHANNEL_JOB, "fabric-chaincode-approve", "fabric-chaincode-commit", "fabric-chaincode-invoke")
 def name_job_after_channel(tree: Tree) -> Tree:
     """Put the channel into the name of the Job, so that a chaincode can have one for each channel. [fabric-chaincode-*/templates]"""
     return replace_in_templates(
@@ -190,11 +165,11 @@ def name_job_after_channel(tree: Tree) -> Tree:
 
 
 @define_patch(
-    SHORT_CHANNEL_JOB,
+    patch_names.SHORT_CHANNEL_JOB,
     "fabric-chaincode-approve",
     "fabric-chaincode-commit",
     "fabric-chaincode-invoke",
-    after=(CHANNEL_JOB,),
+    after=(patch_names.CHANNEL_JOB,),
 )
 def name_job_after_abbreviation(tree: Tree) -> Tree:
     """Use the value ``channel.abbreviation`` in the name of the Job, which must fit into a label."""
@@ -203,7 +178,7 @@ def name_job_after_abbreviation(tree: Tree) -> Tree:
     )
 
 
-@define_patch(INIT_ONCE, "fabric-chaincode-invoke")
+@define_patch(patch_names.INIT_ONCE, "fabric-chaincode-invoke")
 def init_once(tree: Tree) -> Tree:
     """Accept a first call of a chaincode that the ledger contains already: the network was removed without its data,
     or the Job was killed after its call. [fabric-chaincode-invoke/templates/invoke_chaincode.yaml]"""
@@ -216,7 +191,7 @@ def init_once(tree: Tree) -> Tree:
     )
 
 
-@define_patch(SERVER_ID, "fabric-external-chaincode")
+@define_patch(patch_names.SERVER_ID, "fabric-external-chaincode")
 def pass_server_id(tree: Tree) -> Tree:
     """Also pass the package's id in the variable that the contract APIs for Go and Java read.
 
@@ -230,7 +205,7 @@ def pass_server_id(tree: Tree) -> Tree:
     )
 
 
-@define_patch(SERVER_MSP, "fabric-external-chaincode")
+@define_patch(patch_names.SERVER_MSP, "fabric-external-chaincode")
 def pass_peer_msp(tree: Tree) -> Tree:
     """Pass the MSP id of the server's peers, as a peer does to a chaincode that it starts. ``shim.GetMSPID`` reads it.
 
@@ -244,7 +219,7 @@ def pass_peer_msp(tree: Tree) -> Tree:
     )
 
 
-@define_patch(SERVER_READINESS, "fabric-external-chaincode")
+@define_patch(patch_names.SERVER_READINESS, "fabric-external-chaincode")
 def probe_server(tree: Tree) -> Tree:
     """Let a server be ready only when it listens, so that code that does not start leaves the previous pod running.
 

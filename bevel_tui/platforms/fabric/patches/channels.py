@@ -4,16 +4,9 @@ from __future__ import annotations
 
 import re
 
-from bevel_tui.platforms.fabric import patched_scripts
-from bevel_tui.platforms.fabric.chart_facts import PEER_WAIT_LINE
-from bevel_tui.platforms.fabric.patch_names import (
-    EVERY_ORDERER,
-    FOREIGN_ORDERERS,
-    MSP_IDS,
-    ONE_JOIN_JOB,
-    PEER_WAIT,
-)
-from bevel_tui.records.chart_files import Tree, UnexpectedError, replace_in_templates, templates
+from bevel_tui.platforms.fabric import patch_names, patched_scripts
+from bevel_tui.platforms.fabric.chart_facts import CHAINCODE_JOBS, PEER_WAIT_LINE
+from bevel_tui.records.chart_files import Tree, UnexpectedError, replace_all, replace_in_templates, templates
 from bevel_tui.records.patches import define_patch
 
 _SCRIPT = re.compile(r"^( +)args:\n\1- \|-\n", re.MULTILINE)
@@ -25,7 +18,7 @@ _ANCHOR_JOB = re.compile(
 _ENDS_WITH_CONTAINERS = re.compile(r"\n {6}containers:(?:\n(?: {6}[- ].*| *))+\Z")
 
 
-@define_patch(FOREIGN_ORDERERS, "fabric-genesis")
+@define_patch(patch_names.FOREIGN_ORDERERS, "fabric-genesis")
 def foreign_orderers(tree: Tree) -> Tree:
     """Create the directory for the certificate of another organization's orderer before it is written.
 
@@ -40,7 +33,7 @@ def foreign_orderers(tree: Tree) -> Tree:
     )
 
 
-@define_patch(MSP_IDS, "fabric-genesis")
+@define_patch(patch_names.MSP_IDS, "fabric-genesis")
 def use_stated_ids(tree: Tree) -> Tree:
     """Take MSP ids from the value ``mspIds``. The chart appends ``MSP`` to each organization's name.
 
@@ -57,7 +50,7 @@ def use_stated_ids(tree: Tree) -> Tree:
     return patched
 
 
-@define_patch(EVERY_ORDERER, "fabric-osnadmin-channel-create")
+@define_patch(patch_names.EVERY_ORDERER, "fabric-osnadmin-channel-create")
 def every_orderer(tree: Tree) -> Tree:
     """Let the Job that creates a channel wait for each orderer, and fail if one is not in the channel afterwards.
 
@@ -65,37 +58,18 @@ def every_orderer(tree: Tree) -> Tree:
     would ever put this orderer into the channel.
     [fabric-osnadmin-channel-create/templates/osn_create_channel.yaml]
     """
-    waiting, checking, ending = (
-        text.replace("\\", r"\\")
-        for text in (
-            patched_scripts.ORDERER_WAIT_LINE,
-            patched_scripts.ORDERER_ABSENT_LINE,
-            patched_scripts.EVERY_ORDERER_LINE,
-        )
-    )
-    patched = replace_in_templates(
+    waiting = patched_scripts.ORDERER_WAIT_LINE.replace("\\", r"\\")
+    checking = patched_scripts.ORDERER_ABSENT_LINE.replace("\\", r"\\")
+    ending = patched_scripts.EVERY_ORDERER_LINE.replace("\\", r"\\")
+    script_end = r"^( +)( {2}echo \$CHANNEL_LIST_QUERY_RESPONSE\n +fi\n)( +\{\{- end \}\}\n)( +)(workingDir: )"
+    return replace_all(
         tree,
-        r"^( +)CHANNEL_LIST_QUERY_RESPONSE=.*\n",
-        rf"\1{waiting}\n\g<0>",
-        what="a query for an orderer's channels",
-    )
-    return replace_in_templates(
-        patched,
-        r"^( +)( {2}echo \$CHANNEL_LIST_QUERY_RESPONSE\n +fi\n)( +\{\{- end \}\}\n)( +)(workingDir: )",
-        rf"\1\2\1{checking}\n\3\4  {ending}\n\4\5",
-        what="the end of a channel's script",
+        ("a query for an orderer's channels", r"^( +)CHANNEL_LIST_QUERY_RESPONSE=.*\n", rf"\1{waiting}\n\g<0>", 1),
+        ("the end of a channel's script", script_end, rf"\1\2\1{checking}\n\3\4  {ending}\n\4\5", 1),
     )
 
 
-@define_patch(
-    PEER_WAIT,
-    "fabric-channel-join",
-    "fabric-chaincode-install",
-    "fabric-chaincode-approve",
-    "fabric-chaincode-commit",
-    "fabric-chaincode-invoke",
-    "fabric-external-chaincode-install",
-)
+@define_patch(patch_names.PEER_WAIT, "fabric-channel-join", *CHAINCODE_JOBS)
 def peer_wait(tree: Tree) -> Tree:
     """Let Jobs wait up to two minutes for their peer. The scripts try once and fail.
 
@@ -116,7 +90,7 @@ def peer_wait(tree: Tree) -> Tree:
     return patched
 
 
-@define_patch(ONE_JOIN_JOB, "fabric-channel-join", after=(PEER_WAIT,))
+@define_patch(patch_names.ONE_JOIN_JOB, "fabric-channel-join", after=(patch_names.PEER_WAIT,))
 def one_join_job(tree: Tree) -> Tree:
     """Set the anchor peer in a second container of the Job that joins the channel.
 

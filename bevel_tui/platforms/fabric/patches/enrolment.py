@@ -88,25 +88,21 @@ def vault_ca(tree: Tree) -> Tree:
     need the public CAs for their downloads first. [fabric-catools/templates/job.yaml, fabric-genesis/templates/job.yaml]
     """
     job_templates = {path: content for path, content in tree.items() if path.endswith("templates/job.yaml")}
-    for pattern, new, patched_part in (
-        (
-            r"^( +)volumes:\n",
-            r"\1volumes:\n\1{{- with .Values.global.vault.tls }}\n\1- name: own-vault-ca\n\1  secret:\n"
-            r"\1    secretName: {{ . }}\n\1{{- end }}\n",
-            "volumes of a Job",
-        ),
-        (
-            r"^( +)volumeMounts:\n",
-            r"\1volumeMounts:\n\1{{- if .Values.global.vault.tls }}\n\1- name: own-vault-ca\n"
-            r"\1  mountPath: /own-vault-ca\n\1{{- end }}\n",
-            "mounts of a Job",
-        ),
-        (
-            r"^( +)\. /scripts/bevel-vault\.sh\n",
-            r"\1{{- if .Values.global.vault.tls }}\n\1export CURL_CA_BUNDLE=/own-vault-ca/ca.crt.pem\n"
-            r"\1{{- end }}\n\1. /scripts/bevel-vault.sh\n",
-            "a script that talks to Vault",
-        ),
-    ):
-        job_templates = replace_in_templates(job_templates, pattern, new, what=patched_part)
-    return {**tree, **job_templates}
+    volume = (
+        r"\1volumes:\n\1{{- with .Values.global.vault.tls }}\n\1- name: own-vault-ca\n\1  secret:\n"
+        r"\1    secretName: {{ . }}\n\1{{- end }}\n"
+    )
+    mount = (
+        r"\1volumeMounts:\n\1{{- if .Values.global.vault.tls }}\n\1- name: own-vault-ca\n"
+        r"\1  mountPath: /own-vault-ca\n\1{{- end }}\n"
+    )
+    trust = (
+        r"\1{{- if .Values.global.vault.tls }}\n\1export CURL_CA_BUNDLE=/own-vault-ca/ca.crt.pem\n"
+        r"\1{{- end }}\n\1. /scripts/bevel-vault.sh\n"
+    )
+    return tree | replace_all(
+        job_templates,
+        ("volumes of a Job", r"^( +)volumes:\n", volume, 1),
+        ("mounts of a Job", r"^( +)volumeMounts:\n", mount, 1),
+        ("a script that talks to Vault", r"^( +)\. /scripts/bevel-vault\.sh\n", trust, 1),
+    )

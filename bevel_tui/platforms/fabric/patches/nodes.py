@@ -4,15 +4,8 @@ from __future__ import annotations
 
 import re
 
-from bevel_tui.platforms.fabric import failover
+from bevel_tui.platforms.fabric import failover, patch_names
 from bevel_tui.platforms.fabric.chart_facts import PUBLIC_OPERATIONS
-from bevel_tui.platforms.fabric.patch_names import (
-    INGRESS_CLASS,
-    METRICS,
-    NO_GRPC_WEB,
-    OPERATIONS_ROUTE,
-    STOP_SIGNAL,
-)
 from bevel_tui.records.chart_files import Tree, UnexpectedError, replace_in_templates, templates
 from bevel_tui.records.patches import define_patch
 
@@ -22,7 +15,7 @@ _START = re.compile(
 )
 
 
-@define_patch(STOP_SIGNAL, "fabric-ca-server", "fabric-orderernode", "fabric-peernode")
+@define_patch(patch_names.STOP_SIGNAL, "fabric-ca-server", "fabric-orderernode", "fabric-peernode")
 def stop_signal(tree: Tree) -> Tree:
     """Let the ledger programs receive SIGTERM from Kubernetes, so that they close their databases and exit at once.
 
@@ -35,15 +28,13 @@ def stop_signal(tree: Tree) -> Tree:
         text, count = _START.subn(r"\g<0>exec ", tree.get(path, b"").decode())
         if count:
             patched[path], program_count = text.encode(), program_count + count
-    if program_count not in (
-        1,
-        2,
-    ):  # an orderer; a peer and its CouchDB; a CA with and without a configuration of its own
+    # an orderer; a peer and its CouchDB; a CA with and without a configuration of its own
+    if program_count not in (1, 2):
         raise UnexpectedError(f"{program_count} ledger programs started by a shell in its templates")
     return patched
 
 
-@define_patch(METRICS, "fabric-orderernode", "fabric-peernode")
+@define_patch(patch_names.METRICS, "fabric-orderernode", "fabric-peernode")
 def channel_metrics(tree: Tree) -> Tree:
     """Let peers and orderers publish the heights and consenters of their channels at their operations service.
 
@@ -58,7 +49,9 @@ def channel_metrics(tree: Tree) -> Tree:
     )
 
 
-@define_patch(INGRESS_CLASS, "fabric-ca-server", "fabric-orderernode", "fabric-peernode", "fabric-operations-console")
+@define_patch(
+    patch_names.INGRESS_CLASS, "fabric-ca-server", "fabric-orderernode", "fabric-peernode", "fabric-operations-console"
+)
 def ingress_class(tree: Tree) -> Tree:
     """Use the class of the existing gateway, ``global.ingressClass``. The charts contain ``haproxy``."""
     patched = dict(tree)
@@ -76,7 +69,7 @@ def ingress_class(tree: Tree) -> Tree:
     return patched
 
 
-@define_patch(OPERATIONS_ROUTE, "fabric-ca-server", "fabric-orderernode", "fabric-peernode")
+@define_patch(patch_names.OPERATIONS_ROUTE, "fabric-ca-server", "fabric-orderernode", "fabric-peernode")
 def limit_operations_route(tree: Tree) -> Tree:
     """Publish only `PUBLIC_OPERATIONS` of the operations service, at which anyone can change the log level (``/logspec``).
 
@@ -90,7 +83,7 @@ def limit_operations_route(tree: Tree) -> Tree:
     )
 
 
-@define_patch(NO_GRPC_WEB, "fabric-orderernode", "fabric-peernode")
+@define_patch(patch_names.NO_GRPC_WEB, "fabric-orderernode", "fabric-peernode")
 def remove_grpc_web_port(tree: Tree) -> Tree:
     """Remove the port and the route of a node without a gRPC-Web proxy. [fabric-orderernode and fabric-peernode, templates/service.yaml]"""
     tree = replace_in_templates(
@@ -101,7 +94,7 @@ def remove_grpc_web_port(tree: Tree) -> Tree:
     )
 
 
-@define_patch(failover.ORDERER_TIMERS, "fabric-orderernode", after=(STOP_SIGNAL,))
+@define_patch(failover.ORDERER_TIMERS, "fabric-orderernode", after=(patch_names.STOP_SIGNAL,))
 def shorten_orderer_timers(tree: Tree) -> Tree:
     """Let the orderers elect a leader sooner. They read a variable for the tick only if their file has its key.
 
@@ -116,7 +109,7 @@ def shorten_orderer_timers(tree: Tree) -> Tree:
     )
 
 
-@define_patch(failover.PEER_TIMERS, "fabric-peernode", after=(STOP_SIGNAL,))
+@define_patch(failover.PEER_TIMERS, "fabric-peernode", after=(patch_names.STOP_SIGNAL,))
 def shorten_peer_timers(tree: Tree) -> Tree:
     """Let a peer find other peers and a working orderer sooner. [fabric-peernode/templates/node-statefulset.yaml]"""
     exports = "".join(rf'\1export {name}="${{{name}:-{value}}}"\n' for name, value in failover.PEER_VARIABLES.items())

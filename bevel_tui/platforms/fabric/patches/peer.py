@@ -4,19 +4,7 @@ from __future__ import annotations
 
 import re
 
-from bevel_tui.platforms.fabric.patch_names import (
-    CCAAS_BUILDER,
-    CLI_REPLACEMENT,
-    CLI_STOP,
-    COUCHDB_ANY_USER,
-    DIRECT_BLOCKS,
-    GOSSIP_ENDPOINT,
-    GOSSIP_STATE,
-    IMAGE_SETTINGS,
-    NO_DOCKER,
-    NO_GRPC_LOG,
-    PEER_PORTS,
-)
+from bevel_tui.platforms.fabric import patch_names
 from bevel_tui.platforms.fabric.patched_scripts import BIND_COUCHDB_LOCALLY, COUCHDB_PORT
 from bevel_tui.records.chart_files import Tree, UnexpectedError, replace_all, replace_in_templates
 from bevel_tui.records.patches import define_patch
@@ -31,7 +19,7 @@ def _replace_in_settings(tree: Tree, what: str, pattern: bytes, new: bytes) -> T
     return {**tree, path: settings}
 
 
-@define_patch(GOSSIP_STATE, "fabric-peernode")
+@define_patch(patch_names.GOSSIP_STATE, "fabric-peernode")
 def gossip_state(tree: Tree) -> Tree:
     """Let peers fetch missed blocks from other peers.
 
@@ -47,7 +35,7 @@ def gossip_state(tree: Tree) -> Tree:
     )
 
 
-@define_patch(DIRECT_BLOCKS, "fabric-peernode", after=(GOSSIP_STATE,))
+@define_patch(patch_names.DIRECT_BLOCKS, "fabric-peernode", after=(patch_names.GOSSIP_STATE,))
 def receive_blocks_directly(tree: Tree) -> Tree:
     """Let every peer get its blocks from the orderers, which is Fabric's default since 2.2.
 
@@ -60,7 +48,7 @@ def receive_blocks_directly(tree: Tree) -> Tree:
     return tree
 
 
-@define_patch(GOSSIP_ENDPOINT, "fabric-peernode")
+@define_patch(patch_names.GOSSIP_ENDPOINT, "fabric-peernode")
 def announce_peer_name(tree: Tree) -> Tree:
     """Let a peer tell the other peers of its organization its name.
 
@@ -75,7 +63,7 @@ def announce_peer_name(tree: Tree) -> Tree:
     )
 
 
-@define_patch(CCAAS_BUILDER, "fabric-peernode")
+@define_patch(patch_names.CCAAS_BUILDER, "fabric-peernode")
 def ccaas_builder(tree: Tree) -> Tree:
     """Let the peer use the builder for chaincode servers, which Fabric's image contains since 2.4.1.
 
@@ -91,7 +79,7 @@ def ccaas_builder(tree: Tree) -> Tree:
     return {**tree, path: text.replace(builder_headings[0], entry).encode()}
 
 
-@define_patch(PEER_PORTS, "fabric-peernode")
+@define_patch(patch_names.PEER_PORTS, "fabric-peernode")
 def close_peer_ports(tree: Tree) -> Tree:
     """Let only the peer's pod reach CouchDB, and turn off the peer's profiler, which asks for no login.
 
@@ -106,7 +94,7 @@ def close_peer_ports(tree: Tree) -> Tree:
     )
 
 
-@define_patch(NO_DOCKER, "fabric-peernode")
+@define_patch(patch_names.NO_DOCKER, "fabric-peernode")
 def remove_docker(tree: Tree) -> Tree:
     """Take the Docker socket from a peer that builds no chaincode. Without an endpoint, its health does not depend on Docker.
 
@@ -119,7 +107,7 @@ def remove_docker(tree: Tree) -> Tree:
     )
 
 
-@define_patch(COUCHDB_ANY_USER, "fabric-peernode", after=(PEER_PORTS,))
+@define_patch(patch_names.COUCHDB_ANY_USER, "fabric-peernode", after=(patch_names.PEER_PORTS,))
 def start_couchdb_as_any_user(tree: Tree) -> Tree:
     """Leave the owners and modes of CouchDB's files to its image, which changes them only if it runs as root.
 
@@ -130,7 +118,7 @@ def start_couchdb_as_any_user(tree: Tree) -> Tree:
     )
 
 
-@define_patch(IMAGE_SETTINGS, "fabric-peernode")
+@define_patch(patch_names.IMAGE_SETTINGS, "fabric-peernode")
 def use_image_settings(tree: Tree) -> Tree:
     """Let the peer use the core.yaml of its image, except for the Docker socket and CouchDB's password, which it would log.
 
@@ -146,7 +134,7 @@ def use_image_settings(tree: Tree) -> Tree:
     )
 
 
-@define_patch(CLI_STOP, "fabric-peernode")
+@define_patch(patch_names.CLI_STOP, "fabric-peernode")
 def stop_cli_quickly(tree: Tree) -> Tree:
     """Give the CLI pod one second to stop.
 
@@ -161,7 +149,7 @@ def stop_cli_quickly(tree: Tree) -> Tree:
     )
 
 
-@define_patch(CLI_REPLACEMENT, "fabric-peernode")
+@define_patch(patch_names.CLI_REPLACEMENT, "fabric-peernode")
 def replace_cli_in_place(tree: Tree) -> Tree:
     """Stop the CLI's pod before its successor starts, which cannot attach their volume on another node.
 
@@ -175,7 +163,7 @@ def replace_cli_in_place(tree: Tree) -> Tree:
     )
 
 
-@define_patch(NO_GRPC_LOG, "fabric-peernode")
+@define_patch(patch_names.NO_GRPC_LOG, "fabric-peernode")
 def remove_grpc_log(tree: Tree) -> Tree:
     """Let gRPC log at the peer's own level instead of ``debug``. [fabric-peernode/templates/configmap.yaml]"""
     return replace_in_templates(tree, r'(FABRIC_LOGGING_SPEC: ")grpc=debug:', r"\1", what="the debug log of gRPC")

@@ -9,8 +9,7 @@ from __future__ import annotations
 import base64
 import binascii
 import re
-from collections.abc import Iterable, Mapping
-from typing import Any
+from collections.abc import Iterable, Iterator, Mapping
 
 from bevel_tui.platforms.common.renewal.renewal_records import (
     BEFORE,
@@ -23,7 +22,7 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
     replaced_by,
     subject_values,
 )
-from bevel_tui.records.objects import get_annotations
+from bevel_tui.records.objects import KubeObject, MutableObject
 from bevel_tui.records.renewal import Role
 
 CA_SECRET = "fabric-ca-server-certs"  # noqa: S105 - a name
@@ -40,43 +39,52 @@ _ROLES: Mapping[str, Role] = {"admin": "administrator", "client": "user", "order
 _ORDER: tuple[Role, ...] = ("administrator", "user", "orderer", "peer")
 
 
-def identities(secrets: Iterable[dict[str, Any]]) -> Identities:
+def identities(secrets: Iterable[MutableObject]) -> Identities:
     """Find the identities in a namespace's Secrets (as returned by the API). Secret values are not kept."""
-    certificates_by_name: dict[str, list[HeldCertificate]] = {}
+    held: dict[str, list[HeldCertificate]] = {}
     administrators: dict[str, bytes] = {}
     copies: dict[str, list[AuthorityCopy]] = {}
     annotations: dict[str, Mapping[str, str]] = {}
     ca, ca_before = b"", None
     for secret in secrets:
-        name, data = str(secret["metadata"]["name"]), secret.pop("data", None) or {}
-        annotations[name] = get_annotations(secret)
+        data, view = secret.pop("data", None) or {}, KubeObject(secret)
+        name, owner = view.name, view.name[:-4]
+        annotations[name] = view.annotations
         if name == CA_SECRET:
-            ca, ca_before = _decode_certificate(data, "tls.crt"), _decode_certificate(data, "tls.crt" + BEFORE) or None
-        for certificate, key, profile in _KINDS.get(name[-4:], ()):
-            if key in data and (pem := _decode_certificate(data, certificate)):
-                old_certificate = _decode_certificate(data, certificate + BEFORE) or None
-                certificates_by_name.setdefault(name[:-4], []).append(
-                    HeldCertificate(name, certificate, key, profile, pem, old_certificate)
-                )
-        for key in _AUTHORITIES:
-            if pem := _decode_certificate(data, key):
-                copy = AuthorityCopy(name, key, pem, _decode_certificate(data, key + BEFORE) or None)
-                copies.setdefault(name[:-4], []).append(copy)
+            ca, ca_before = _decode_certificate(data, "tls.crt"), _decode_replaced(data, "tls.crt")
+        for certificate in _read_held(name, data):
+            held.setdefault(owner, []).append(certificate)
+        copies.setdefault(owner, []).extend(_read_copies(name, data))
         if name.endswith("-msp") and (pem := _decode_certificate(data, "admincerts")):
             administrators[name] = pem
         data.clear()
     known_identities = []
-    for name, certificates in certificates_by_name.items():
-        outdated_copies = tuple(
-            authority_copy
-            for authority_copy in copies.get(name, ())
-            if authority_copy.before or replaced_by(authority_copy.pem, ca)
-        )
+    for owner, certificates in held.items():
         marks = annotations[certificates[0].secret]
-        if (identity := _make_identity(name, tuple(certificates), outdated_copies, marks)) is not None:
+        if identity := _make_identity(owner, tuple(certificates), _select_outdated(copies[owner], ca), marks):
             known_identities.append(identity)
     known_identities.sort(key=lambda entry: (_ORDER.index(entry.role), entry.name))
     return Identities(ca, tuple(known_identities), administrators, ca_before)
+
+
+def _read_held(secret: str, data: Mapping[str, str]) -> Iterator[HeldCertificate]:
+    for certificate, key, profile in _KINDS.get(secret[-4:], ()):
+        if key in data and (pem := _decode_certificate(data, certificate)):
+            yield HeldCertificate(secret, certificate, key, profile, pem, _decode_replaced(data, certificate))
+
+
+def _read_copies(secret: str, data: Mapping[str, str]) -> Iterator[AuthorityCopy]:
+    for key in _AUTHORITIES:
+        if pem := _decode_certificate(data, key):
+            yield AuthorityCopy(secret, key, pem, _decode_replaced(data, key))
+
+
+def _select_outdated(copies: Iterable[AuthorityCopy], ca: bytes) -> tuple[AuthorityCopy, ...]:
+    return tuple(copy for copy in copies if copy.before or replaced_by(copy.pem, ca))
+
+
+def _decode_replaced(data: Mapping[str, str], key: str) -> bytes | None:
+    return _decode_certificate(data, key + BEFORE) or None
 
 
 def _make_identity(

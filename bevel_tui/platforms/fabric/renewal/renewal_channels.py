@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any
 
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, LISTS_KEY, REVOCATIONS, CertificateChange
 from bevel_tui.platforms.fabric.chart_facts import ADMIN_MSP
@@ -18,6 +17,7 @@ from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.restricted_job import SCRATCH, JobVolume, read_reports, restricted_job
 from bevel_tui.records.text.shell import read_script
 
@@ -58,8 +58,8 @@ def job(
     network: Network,
     organization: Organization,
     change: CertificateChange,
-    pod: Mapping[str, Any] | None = None,
-) -> dict[str, Any] | None:
+    pod: Object | None = None,
+) -> MutableObject | None:
     """The Job as JSON. None for an organization without channels. `pod` is added to the pod's spec."""
     channel_names = changeable_channels(network, organization)
     if not channel_names:
@@ -78,7 +78,14 @@ def job(
     change_mine = (
         f'{_DEFINITIONS}(.. | objects | select(.name? == $msp and has("root_certs"))) |= ({CHANGES[change.kind]})'
     )
+    volumes = [
+        SCRATCH,
+        JobVolume("msp", "/msp", {"secret": {"secretName": "admin-msp", "items": items}}),
+        JobVolume("orderer", "/orderer", {"configMap": trust}),
+    ]
     is_revocation = change.kind == "revoke"
+    if is_revocation:
+        volumes.append(JobVolume("revocations", "/revocations", {"configMap": {"name": REVOCATIONS}}))
     return restricted_job(
         name,
         namespace,
@@ -99,16 +106,7 @@ def job(
         },
         memory="256Mi",
         deadline=lasts(channel_names),
-        volumes=(
-            SCRATCH,
-            JobVolume("msp", "/msp", {"secret": {"secretName": "admin-msp", "items": items}}),
-            JobVolume("orderer", "/orderer", {"configMap": trust}),
-            *(
-                [JobVolume("revocations", "/revocations", {"configMap": {"name": REVOCATIONS}})]
-                if is_revocation
-                else []
-            ),
-        ),
+        volumes=volumes,
         pod=pod,
     )
 

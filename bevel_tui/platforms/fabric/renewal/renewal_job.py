@@ -11,11 +11,11 @@ import base64
 import binascii
 import json
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any
 
 from bevel_tui.platforms.common.renewal.renewal_records import Enrolment, RenewalResults, RenewedNode
 from bevel_tui.platforms.fabric.exposure.password_names import GENERATED, MOUNT_PATH
 from bevel_tui.reachability.probe_pod.job import ROLE
+from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.restricted_job import SCRATCH, JobVolume, read_reports, restricted_job
 from bevel_tui.records.text.shell import read_script
 
@@ -32,7 +32,7 @@ def read(lines: Iterable[str]) -> RenewalResults:
     """The answers in a log. Other lines are skipped."""
     certificates: dict[int, bytes] = {}
     refusals: dict[int, str] = {}
-    nodes: dict[str, tuple[str, tuple[Mapping[str, Any], ...]]] = {}
+    nodes: dict[str, tuple[str, tuple[Mapping[str, object], ...]]] = {}
     complete = False
     for kind, details in read_reports(lines):
         name, _, value = details.partition(" ")
@@ -62,8 +62,8 @@ def job(
     tasks: Sequence[Enrolment | RenewedNode],
     *,
     ca_host: str = "",
-    pod: Mapping[str, Any] | None = None,
-) -> dict[str, Any]:
+    pod: Object | None = None,
+) -> MutableObject:
     """The Job as JSON. `ca_host` is a name in the CA's certificate. `pod` is added to the pod's spec."""
     secrets = {task.secret for task in tasks if isinstance(task, Enrolment)}
     if any(isinstance(task, RenewedNode) and task.channels for task in tasks):

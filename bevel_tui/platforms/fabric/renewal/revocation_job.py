@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
-from typing import Any
 
 from bevel_tui.platforms.common.renewal.renewal_records import RevocationRequest, parse_certificate
 from bevel_tui.platforms.fabric.chart_facts import CA_CERTS
@@ -18,6 +17,7 @@ from bevel_tui.platforms.fabric.renewal.users import name_user
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.restricted_job import SCRATCH, JobVolume, project_secret, restricted_job
 from bevel_tui.records.text.shell import read_script
 
@@ -31,8 +31,8 @@ def build_revocation_job(
     organization: Organization,
     withdrawal: RevocationRequest,
     ca: bytes,
-    pod: Mapping[str, Any],
-) -> dict[str, Any]:
+    pod: Object,
+) -> MutableObject:
     """The Job as JSON. `ca` is the CA's certificate (PEM). `pod` is added to the pod's spec."""
     from cryptography.x509 import SubjectKeyIdentifier
 

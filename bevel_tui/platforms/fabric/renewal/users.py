@@ -9,6 +9,7 @@ from bevel_tui.platforms.common.renewal.renewal_records import EnrolledIdentity
 from bevel_tui.platforms.fabric.exposure.password_names import GENERATED, identity_key
 from bevel_tui.platforms.fabric.names import fabric_roles
 from bevel_tui.records.network import Organization
+from bevel_tui.records.objects import JsonView
 
 #: the extension with the attributes, and those that the CA sets itself [fabric-ca: lib/attrmgr, lib/attr]
 _EXTENSION = "1.2.3.4.5.6.7.8.1"
@@ -24,7 +25,7 @@ def read_attributes(user: EnrolledIdentity) -> dict[str, str]:
     """The attributes in the certificate with which a user signs."""
     extensions = (extension for entry in user.held if not entry.profile for extension in entry.parsed.extensions)
     content = next((each.value.value for each in extensions if each.oid.dotted_string == _EXTENSION), b"{}")
-    return _select_attributes(json.loads(content).get("attrs") or {})
+    return _select_attributes(JsonView(json.loads(content)).mapping("attrs"))
 
 
 def _select_attributes(attributes: Mapping[str, str]) -> dict[str, str]:

@@ -24,9 +24,9 @@ from typing import Any
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.computed_once import compute_once
 from bevel_tui.platforms.common.naming import NamedRelease
+from bevel_tui.platforms.common.organizations import find_organization
 from bevel_tui.platforms.common.pod_policy import exempt_from_mirror
-from bevel_tui.platforms.common.step_ids import namespace_id
-from bevel_tui.platforms.fabric.chart_facts import ADMIN_MSP, TOOLS_IMAGE
+from bevel_tui.platforms.fabric.chart_facts import TOOLS_IMAGE, list_admin_msp_items
 from bevel_tui.platforms.fabric.definitions.collections import format_collections
 from bevel_tui.platforms.fabric.exposure.password_steps import restrict_pods
 from bevel_tui.platforms.fabric.images import chart_version
@@ -42,6 +42,7 @@ from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import INDEX_FOLDER, Chaincode
 from bevel_tui.platforms.fabric.steps.release_builder import ACCOUNT, OLD_VERSION, FabricView, msp_id
 from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import Expected, HandoffStep, ObjectRef, ReleaseStep, SecretStep, Step
 
 
@@ -65,12 +66,8 @@ def make_external_package(name: str, version: str, address: str, indexes: tuple[
     connection = json.dumps({"address": address, "dial_timeout": "10s", "tls_required": False})
     index_files = {INDEX_FOLDER + path: text.encode() for path, text in sorted(indexes)}
     code = _pack_files({"connection.json": connection.encode(), **index_files})
-    return Package(label, _pack_files({"metadata.json": _encode_metadata(label), "code.tar.gz": code}))
-
-
-@functools.lru_cache(maxsize=64)
-def _encode_metadata(label: str) -> bytes:
-    return json.dumps({"label": label, "type": "ccaas"}).encode()
+    metadata = json.dumps({"label": label, "type": "ccaas"}).encode()
+    return Package(label, _pack_files({"metadata.json": metadata, "code.tar.gz": code}))
 
 
 @functools.cache
@@ -119,7 +116,7 @@ class Chaincodes(FabricView):
     #: the first step of each release; other organizations have the same release in their namespaces
     _first_steps: dict[NamedRelease, ReleaseStep] = field(default_factory=dict, init=False, repr=False, compare=False)
     #: values that an organization's chaincodes have in common, by its name and its peer's
-    _common_values: dict[tuple[str, str], dict[str, Any]] = field(
+    _common_values: dict[tuple[str, str], dict[str, object]] = field(
         default_factory=dict, init=False, repr=False, compare=False
     )
     #: handoffs of TLS CA certificates, which all chaincodes share, by the names of source and target
@@ -167,7 +164,7 @@ class Chaincodes(FabricView):
     def commit(self, definition: Chaincode, approvals: Sequence[str], servers: Mapping[str, str]) -> list[Step]:
         """The commit and the first call on one channel. `servers` are steps by organization."""
         members = self.members(definition)
-        committer = next(o for o in members if o.name == definition.organizations[0])
+        committer = find_organization(self.network, definition.organizations[0])
         releases = releases_of(self.network, committer)[definition.name]
         authorities = [self.authority(o, committer) for o in members if o.name != committer.name]
         running = tuple(servers[member.name] for member in members if member.name in servers)
@@ -190,18 +187,17 @@ class Chaincodes(FabricView):
         data = (("git_password", release_steps.secret_reference(repository.password, url=True)),)
         return release_steps.secret_step(self.network, organization, f"chaincode-{chaincode.name}-git", data)
 
-    def material(self, organization: Organization, peer: str, *more: dict[str, Any]) -> list[dict[str, Any]]:
+    def material(self, organization: Organization, peer: str, *more: Object) -> list[Object]:
         """Sources of the Jobs' volume: the administrator's MSP and the orderers' CA certificate, at the paths in
         their environment."""
-        msp_items = [{"key": key, "path": f"admin/msp/{key}/{file}"} for key, file in ADMIN_MSP]
         orderers = self.orderer_ca_map(organization, peer)
         return [
-            {"secret": {"name": "admin-msp", "items": msp_items}},
+            {"secret": {"name": "admin-msp", "items": list_admin_msp_items("admin/msp/")}},
             {"configMap": {"name": orderers, "items": [{"key": "cacert", "path": "orderer/tls/ca.crt"}]}},
             *more,
         ]
 
-    def common_values(self, organization: Organization, peer: str) -> dict[str, Any]:
+    def common_values(self, organization: Organization, peer: str) -> dict[str, object]:
         """The values that all Jobs at a peer have in common. Their steps share these trees, so nobody may change them."""
         if (organization.name, peer) not in self._common_values:
             namespace, version = self.namespace(organization), chart_version(self.network)
@@ -226,7 +222,7 @@ class Chaincodes(FabricView):
         return self._common_values[organization.name, peer]
 
     def values(
-        self, organization: Organization, chaincode: Chaincode, peer: str, about: dict[str, Any], **more: Any
+        self, organization: Organization, chaincode: Chaincode, peer: str, about: Mapping[str, object], **more: object
     ) -> dict[str, Any]:
         """The values of a Job. `about` describes the chaincode."""
         return {
@@ -295,7 +291,7 @@ class Chaincodes(FabricView):
         other peers fetch it from there."""
         peer = release.peer or "peer0"
         needs = [self.step_id(organization, peer)]
-        more: list[dict[str, Any]] = []
+        more: list[Object] = []
         repository = chaincode.repository
         if repository is None:
             package = base64.b64encode(self.package(organization, chaincode).content).decode()
@@ -350,10 +346,10 @@ class Chaincodes(FabricView):
         step = restrict_pods(self.plan_release(organization, chaincode, release, values, needs), organization)
         return exempt_from_mirror(step, image) if image and chaincode.source else step
 
-    def definition(self, chaincode: Chaincode) -> dict[str, Any]:
+    def definition(self, chaincode: Chaincode) -> dict[str, object]:
         """The definition that all organizations must approve."""
         policy = chaincode.endorsement
-        private_data: dict[str, Any] = {"enabled": bool(chaincode.collections)}
+        private_data: dict[str, object] = {"enabled": bool(chaincode.collections)}
         if chaincode.collections:
             private_data["collectionsconfig"] = base64.b64encode(
                 format_collections(chaincode.collections, list_stated_ids(self.network)).encode()
@@ -383,30 +379,20 @@ class Chaincodes(FabricView):
 
     def authority(self, source: Organization, target: Organization) -> HandoffStep:
         """The TLS CA certificate of another organization, for the connection to its peer."""
-        if (source.name, target.name) in self._authorities:
-            return self._authorities[source.name, target.name]
-        nodes = [*self.of_role(source, "orderer"), *self.of_role(source, "peer")]
-        namespace = self.namespace(target)
-        name = f"{source.name}-endorser-ca"
-        handoff = self.handoff(
-            "endorser-ca",
-            source,
-            ("Secret", "admin-msp"),
-            target,
-            name,
-            None,
-            (self.step_id(source, nodes[0].name), namespace_id(target.cluster, namespace)),
-            keep=("tlscacerts",),
-            target_object=ObjectRef("v1", "ConfigMap", name, namespace),
-        )
-        self._authorities[source.name, target.name] = handoff
-        return handoff
+        key = (source.name, target.name)
+        if key not in self._authorities:
+            nodes = [*self.of_role(source, "orderer"), *self.of_role(source, "peer")]
+            name, enrolment = f"{source.name}-endorser-ca", self.step_id(source, nodes[0].name)
+            self._authorities[key] = self.copy_to_namespace(
+                "endorser-ca", source, ("Secret", "admin-msp"), target, name, enrolment, "tlscacerts"
+            )
+        return self._authorities[key]
 
     def endorser(self, member: Organization) -> str:
         """The address of an organization's endorsing peer."""
         return self.address(member, self.of_role(member, "peer")[0].name, 7051)
 
-    def endorser_authorities(self, committer: Organization, members: Iterable[Organization]) -> list[dict[str, Any]]:
+    def endorser_authorities(self, committer: Organization, members: Iterable[Organization]) -> Sequence[Object]:
         """Sources of a volume with the members' TLS CA certificates, as far as the committer's namespace has them
         (`authority`)."""
         sources = []
@@ -430,7 +416,7 @@ class Chaincodes(FabricView):
         peer, channel = release.peer or "peer0", release.channel or ""
         if release.chart == "fabric-chaincode-invoke":
             # without endorsementpolicies, because the script would build an invalid command from them
-            chaincode_settings: dict[str, Any] = {"invokearguments": invoke_arguments(chaincode.init)}
+            chaincode_settings: dict[str, object] = {"invokearguments": invoke_arguments(chaincode.init)}
         else:
             chaincode_settings = self.definition(chaincode)
         values = self.values(

@@ -15,27 +15,26 @@ import json
 import zlib
 from collections.abc import Container, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import Any
 
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.common.step_ids import namespace_id, release_id
-from bevel_tui.platforms.fabric import channel_update_chart, expected
-from bevel_tui.platforms.fabric.channel_members import Update, majority
-from bevel_tui.platforms.fabric.expected.pods import BEHAVIOURS
+from bevel_tui.platforms.fabric import channel_update_chart
+from bevel_tui.platforms.fabric.channel_members import Update
 from bevel_tui.platforms.fabric.history import channels_of
 from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_stated_ids
 from bevel_tui.platforms.fabric.settings import Batch
 from bevel_tui.platforms.fabric.steps.containers import adapt_containers
-from bevel_tui.platforms.fabric.steps.earlier_chart_forms import earlier_forms
-from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
+from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id, revise_step
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseStep, Step
 
 #: the release that describes an organization
 DEFINITION = "definition"
+CREATION_CHARTS = ("fabric-osnadmin-channel-create", "fabric-channel-create")
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,70 +74,63 @@ class Signatures(FabricView):
 
         `is_leaving`: the owner of the update's orderer leaves the network.
         """
-        update_steps: list[Step] = []
+        if update.joins and not self._has_newcomer(update):
+            return []
+        earlier_ids = _list_creations(planned, update.channel) + ([previous] if previous else [])
         signers, newcomer = self.signers(update), self.organization(update.organization)
-        if newcomer is None and update.joins:
-            return []  # who came has left again without an update
-        if update.orderer and update.joins and newcomer is not None and not self._has_orderer(newcomer, update.orderer):
-            return []  # it has gone, and there was no majority to say so
-        channel_step_ids = tuple(
-            step.id
-            for step in planned
-            if isinstance(step, ReleaseStep)
-            and step.release == update.channel
-            and step.chart in ("fabric-osnadmin-channel-create", "fabric-channel-create")
-        )
-        previous_signing: ReleaseStep | None = None
+        steps: list[Step] = []
         for index, signer in enumerate(signers):
-            nodes = [*self.of_role(signer, "peer"), *self.of_role(signer, "orderer")]
-            peer = nodes[0].name
-            namespace = self.namespace(signer)
-            needs = [self.step_id(signer, peer), *channel_step_ids, *((previous,) if previous else ())]
-            update_values = {
+            values = {
                 "channel": update.channel,
                 "member": self.find_member(update),
                 "joins": update.joins,
-                "makes": previous_signing is None,
+                "makes": index == 0,
                 "submits": index == len(signers) - 1,
+                **self._describe_change(update, is_leaving=is_leaving),
             }
-            if isinstance(update, BatchUpdate):
-                update_values["batch"] = _format_batch(update.batch)
-                # a peer can only join when the channel has a leader, which the update needs, too
-                needs += [
-                    self.step_id(signer, join.name)
-                    for join in self.of_role(signer, "join")
-                    if join.channel == update.channel
-                ]
-            if update.orderer:
-                update_values |= {"leaver": update.orderer} if is_leaving else self._orderer_values(update)
-                if previous_signing is None and update.joins:
-                    needs.append(self.step_id(signer, update.orderer))
-            if previous_signing is None and definition is not None and newcomer is not None and update.joins:
-                handoff = self._hand_over_definition(definition, newcomer, signer)
-                update_steps.append(handoff)
-                needs.append(handoff.id)
-                first = self.of_role(newcomer, "peer")[0].name
-                update_values |= {
-                    "definition": f"{update.organization}-new-data",
-                    "anchor": self.address(newcomer, first, 7051),
-                }
-            elif previous_signing is not None:
-                handoff = self._hand_over_update(update, signers[index - 1], signer, previous_signing)
-                update_steps.append(handoff)
-                needs.append(handoff.id)
-                update_values["handed"] = f"{update.release}-handed"
-            step = self._signing_step(update, signer, peer, update_values, tuple(dict.fromkeys(needs)), namespace)
-            update_steps.append(step)
-            previous_signing = step
-        return update_steps
+            needs = [*earlier_ids, *self._list_own_needs(update, signer, makes=index == 0)]
+            if index > 0:
+                steps.append(self._hand_over_update(update, signers[index - 1], signer, steps[-1].id))
+                needs.append(steps[-1].id)
+                values["handed"] = f"{update.release}-handed"
+            elif update.joins and definition is not None and newcomer is not None:
+                name = f"{newcomer.name}-new-data"
+                steps.append(
+                    self.copy_to_namespace(
+                        "definition", newcomer, ("ConfigMap", name), signer, name, definition.id, name
+                    )
+                )
+                needs.append(steps[-1].id)
+                anchor = self.of_role(newcomer, "peer")[0].name
+                values |= {"definition": name, "anchor": self.address(newcomer, anchor, 7051)}
+            steps.append(self._signing_step(update, signer, values, needs))
+        return steps
 
-    def _has_orderer(self, organization: Organization, orderer: str) -> bool:
-        return orderer in {release.name for release in self.of_role(organization, "orderer")}
-
-    def _orderer_values(self, update: Update) -> dict[str, object]:
-        """The orderer of an update, and the place of its certificate in its owner's namespace."""
+    def _has_newcomer(self, update: Update) -> bool:
+        """An organization can have left again without an update, and an orderer without a majority to say so."""
         owner = self.organization(update.organization)
         if owner is None:
+            return False
+        return not update.orderer or any(release.name == update.orderer for release in self.of_role(owner, "orderer"))
+
+    def _list_own_needs(self, update: Update, signer: Organization, *, makes: bool) -> list[str]:
+        """The steps of the signer's organization that its Job needs for this kind of update."""
+        if isinstance(update, BatchUpdate):
+            # a peer can only join when the channel has a leader, which the update needs, too
+            joins = self.of_role(signer, "join")
+            return [self.step_id(signer, join.name) for join in joins if join.channel == update.channel]
+        if makes and update.orderer and update.joins:
+            return [self.step_id(signer, update.orderer)]
+        return []
+
+    def _describe_change(self, update: Update, *, is_leaving: bool) -> dict[str, object]:
+        """The values for batch settings, or for an orderer and the place of its certificate in its owner's namespace."""
+        if isinstance(update, BatchUpdate):
+            return {"batch": _format_batch(update.batch)}
+        if update.orderer and is_leaving:
+            return {"leaver": update.orderer}
+        owner = self.organization(update.organization)
+        if not update.orderer or owner is None:
             return {}
         return {
             "orderer": self.address(owner, update.orderer, 7050),
@@ -146,14 +138,10 @@ class Signatures(FabricView):
         }
 
     def _signing_step(
-        self,
-        update: Update,
-        signer: Organization,
-        peer: str,
-        update_values: dict[str, object],
-        needs: tuple[str, ...],
-        namespace: str,
+        self, update: Update, signer: Organization, update_values: dict[str, object], needs: Sequence[str]
     ) -> ReleaseStep:
+        peer = [*self.of_role(signer, "peer"), *self.of_role(signer, "orderer")][0].name
+        namespace = self.namespace(signer)
         values = {
             "global": self.globals(signer, proxy=False),
             "update": update_values,
@@ -171,7 +159,7 @@ class Signatures(FabricView):
             namespace=namespace,
             organization=signer.name,
             managed=signer.managed,
-            needs=needs,
+            needs=tuple(dict.fromkeys([self.step_id(signer, peer), *needs])),
             release=name,
             chart=channel_update_chart.CHART,
             chart_version=channel_update_chart.VERSION,
@@ -185,40 +173,11 @@ class Signatures(FabricView):
         step = release_steps.finish_step(step, channel_update_chart.manifests(step), behaviour)
         return adapt_containers(self.network, step)
 
-    def _hand_over_definition(
-        self, definition: ReleaseStep, newcomer: Organization, signer: Organization
-    ) -> HandoffStep:
-        """Copy the new organization's description to the first signer."""
-        name = f"{newcomer.name}-new-data"
-        namespace = self.namespace(signer)
-        return self.handoff(
-            "definition",
-            newcomer,
-            ("ConfigMap", name),
-            signer,
-            name,
-            None,
-            (definition.id, namespace_id(signer.cluster, namespace)),
-            keep=(name,),
-            target_object=ObjectRef("v1", "ConfigMap", name, namespace),
-        )
-
-    def _hand_over_update(
-        self, update: Update, source: Organization, target: Organization, previous_signing: ReleaseStep
-    ) -> HandoffStep:
+    def _hand_over_update(self, update: Update, source: Organization, target: Organization, need: str) -> HandoffStep:
         """Copy the update with its signatures to the next signer."""
-        name, namespace = update.release, self.namespace(target)
-        return self.handoff(
-            "update",
-            source,
-            ("ConfigMap", name),
-            target,
-            name,
-            None,
-            (previous_signing.id, namespace_id(target.cluster, namespace)),
-            keep=(channel_update_chart.UPDATE_KEY,),
-            target_object=ObjectRef("v1", "ConfigMap", f"{name}-handed", namespace),
-        )
+        name, key = update.release, channel_update_chart.UPDATE_KEY
+        handoff = self.copy_to_namespace("update", source, ("ConfigMap", name), target, name, need, key)
+        return replace(handoff, target_object=ObjectRef("v1", "ConfigMap", f"{name}-handed", self.namespace(target)))
 
 
 @dataclass(frozen=True, slots=True)
@@ -237,17 +196,6 @@ class Updates(Signatures):
         names = {channel.name for channel in channels(self.network)}
         return [update for update in channels_of(self.past).updates if update.channel in names]
 
-    def admitted(self) -> dict[tuple[str, str], str]:
-        """The step after which an organization is a member of a channel, by (organization, channel)."""
-        return {
-            (update.organization, update.channel): self.step_id(self.signers(update)[-1], update.release)
-            for update in self.updates
-            if update.joins
-            and not update.orderer
-            and self.organization(update.organization) is not None
-            and self.signers(update)
-        }
-
     def steps(self, planned: Sequence[Step]) -> list[Step]:
         """`planned` without unnecessary steps of new members, and with the updates that add and remove members."""
         joins = self.joins()
@@ -257,32 +205,8 @@ class Updates(Signatures):
                 steps_by_id[step.id] = join_after_update(step, joins[step.id])
             elif not (isinstance(step, HandoffStep) and step.target_step in joins):
                 steps_by_id[step.id] = step
-        defined: dict[str, ReleaseStep] = {}
-        for update in self.updates:
-            newcomer = None if update.orderer else self.organization(update.organization)
-            came = update.joins or update.organization not in channels_of(self.past).participants.get(
-                update.channel, ()
-            )
-            if newcomer is not None and came:
-                defined[newcomer.name] = self.definition(newcomer)
-        steps_by_id |= {step.id: step for step in defined.values()}
-        previous: dict[str, str] = {}
-        removals: dict[str, str] = {}
-        with_leaving = replace(self, network=self.past.add_leaving(self.network))
-        for update in sorted(self.updates, key=lambda u: (u.channel, u.number)):
-            is_leaving = self.organization(update.organization) is None
-            steps = (self if update.state == "done" else with_leaving).update(
-                update,
-                None if update.orderer else defined.get(update.organization),
-                planned,
-                previous.get(update.channel),
-                is_leaving=is_leaving,
-            )
-            steps_by_id |= {step.id: step for step in steps}
-            if steps:
-                previous[update.channel] = steps[-1].id
-            if steps and not update.joins and (is_leaving or not update.orderer):
-                removals[update.channel] = steps[-1].id
+        update_steps, removals = self._plan_updates(planned)
+        steps_by_id |= {step.id: step for step in update_steps}
         planned_ids = {step.id for step in planned}
         return [
             _wait_for_removals(step, removals)
@@ -291,27 +215,55 @@ class Updates(Signatures):
             for step in steps_by_id.values()
         ]
 
+    def _plan_updates(self, planned: Sequence[Step]) -> tuple[list[Step], dict[str, str]]:
+        """The steps of all updates, and by channel the last step that removes an organization."""
+        definitions = self._define_newcomers()
+        all_steps: list[Step] = [*definitions.values()]
+        previous: dict[str, str] = {}
+        removals: dict[str, str] = {}
+        with_leaving = replace(self, network=self.past.add_leaving(self.network))
+        for update in sorted(self.updates, key=lambda update: (update.channel, update.number)):
+            planner = self if update.state == "done" else with_leaving
+            definition = None if update.orderer else definitions.get(update.organization)
+            is_leaving = self.organization(update.organization) is None
+            steps = planner.update(update, definition, planned, previous.get(update.channel), is_leaving=is_leaving)
+            if not steps:
+                continue
+            all_steps += steps
+            previous[update.channel] = steps[-1].id
+            if not update.joins and (is_leaving or not update.orderer):
+                removals[update.channel] = steps[-1].id
+        return all_steps, removals
+
+    def _define_newcomers(self) -> dict[str, ReleaseStep]:
+        """The definition of each organization that has joined a channel after its creation, by name."""
+        definitions = {}
+        for update in self.updates:
+            newcomer = self.organization(update.organization)
+            if update.orderer or newcomer is None:
+                continue
+            if update.joins or newcomer.name not in channels_of(self.past).participants.get(update.channel, ()):
+                definitions[newcomer.name] = self.definition(newcomer)
+        return definitions
+
     def joins(self) -> dict[str, str]:
         """The joins of new members' peers, each with the step that adds the organization."""
-        return {
-            self.step_id(organization, release.name): admitted
-            for (name, channel), admitted in self.admitted().items()
-            if (organization := self.organization(name)) is not None
-            for release in self.of_role(organization, "join")
-            if release.channel == channel
-        }
+        joins = {}
+        for update in self.updates:
+            newcomer, signers = self.organization(update.organization), self.signers(update)
+            if not update.joins or update.orderer or newcomer is None or not signers:
+                continue
+            for release in self.of_role(newcomer, "join"):
+                if release.channel == update.channel:
+                    joins[self.step_id(newcomer, release.name)] = self.step_id(signers[-1], update.release)
+        return joins
 
     def definition(self, organization: Organization) -> ReleaseStep:
         """Bevel's genesis chart without channels and with one new organization: ``configtxgen -printOrg``."""
         peers = self.of_role(organization, "peer")
         values = {
             "global": self.globals(organization),
-            "organizations": [
-                {
-                    "name": organization.name,
-                    "peers": [{"name": p.name, "peerAddress": self.address(organization, p.name, 7051)} for p in peers],
-                }
-            ],
+            "organizations": [{"name": organization.name, **self.describe_nodes(organization, "peer")}],
             # without orderers, so the settings for consensus are not used
             "consensus": "none",
             "channels": [],
@@ -330,6 +282,12 @@ class Updates(Signatures):
             once=True,
             about=f"it describes {organization.name} for the channels that it joins",
         )
+
+
+def _list_creations(planned: Sequence[Step], channel: str) -> list[str]:
+    """The ids of the releases that create a channel."""
+    releases = (step for step in planned if isinstance(step, ReleaseStep))
+    return [step.id for step in releases if step.release == channel and step.chart in CREATION_CHARTS]
 
 
 def _wait_for_removals(step: Step, removals: Mapping[str, str]) -> Step:
@@ -357,11 +315,8 @@ def _drop_missing_needs(step: Step, planned_ids: Container[str], past: Permanent
 def join_after_update(step: ReleaseStep, admitted: str) -> ReleaseStep:
     """A new member's peer joins after the update that adds its organization. The update contains the anchor peer, so
     the join needs none of the genesis' transactions (2.2) and sets no anchor."""
-    peer = {**step.values["peer"], "addnewOrgValue": True}
     needs = (*(need for need in step.needs if not need.startswith("handoff/anchor-tx/")), admitted)
-    late = replace(step, values={**step.values, "peer": peer}, needs=needs, files=())
-    forms = earlier_forms(late.chart, late.values, late.patches)
-    return release_steps.finish_step(late, expected.manifests(late), BEHAVIOURS[late.chart], earlier=forms)
+    return revise_step(replace(step, needs=needs, files=()), {"peer": {"addnewOrgValue": True}})
 
 
 def describe_update(update: Update) -> str:
@@ -371,10 +326,7 @@ def describe_update(update: Update) -> str:
         return f"channel {update.channel} gets the batch settings {settings}, signed by {', '.join(update.signers)}"
     subject = f"{update.orderer} of {update.organization}" if update.orderer else update.organization
     group = "the orderers of" if update.orderer else "channel"
-    change = (
-        f"{subject} joins {group} {update.channel}" if update.joins else f"{subject} leaves {group} {update.channel}"
-    )
-    return f"{change}, signed by {', '.join(update.signers)}"
+    return f"{subject} {'joins' if update.joins else 'leaves'} {group} {update.channel}, signed by {', '.join(update.signers)}"
 
 
 def add_update_steps(network: Network, past: PermanentFacts, planned: Sequence[Step]) -> list[Step]:
@@ -385,7 +337,9 @@ def add_update_steps(network: Network, past: PermanentFacts, planned: Sequence[S
 def plan_batch_updates(network: Network, planned: Sequence[Step]) -> list[Step]:
     """The steps that give the channels their batch settings. A majority of the organizations with orderers signs."""
     signatures = Signatures(network)
-    signers = tuple(organization.name for organization in signatures.orderers[: majority(signatures.orderers)])
+    signers = tuple(
+        organization.name for organization in signatures.orderers[: count_majority(len(signatures.orderers))]
+    )
     steps: list[Step] = []
     for channel in channels(network):
         if channel.batch is None or channel.batch == Batch():
@@ -403,7 +357,7 @@ def _format_batch(batch: Batch) -> str:
         "max_message_count": batch.max_messages,
         "preferred_max_bytes": batch.preferred_kib and batch.preferred_kib * 1024,
     }
-    values: dict[str, dict[str, Any]] = {"BatchTimeout": {"timeout": batch.timeout}, "BatchSize": size}
+    values: dict[str, Mapping[str, object]] = {"BatchTimeout": {"timeout": batch.timeout}, "BatchSize": size}
     return json.dumps(
         {name: {"value": {key: item for key, item in value.items() if item}} for name, value in values.items()}
     )

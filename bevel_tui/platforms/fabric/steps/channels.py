@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-from typing import Any
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
 
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.step_ids import namespace_id
+from bevel_tui.platforms.common.organizations import find_organization
 from bevel_tui.platforms.fabric.names import CONSORTIUM, channels
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import Channel
@@ -80,30 +80,18 @@ class ChannelPlanner(FabricView):
     def genesis(self, release: NamedRelease, handoffs: tuple[HandoffStep, ...]) -> ReleaseStep:
         """One Job creates the first block of every channel (2.5), or the system channel's block and the transactions
         that create the other channels (2.2). It needs the certificates of all nodes."""
-        organizations = []
-        needs: list[str] = []
-        for organization in self.network.organizations:
-            entry: dict[str, Any] = {"name": organization.name}
-            for role, key, address, port in (
-                ("orderer", "orderers", "ordererAddress", 7050),
-                ("peer", "peers", "peerAddress", 7051),
-            ):
-                nodes = self.of_role(organization, role)
-                if nodes:
-                    entry[key] = [{"name": n.name, address: self.address(organization, n.name, port)} for n in nodes]
-                if organization.name == self.founder.name:
-                    needs += [self.step_id(organization, node.name) for node in nodes]
-            if len(entry) > 1:  # without nodes, the Job would use the founder's certificates
-                organizations.append(entry)
+        own_nodes = (*self.of_role(self.founder, "orderer"), *self.of_role(self.founder, "peer"))
+        needs = [self.step_id(self.founder, node.name) for node in own_nodes]
+        orderer_owners = [organization.name for organization in self.orderers]
         values = {
             "global": self.globals(self.founder),
-            "organizations": organizations,
+            "organizations": list(self._describe_organizations()),
             "consensus": "raft",
             "channels": [
                 {
                     "name": channel.name,
                     "consortium": CONSORTIUM,
-                    "orderers": [organization.name for organization in self.orderers],
+                    "orderers": list(orderer_owners),
                     "participants": list(channel.participants),
                 }
                 for channel in channels(self.network)
@@ -116,7 +104,7 @@ class ChannelPlanner(FabricView):
             Produced(ObjectRef("v1", "ConfigMap", name, namespace), (f"{name}_base64",), keep=True)
             for name in self.artifacts()
         )
-        foreign = any(organization.name != self.founder.name for organization in self.orderers)
+        foreign = any(name != self.founder.name for name in orderer_owners)
         return self.release(
             self.founder,
             release,
@@ -127,6 +115,12 @@ class ChannelPlanner(FabricView):
             traits={table.MAKES_BLOCKS: True, table.FOREIGN_ORDERERS: foreign},
             awaits=self.orderer_sets(self.founder) if self.syschannel else (),
         )
+
+    def _describe_organizations(self) -> Iterator[dict[str, object]]:
+        for organization in self.network.organizations:
+            nodes = self.describe_nodes(organization, "orderer") | self.describe_nodes(organization, "peer")
+            if nodes:  # without nodes, the Job would use the founder's certificates
+                yield {"name": organization.name, **nodes}
 
     def artifacts(self) -> list[str]:
         """The names of the ConfigMaps that the genesis Job creates, each with the key ``<name>_base64``."""
@@ -160,31 +154,23 @@ class ChannelPlanner(FabricView):
                 ],
                 "orderer": {"addOrderer": False},
             }
-            planned.append(
-                self.release(
-                    organization,
-                    release,
-                    values,
-                    (needs,),
-                    stores_in=self.orderer_sets(organization),
-                )
-            )
+            stores = self.orderer_sets(organization)
+            planned.append(self.release(organization, release, values, (needs,), stores_in=stores))
         return planned
 
     def copied(self, what: str, name: str, target: Organization, genesis: ReleaseStep) -> HandoffStep:
         """Copy a ConfigMap of the genesis Job to another organization's namespace, with the same name."""
-        return self.handoff(
-            what,
-            self.founder,
-            ("ConfigMap", name),
-            target,
-            name,
-            None,
-            (genesis.id, namespace_id(target.cluster, self.namespace(target))),
-            keep=(f"{name}_base64",),
-            target_object=ObjectRef("v1", "ConfigMap", name, self.namespace(target)),
-            policy="frozen",
+        copy = self.copy_to_namespace(
+            what, self.founder, ("ConfigMap", name), target, name, genesis.id, f"{name}_base64"
         )
+        return replace(copy, policy="frozen")
+
+    def hand_over_transaction(
+        self, what: str, name: str, target: Organization, release: str, file: str, genesis: ReleaseStep
+    ) -> HandoffStep:
+        """2.2: copy the transaction in a ConfigMap of the genesis Job to a chart file of the release that sends it."""
+        ref, key = ("ConfigMap", name), f"{name}_base64"
+        return self.handoff(what, self.founder, ref, target, release, file, genesis.id, key=key, policy="frozen")
 
     # ------------------------------------------------------------ 2.2: a peer creates channels
 
@@ -198,21 +184,11 @@ class ChannelPlanner(FabricView):
 
     def created(self, channel: Channel, genesis: ReleaseStep, blocks: tuple[HandoffStep, ...]) -> list[Step]:
         """Create a channel: the creator's first peer sends the transaction."""
-        creator = next(o for o in self.network.organizations if o.name == channel.creator)
+        creator = find_organization(self.network, str(channel.creator))
         release = next(r for r in self.of_role(creator, "channel") if r.name == channel.name)
         peer = self.of_role(creator, "peer")[0].name
-        transaction = f"{channel.name}-channeltx"
-        handoff = self.handoff(
-            "channel-tx",
-            self.founder,
-            ("ConfigMap", transaction),
-            creator,
-            release.name,
-            "files/channeltx.json",
-            genesis.id,
-            key=f"{transaction}_base64",
-            policy="frozen",
-        )
+        transaction, file = f"{channel.name}-channeltx", "files/channeltx.json"
+        handoff = self.hand_over_transaction("channel-tx", transaction, creator, release.name, file, genesis)
         values = {
             "global": self.globals(creator, proxy=False),
             "peer": {
@@ -225,8 +201,7 @@ class ChannelPlanner(FabricView):
             },
         }
         needs = (handoff.id, self.step_id(creator, peer), *(block.id for block in blocks))
-        files = ("files/channeltx.json",)
-        return [handoff, self.release(creator, release, values, needs, files=files)]
+        return [handoff, self.release(creator, release, values, needs, files=(file,))]
 
     # ------------------------------------------------------------ peers join
 
@@ -251,22 +226,15 @@ class ChannelPlanner(FabricView):
             },
         }
         needs = [*made, self.step_id(organization, peer)]
-        handoffs: list[Step] = []
+        handoffs, files = [], []
         if self.syschannel and anchor:
-            transaction = f"{channel}-{organization.name}-anchortx"
-            handoff = self.handoff(
-                "anchor-tx",
-                self.founder,
-                ("ConfigMap", transaction),
-                organization,
-                release.name,
-                "files/anchortx.json",
-                genesis.id,
-                key=f"{transaction}_base64",
-                policy="frozen",
-            )
+            transaction, file = f"{channel}-{organization.name}-anchortx", "files/anchortx.json"
+            handoff = self.hand_over_transaction("anchor-tx", transaction, organization, release.name, file, genesis)
             handoffs.append(handoff)
             needs.append(handoff.id)
+            files.append(file)
+        # the genesis release waits for the founder's orderers
+        awaits_orderers = self.syschannel and organization.name != self.founder.name
         has_anchor_container = anchor and not self.syschannel
         anchor_job = ObjectRef("batch/v1", "Job", f"anchorpeer-{release.name}", self.namespace(organization))
         step = self.release(
@@ -274,13 +242,10 @@ class ChannelPlanner(FabricView):
             release,
             values,
             tuple(needs),
-            files=("files/anchortx.json",) if handoffs else (),
+            files=tuple(files),
             traits={table.SETS_ANCHOR: has_anchor_container},
             earlier_hooks=(anchor_job,) if has_anchor_container else (),
             stores_in=self.peer_sets(organization, peer),
-            # the genesis release waits for the founder's orderers
-            awaits=self.orderer_sets(organization)
-            if self.syschannel and organization.name != self.founder.name
-            else (),
+            awaits=self.orderer_sets(organization) if awaits_orderers else (),
         )
         return [*handoffs, step]

@@ -12,11 +12,8 @@ from bevel_tui.platforms.common.container_changes import (
     ContainerChange,
     upgrade_containers,
 )
-from bevel_tui.platforms.fabric import images
+from bevel_tui.platforms.fabric import images, patch_names
 from bevel_tui.platforms.fabric.names import fabric_roles, read_state_database
-from bevel_tui.platforms.fabric.patch_names import (
-    NO_DOCKER,
-)
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import Object
@@ -137,7 +134,7 @@ def _change_peer(network: Network, step: ReleaseStep) -> Changes:
         changes["couchdb"] = _REMOVED
     if environment:
         # /healthz also asks CouchDB, which logs each request, and Docker, without which a peer still commits blocks
-        probe = _build_probe("/healthz" if NO_DOCKER in step.patches else "/version", period=2)
+        probe = _build_probe("/healthz" if patch_names.NO_DOCKER in step.patches else "/version", period=2)
         readiness = probe if network.has_current_defaults else None
         changes[images.BEVEL_PEER] = ContainerChange(image=image, env=environment, readiness=readiness)
     return changes

@@ -62,11 +62,8 @@ _PROBED = ContainerChange(
 #: node that catches up or waits for CouchDB stays alive [hyperledger/fabric: core/operations/system.go]
 _ANSWERS = {"httpGet": {"path": "/version", "port": 9443}, "timeoutSeconds": 10}
 _SUPERVISED = ContainerChange(
-    startup={
-        **_ANSWERS,
-        "periodSeconds": 1,
-        "failureThreshold": 3600,
-    },  # a peer's script may convert its databases first
+    # a peer's script may convert its databases first
+    startup={**_ANSWERS, "periodSeconds": 1, "failureThreshold": 3600},
     liveness={**_ANSWERS, "periodSeconds": 15, "failureThreshold": 8},
 )
 #: The console writes to its home, and nothing is known about gRPC-Web's image and those of chaincodes.
@@ -97,12 +94,9 @@ def _correct_containers(network: Network, step: ReleaseStep) -> ReleaseStep:
         return step
     has_couchdb = step.chart == _CONSOLE or (step.chart == _PEER and read_state_database(network) != "leveldb")
     if step.chart in (_ORDERER, _PEER):
-        without_keys = {"couchdb": _WITHOUT_KEYS} if has_couchdb else {}
-        with_tls_key = {"grpc-web": _WITH_TLS_KEY} if has_grpc_web(network) else {}
-        step = mark_correction(NEEDED_KEYS, step, correct_containers(step, without_keys | with_tls_key))
+        step = mark_correction(NEEDED_KEYS, step, _withhold_keys(network, step, has_couchdb=has_couchdb))
     if step.chart == _PEER:
-        cli = {"cli": ContainerChange(env={"FABRIC_LOGGING_SPEC": "info"})} if step.values["peer"]["cliEnabled"] else {}
-        step = mark_correction(QUIET_LOGS, step, correct_containers(_add_patch(step, NO_GRPC_LOG), cli))
+        step = mark_correction(QUIET_LOGS, step, _quieten_logs(step))
     if has_couchdb:
         step = mark_correction(COUCHDB_MEMORY, step, correct_containers(step, {"couchdb": _BOUNDED}))
     if not network.has_current_defaults:  # its pods have no probes, and may write wherever root can
@@ -113,6 +107,18 @@ def _correct_containers(network: Network, step: ReleaseStep) -> ReleaseStep:
     if step.chart in (_ORDERER, _PEER) and images.has_makers_nodes(network):
         step = mark_correction(QUICK_FAILOVER, step, _shorten_failover(network, step))
     return step
+
+
+def _withhold_keys(network: Network, step: ReleaseStep, *, has_couchdb: bool) -> ReleaseStep:
+    changes = {"couchdb": _WITHOUT_KEYS} if has_couchdb else {}
+    if has_grpc_web(network):
+        changes["grpc-web"] = _WITH_TLS_KEY
+    return correct_containers(step, changes)
+
+
+def _quieten_logs(step: ReleaseStep) -> ReleaseStep:
+    cli = {"cli": ContainerChange(env={"FABRIC_LOGGING_SPEC": "info"})} if step.values["peer"]["cliEnabled"] else {}
+    return correct_containers(_add_patch(step, NO_GRPC_LOG), cli)
 
 
 def _shorten_failover(network: Network, step: ReleaseStep) -> ReleaseStep:

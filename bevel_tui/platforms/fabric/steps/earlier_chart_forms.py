@@ -57,7 +57,7 @@ def _list_earlier_patches(patches: tuple[str, ...]) -> tuple[tuple[str, ...], tu
 
 
 def earlier_forms(
-    chart: str, chart_values: Mapping[str, Any], chart_patches: tuple[str, ...]
+    chart: str, chart_values: Mapping[str, object], chart_patches: tuple[str, ...]
 ) -> tuple[EarlierForm, ...]:
     """The forms of a release that earlier versions installed, the newest first."""
     if CONTAINER_CHANGES in chart_patches:
@@ -80,16 +80,22 @@ def _list_forms_with_bevels_images(
 
 
 def _list_older_forms(
-    chart: str, chart_values: Mapping[str, Any], chart_patches: tuple[str, ...]
+    chart: str, chart_values: Mapping[str, object], chart_patches: tuple[str, ...]
 ) -> tuple[EarlierForm, ...]:
     """The form before the newest patches, and that of version 0.1.0: certificates searched every 15 s, the CA's public address without a port, no state
     transfer between peers, no signal to the ledger programs, no metrics, and Jobs that try their peer once."""
     previous_patches, patches = _list_earlier_patches(chart_patches)
     correction = _ORDERERS if EVERY_ORDERER in chart_patches else ""
     forms = [EarlierForm(chart_values, previous_patches, correction)] if previous_patches != chart_patches else []
-    if chart not in ("fabric-orderernode", "fabric-peernode"):
-        return (*forms, EarlierForm(chart_values, patches)) if patches != previous_patches else tuple(forms)
-    values: dict[str, Any] = {key: value for key, value in chart_values.items() if key != "healthCheck"}
+    if chart in ("fabric-orderernode", "fabric-peernode"):
+        forms.append(_make_first_node_form(chart, chart_values, patches))
+    elif patches != previous_patches:
+        forms.append(EarlierForm(chart_values, patches))
+    return tuple(forms)
+
+
+def _make_first_node_form(chart: str, chart_values: Mapping[str, Any], patches: tuple[str, ...]) -> EarlierForm:
+    values = {key: value for key, value in chart_values.items() if key != "healthCheck"}
     certs, organization_data = values["certs"], values["certs"]["orgData"]
     address = organization_data["caAddress"]
     values["certs"] = {**certs, "orgData": {**organization_data, "caAddress": address.removesuffix(":443")}}
@@ -99,4 +105,4 @@ def _list_older_forms(
         reasons.append(_GOSSIP)
     if certs["settings"]["createConfigMaps"] and address.endswith(":443"):
         reasons.append(_CA_PORT)
-    return (*forms, EarlierForm(values, patches, "; ".join(reasons)))
+    return EarlierForm(values, patches, "; ".join(reasons))

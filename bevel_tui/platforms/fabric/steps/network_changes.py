@@ -8,21 +8,19 @@ from __future__ import annotations
 
 import copy
 import re
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Container, Sequence
 from dataclasses import replace
-from typing import Any
 
-from bevel_tui.platforms.common import release_steps
 from bevel_tui.platforms.common.naming import PortMap
-from bevel_tui.platforms.common.organizations import founder, namespace_of
+from bevel_tui.platforms.common.organizations import find_organization, founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.step_ids import release_id
-from bevel_tui.platforms.fabric.channel_members import list_orderers
+from bevel_tui.platforms.fabric.channel_members import list_orderers, owner_of
 from bevel_tui.platforms.fabric.history import channels_of
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, releases
 from bevel_tui.platforms.fabric.steps import channel_updates, planner
-from bevel_tui.platforms.fabric.steps.earlier_chart_forms import earlier_forms
-from bevel_tui.records.network import Network, Organization
+from bevel_tui.platforms.fabric.steps.release_builder import revise_step
+from bevel_tui.records.network import Network
 from bevel_tui.records.steps import HandoffStep, ReleaseStep, Step
 
 #: products of a genesis Job for a channel; names of organizations contain no dash
@@ -31,36 +29,31 @@ _MADE = r"{0}-(genesis|channeltx|[a-z0-9]+-anchortx)"
 
 def steps(network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
     """All steps of a network with that past, except the gateways'."""
-    founding_channels = channels(past.founding)
-    later = [
-        channel.name
-        for channel in channels(network)
-        if channel.name not in {founding_channel.name for founding_channel in founding_channels}
-    ]
     planned = list(planner.steps(network))
     genesis = _find_genesis(network, planned)
     if genesis is None:
         return planned
-    changed_steps: list[Step] = []
-    for step in planned:
-        if step.id == genesis.id:
-            changed_steps.append(_as_founded(genesis, network, past))
-        elif isinstance(step, HandoffStep) and step.target_step == genesis.id and not _existed_at_creation(step, past):
-            continue  # its organization or orderer came later: it is in no genesis block
-        elif (channel_name := _channel_of(step, later)) is not None:
-            genesis_id = release_id(genesis.cluster, str(genesis.namespace), f"genesis-{channel_name}")
-            changed_steps.append(
-                replace(step, needs=tuple(genesis_id if need == genesis.id else need for need in step.needs))
-            )
-        elif isinstance(step, ReleaseStep):
-            changed_steps.append(_late_definition(_late_peer(step, network, past), past))
-        else:
-            changed_steps.append(step)
+    founding_channels = {channel.name for channel in channels(past.founding)}
+    later = [channel.name for channel in channels(network) if channel.name not in founding_channels]
+    inputs = [step for step in planned if isinstance(step, HandoffStep) and step.target_step == genesis.id]
+    # an organization or an orderer that came later is in no genesis block
+    late_ids = {step.id for step in inputs if not _existed_at_creation(step, past)}
+    changed_steps = [_adapt_step(step, genesis, later, network, past) for step in planned if step.id not in late_ids]
     for name in later:
-        changed_steps += _channel_genesis(name, genesis, network, past, planned)
-    changed_steps = channel_updates.add_update_steps(network, past, changed_steps)
-    present_ids = {step.id for step in changed_steps}
-    return [_drop_removed_needs(step, present_ids, planned) for step in changed_steps]
+        changed_steps += _channel_genesis(name, genesis, inputs, network, past)
+    return _drop_removed_needs(channel_updates.add_update_steps(network, past, changed_steps), planned)
+
+
+def _adapt_step(step: Step, genesis: ReleaseStep, later: Sequence[str], network: Network, past: PermanentFacts) -> Step:
+    """A step of a new network, as the running one needs it. `later` are the channels that are not in its first genesis."""
+    if step.id == genesis.id:
+        return _as_founded(genesis, later, past)
+    if (channel := _channel_of(step, later)) is not None:
+        genesis_id = release_id(genesis.cluster, str(genesis.namespace), f"genesis-{channel}")
+        return replace(step, needs=tuple(genesis_id if need == genesis.id else need for need in step.needs))
+    if isinstance(step, ReleaseStep):
+        return _late_definition(_late_peer(step, network, past), past)
+    return step
 
 
 def _founding_names(past: PermanentFacts) -> set[str]:
@@ -82,27 +75,23 @@ def _first_orderers(past: PermanentFacts, channel: str | None) -> tuple[str, ...
     return first if channel is None else channels_of(past).consenters.get(channel, first)
 
 
-def _with_orderers(organizations: Sequence[Mapping[str, Any]], ordering: Sequence[str]) -> list[dict[str, Any]]:
-    """The organizations for a genesis, with only these orderers."""
-    return [
-        {
-            **organization,
-            "orderers": [
-                node for node in organization["orderers"] if f"{organization['name']}/{node['name']}" in ordering
-            ],
-        }
-        if "orderers" in organization
-        else dict(organization)
-        for organization in organizations
-    ]
-
-
-def _first_orderer_groups(
-    candidates: Sequence[str], ordering: Sequence[str], present_names: Collection[str]
-) -> list[str]:
-    """The orderer organizations of a channel at its creation."""
-    groups = {name.partition("/")[0] for name in ordering}
-    return [name for name in candidates if name in groups and name in present_names]
+def _narrow_genesis(
+    genesis: ReleaseStep, past: PermanentFacts, names: Container[str], members: Container[str], orderers: Sequence[str]
+) -> ReleaseStep:
+    """The genesis release for only the channels with these names, and the members and orderers of their creation."""
+    values = copy.deepcopy(dict(genesis.values))
+    organizations = {entry["name"]: entry for entry in values["organizations"] if entry["name"] in members}
+    for owner, entry in organizations.items():
+        if "orderers" in entry:
+            entry["orderers"] = [node for node in entry["orderers"] if f"{owner}/{node['name']}" in orderers]
+    values["organizations"] = list(organizations.values())
+    values["channels"] = [channel for channel in values["channels"] if channel["name"] in names]
+    owners = organizations.keys() & {owner_of(orderer) for orderer in orderers}
+    for channel in values["channels"]:
+        participants = channels_of(past).participants.get(channel["name"], channel["participants"])
+        channel["orderers"] = [name for name in channel["orderers"] if name in owners]
+        channel["participants"] = [name for name in participants if name in organizations]
+    return replace(genesis, values=values)
 
 
 def _find_genesis(network: Network, planned: Sequence[Step]) -> ReleaseStep | None:
@@ -121,112 +110,70 @@ def _channel_of(step: Step, channels: Sequence[str]) -> str | None:
     """The one of `channels` that a release creates, or whose block or transaction a handoff copies."""
     if isinstance(step, HandoffStep) and step.source.kind == "ConfigMap":
         return _find_channel(step.source.name, channels)
-    makes = ("fabric-osnadmin-channel-create", "fabric-channel-create")
-    if isinstance(step, ReleaseStep) and step.chart in makes and step.release in channels:
+    if isinstance(step, ReleaseStep) and step.chart in channel_updates.CREATION_CHARTS and step.release in channels:
         return step.release
     return None
 
 
-def _as_founded(genesis: ReleaseStep, network: Network, past: PermanentFacts) -> ReleaseStep:
+def _as_founded(genesis: ReleaseStep, later: Sequence[str], past: PermanentFacts) -> ReleaseStep:
     """The first genesis with its original channels. Its values have no further effect, but its products are still in
     use."""
-    founding_channels = {channel.name for channel in channels(past.founding)}
-    values = copy.deepcopy(dict(genesis.values))
-    founders = [
-        organization
-        for organization in values.get("organizations", ())
-        if organization["name"] in _founding_names(past)
-    ]
-    values["organizations"] = _with_orderers(founders, _first_orderers(past, None))
-    present_names = {organization["name"] for organization in values["organizations"]}
-    values["channels"] = [
-        {
-            **channel,
-            "orderers": _first_orderer_groups(channel["orderers"], _first_orderers(past, None), present_names),
-            "participants": [name for name in _first_participants(past, channel) if name in present_names],
-        }
-        for channel in values.get("channels", ())
-        if channel["name"] in founding_channels
-    ]
-    later = [channel.name for channel in channels(network) if channel.name not in founding_channels]
+    names = {channel.name for channel in channels(past.founding)}
+    narrowed = _narrow_genesis(genesis, past, names, _founding_names(past), list_orderers(past.founding))
     produces = tuple(product for product in genesis.produces if _find_channel(product.ref.name, later) is None)
-    return _finish_step(replace(genesis, values=values, produces=produces))
-
-
-def _first_participants(past: PermanentFacts, channel: Mapping[str, Any]) -> Sequence[str]:
-    """The participants of a channel in its genesis, which are the original ones."""
-    participants: Sequence[str] = channel["participants"]
-    return channels_of(past).participants.get(channel["name"], tuple(participants))
+    return revise_step(replace(narrowed, produces=produces), {})
 
 
 def _channel_genesis(
-    name: str, genesis: ReleaseStep, network: Network, past: PermanentFacts, planned: Sequence[Step]
+    name: str, genesis: ReleaseStep, inputs: Sequence[HandoffStep], network: Network, past: PermanentFacts
 ) -> list[Step]:
-    """The release that creates the genesis block of a later channel, and the handoffs to it."""
-    channel = next(candidate for candidate in channels(network) if candidate.name == name)
-    participants = channels_of(past).participants.get(name, channel.participants)
-    ordering = [organization.name for organization in network.organizations if fabric_roles(organization).orderers]
-    members = {*participants, *ordering, founder(network).name}
+    """The release that creates the genesis block of a later channel, and its copies of the first genesis' `inputs`."""
+    members = _list_first_members(name, network, past)
     release = f"genesis-{name}"
     target = release_id(genesis.cluster, str(genesis.namespace), release)
-    inputs = [step for step in planned if isinstance(step, HandoffStep) and step.target_step == genesis.id]
-    handoffs = []
-    for step in inputs:
-        if step.organization in members and _existed_at_creation(step, past, name):
-            handoffs.append(replace(step, id=step.id.removesuffix("/genesis") + f"/{release}", target_step=target))
-    values = _narrow_to_channel(genesis.values, name, participants, members, network, _first_orderers(past, name))
-    old = {step.id for step in inputs}
-    channel_step = _finish_step(
-        replace(
-            genesis,
-            id=target,
-            release=release,
-            values=values,
-            files=tuple(step.target_file for step in handoffs if step.target_file),
-            needs=(*(need for need in genesis.needs if need not in old), *(step.id for step in handoffs)),
-            produces=tuple(product for product in genesis.produces if _find_channel(product.ref.name, [name])),
-            once=True,
-        )
+    handoffs = [
+        replace(step, id=step.id.removesuffix("/genesis") + f"/{release}", target_step=target)
+        for step in inputs
+        if step.organization in members and _existed_at_creation(step, past, name)
+    ]
+    input_ids = {step.id for step in inputs}
+    channel_step = replace(
+        _narrow_genesis(genesis, past, {name}, members, _first_orderers(past, name)),
+        id=target,
+        release=release,
+        files=tuple(step.target_file for step in handoffs if step.target_file),
+        needs=(*(need for need in genesis.needs if need not in input_ids), *(step.id for step in handoffs)),
+        produces=tuple(product for product in genesis.produces if _find_channel(product.ref.name, [name])),
+        once=True,
     )
-    return [*handoffs, channel_step]
+    # the system channel of 2.2 exists already
+    return [*handoffs, revise_step(channel_step, {"settings": {"generateGenesis": False}})]
 
 
-def _narrow_to_channel(
-    genesis_values: Mapping[str, Any],
-    name: str,
-    participants: Sequence[str],
-    members: Collection[str],
-    network: Network,
-    orderers: Sequence[str],
-) -> dict[str, Any]:
-    """The values of a genesis release for one channel, with the participants and orderers that it was created with."""
-    values = copy.deepcopy(dict(genesis_values))
-    present_names = {organization.name for organization in network.organizations}
-    channel = next(entry for entry in values["channels"] if entry["name"] == name)
-    channel["orderers"] = _first_orderer_groups(channel["orderers"], orderers, present_names)
-    channel["participants"] = [participant for participant in participants if participant in present_names]
-    values["channels"] = [channel]
-    values["organizations"] = _with_orderers(
-        [one for one in values["organizations"] if one["name"] in members], orderers
-    )
-    values["settings"]["generateGenesis"] = False  # the system channel of 2.2 exists already
-    return values
+def _list_first_members(name: str, network: Network, past: PermanentFacts) -> set[str]:
+    """The organizations that the genesis of a later channel describes."""
+    channel = next(candidate for candidate in channels(network) if candidate.name == name)
+    ordering = [organization.name for organization in network.organizations if fabric_roles(organization).orderers]
+    return {*channels_of(past).participants.get(name, channel.participants), *ordering, founder(network).name}
 
 
 def _late_peer(step: ReleaseStep, network: Network, past: PermanentFacts) -> ReleaseStep:
     """The chart values for a peer that was added after its organization, or for its join."""
-    organization = next((o for o in network.organizations if o.name == step.organization), None)
-    old_organization = past.joined.get(organization.name) if organization is not None else None
-    if organization is None or old_organization is None:
+    joined = past.joined.get(step.organization or "")
+    if joined is None or step.chart not in ("fabric-peernode", "fabric-channel-join"):
         return step
-    count = fabric_roles(old_organization).peers
-    if step.chart == "fabric-peernode" and _peer_index(step.release) >= count:
-        late = _with_values(step, {"certs": {"settings": {"addPeerValue": True, "createConfigMaps": False}}})
-        return _with_values(late, {"peer": {"cliEnabled": False}}) if fabric_roles(old_organization).cli else late
-    if step.chart == "fabric-channel-join" and _peer_index(str(step.values["peer"]["name"])) >= count:
-        return _with_values(step, {"peer": {"addPeerValue": True, "type": "general"}})
-    if step.chart == "fabric-peernode":
-        return _same_cli(step, organization, old_organization)
+    first_roles = fabric_roles(joined)
+    if step.chart == "fabric-channel-join":
+        is_late = _peer_index(step.values["peer"]["name"]) >= first_roles.peers
+        return revise_step(step, {"peer": {"addPeerValue": True, "type": "general"}}) if is_late else step
+    # the CLI stays beside its present peer, although another peer is now the last one
+    index = _peer_index(step.release)
+    if index >= first_roles.peers:
+        late = revise_step(step, {"certs": {"settings": {"addPeerValue": True, "createConfigMaps": False}}})
+        return revise_step(late, {"peer": {"cliEnabled": False}}) if first_roles.cli else late
+    had_cli = first_roles.cli and index == first_roles.peers - 1
+    if had_cli and fabric_roles(find_organization(network, joined.name)).cli:
+        return revise_step(step, {"peer": {"cliEnabled": True}})
     return step
 
 
@@ -238,14 +185,7 @@ def _late_definition(step: ReleaseStep, past: PermanentFacts) -> ReleaseStep:
     definition = channels_of(past).definitions.get(f"{chaincode['name']}/{step.values['channel']['name']}")
     if definition is None or definition.first == 1:
         return step
-    return _with_values(step, {"chaincode": {"sequence": chaincode["sequence"] - definition.first + 1}})
-
-
-def _same_cli(step: ReleaseStep, organization: Organization, old_organization: Organization) -> ReleaseStep:
-    """The CLI stays beside its present peer, although another peer is now the last one."""
-    old_roles = fabric_roles(old_organization)
-    keeps_cli = fabric_roles(organization).cli and old_roles.cli and _peer_index(step.release) == old_roles.peers - 1
-    return _with_values(step, {"peer": {"cliEnabled": True}}) if keeps_cli else step
+    return revise_step(step, {"chaincode": {"sequence": chaincode["sequence"] - definition.first + 1}})
 
 
 def _peer_index(peer: str) -> int:
@@ -253,24 +193,11 @@ def _peer_index(peer: str) -> int:
     return int(digits) if digits.isdigit() else 0
 
 
-def _with_values(step: ReleaseStep, values: Mapping[str, Any]) -> ReleaseStep:
-    return _finish_step(replace(step, values=_merge_values(step.values, values)))
-
-
-def _merge_values(tree: Mapping[str, Any], new: Mapping[str, Any]) -> dict[str, Any]:
-    result = dict(tree)
-    for key, value in new.items():
-        result[key] = _merge_values(result.get(key) or {}, value) if isinstance(value, Mapping) else value
-    return result
-
-
-def _finish_step(step: ReleaseStep) -> ReleaseStep:
-    forms = earlier_forms(step.chart, step.values, step.patches)
-    return release_steps.finish_step(step, planner.manifests(step), planner.behaviours[step.chart], earlier=forms)
-
-
-def _drop_removed_needs(step: Step, present_ids: set[str], planned: Sequence[Step]) -> Step:
-    """The step without needs on removed steps."""
-    dropped = {planned_step.id for planned_step in planned} - present_ids
-    needs = tuple(need for need in step.needs if need not in dropped)
-    return step if needs == step.needs else replace(step, needs=needs)
+def _drop_removed_needs(remaining: Sequence[Step], planned: Sequence[Step]) -> list[Step]:
+    """The remaining steps, without their needs on the other planned ones."""
+    removed_ids = {step.id for step in planned} - {step.id for step in remaining}
+    cleaned = []
+    for step in remaining:
+        needs = tuple(need for need in step.needs if need not in removed_ids)
+        cleaned.append(step if needs == step.needs else replace(step, needs=needs))
+    return cleaned

@@ -2,20 +2,22 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.shared_names import cluster_key, storage_class
+from bevel_tui.platforms.common.shared_names import cluster_key, storage_class, whole_name
 from bevel_tui.platforms.common.step_ids import dns_step_id
 from bevel_tui.platforms.common.volumes import uses_cluster_class
-from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, ORDERER_TLS, TOOLS_IMAGE, fullname
+from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, ORDERER_TLS, TOOLS_IMAGE
 from bevel_tui.platforms.fabric.exposure import password_names
 from bevel_tui.platforms.fabric.exposure.password_steps import plan_secrets, restrict_pods
 from bevel_tui.platforms.fabric.images import chart_version, has_makers_nodes
 from bevel_tui.platforms.fabric.names import CONSORTIUM, chaincodes, fabric_roles, releases
 from bevel_tui.platforms.fabric.patches import table
+from bevel_tui.platforms.fabric.settings import FabricUser
 from bevel_tui.platforms.fabric.steps.release_builder import ACCOUNT, OLD_VERSION, FabricView, msp_id
 from bevel_tui.platforms.fabric.steps.subjects import ca_subject, component_subject, subject_of
 from bevel_tui.records.network import Network, Organization
@@ -24,6 +26,7 @@ from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseSte
 #: The charts search for a node's certificates ten or twenty times, every 15 s. The first attempt is always too early.
 CERTIFICATE_WAIT = {"retries": 300, "sleepTimeAfterError": 1}
 MSP_KEYS = ("admincerts", "cacerts", "keystore", "signcerts", "tlscacerts")
+_ORDERER_CA_FILE = "files/orderer.crt"
 
 
 def shares_storage_class(network: Network, organization: Organization, peer: str) -> Organization | None:
@@ -42,6 +45,15 @@ def shares_storage_class(network: Network, organization: Organization, peer: str
         if same and any(r.name == peer for r in releases(network, earlier_organization)):
             return earlier_organization
     return None
+
+
+def _describe_users(users: Sequence[FabricUser]) -> dict[str, object]:
+    """The values with which an enrolment Job registers these users."""
+    entries = []
+    for user in users:
+        attributes = [{"key": key, "value": value} for key, value in user.attributes.items()]
+        entries.append({"identity": user.name, "attributes": attributes})
+    return {"users": {"usersList": entries}} if entries else {}
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,7 +120,7 @@ class Organizations(FabricView):
             endpoints=self.ca_endpoints(organization, release),
         )
 
-    def certs(self, organization: Organization, kind: str, *, first: bool) -> dict[str, Any]:
+    def certs(self, organization: Organization, kind: str, *, first: bool) -> dict[str, object]:
         """Values for the enrolment. Only the first release of a namespace contains the scripts."""
         user, password = self.ca_login(organization)
         return {
@@ -165,7 +177,7 @@ class Organizations(FabricView):
             later=tuple(
                 ref
                 for ref in self.orderer_sets(organization)
-                if self.syschannel and ref.name == fullname("fabric-orderernode", release.name)
+                if self.syschannel and ref.name == whole_name("fabric-orderernode", release.name)
             ),
         )
 
@@ -180,18 +192,17 @@ class Organizations(FabricView):
         if handoff is not None:
             needs.append(handoff.id)
         lender = shares_storage_class(self.network, organization, release.name)
-        if lender is not None:
+        storage: dict[str, object] = {"enabled": lender is None, "peer": "512Mi", "couchdb": "512Mi"}
+        if lender is None:
+            storage |= self.storage(organization)
+        else:
             needs.append(self.step_id(lender, release.name))
+        users = roles.users if release.index == 0 else ()
         cli = roles.cli and release.index == roles.peers - 1
-        values = {
+        values: dict[str, Any] = {
             "global": self.globals(organization),
-            "storage": {
-                "enabled": lender is None,
-                "peer": "512Mi",
-                "couchdb": "512Mi",
-                **(self.storage(organization) if lender is None else {}),
-            },
-            "certs": self.certs(organization, "peer", first=first),
+            "storage": storage,
+            "certs": self.certs(organization, "peer", first=first) | _describe_users(users),
             "peer": {
                 "gossipPeerAddress": f"{self.of_role(organization, 'peer')[0].name}.{namespace}:7051",
                 "logLevel": "info",
@@ -205,22 +216,14 @@ class Organizations(FabricView):
         }
         if self.exposed:
             values["global"]["proxy"]["port"] = 443
-        users = roles.users if release.index == 0 else ()
-        if users:
-            values["certs"]["users"] = {
-                "usersList": [
-                    {"identity": u.name, "attributes": [{"key": k, "value": v} for k, v in u.attributes.items()]}
-                    for u in users
-                ]
-            }
         return self.release(
             organization,
             release,
             values,
             tuple(dict.fromkeys(needs)),
             images=("certs", "peer") if cli else ("certs",),
-            files=(handoff.target_file,) if handoff is not None and handoff.target_file else (),
-            produces=self.enrolled(organization, release, first=first, users=tuple(u.name for u in users)),
+            files=() if handoff is None else (_ORDERER_CA_FILE,),
+            produces=self.enrolled(organization, release, first=first, users=users),
             endpoints=self.node_endpoints(organization, release, 7051),
             traits={
                 table.FIRST: first,
@@ -245,7 +248,7 @@ class Organizations(FabricView):
     def console(self, organization: Organization, release: NamedRelease, before: list[ReleaseStep]) -> ReleaseStep:
         """The operations console. It uses the CA's StorageClass for its database, because its chart has none."""
         namespace = self.namespace(organization)
-        values: dict[str, Any] = {
+        values: dict[str, object] = {
             "metadata": {
                 "namespace": namespace,
                 "images": {"configtxlator": f"{TOOLS_IMAGE}:{chart_version(self.network)}"},
@@ -264,23 +267,13 @@ class Organizations(FabricView):
         }
         if placed := shared_chart_values.placement_values(self.network):
             values["global"] = {"placement": placed}
-        host = f"{release.name}.{namespace}"
-        endpoint = self.endpoint(
-            organization,
-            release,
-            "console",
-            host=f"{host}.{self.suffix(organization)}" if self.exposed else f"{host}.svc.cluster.local",
-            port=443 if self.exposed else 3000,
-            # HAProxy terminates its TLS with its own certificate: the chart names no Secret, and the console uses
-            # plain HTTP
-            protocol="https" if self.exposed else "tcp",
-            probe="tls" if self.exposed else "tcp",
-            service=f"{release.name}.{namespace}:3000",
-        )
+        # HAProxy terminates its TLS with its own certificate: the chart names no Secret, and the console uses plain HTTP
+        protocol, probe = ("https", "tls") if self.exposed else ("tcp", "tcp")
+        endpoint = self.endpoint(organization, release, "console", 3000, protocol=protocol, probe=probe)
         return self.release(organization, release, values, (before[0].id,), version=OLD_VERSION, endpoints=(endpoint,))
 
     def enrolled(
-        self, organization: Organization, release: NamedRelease, *, first: bool, users: tuple[str, ...] = ()
+        self, organization: Organization, release: NamedRelease, *, first: bool, users: Sequence[FabricUser] = ()
     ) -> tuple[Produced, ...]:
         """The products of an enrolment Job. Only one Job in a namespace creates the administrator's."""
         namespace = self.namespace(organization)
@@ -292,7 +285,8 @@ class Organizations(FabricView):
             secret(f"{release.name}-tls", ("cacrt", "servercrt", "serverkey"), ("serverkey",)),
             secret(f"{release.name}-msp", MSP_KEYS, ("keystore",)),
         ]
-        for name in ("admin",) * first + users:
+        user_names = [user.name for user in users]
+        for name in ["admin", *user_names] if first else user_names:
             products.append(secret(f"{name}-tls", ("cacrt", "clientcrt", "clientkey"), ("clientkey",)))
             products.append(secret(f"{name}-msp", MSP_KEYS, ("keystore",)))
         if first and release.role == "orderer":
@@ -311,7 +305,7 @@ class Organizations(FabricView):
             ("ConfigMap", ORDERER_TLS),
             organization,
             peer.name,
-            "files/orderer.crt",
+            _ORDERER_CA_FILE,
             self.step_id(source, self.of_role(source, "orderer")[0].name),
             key="cacert",
         )

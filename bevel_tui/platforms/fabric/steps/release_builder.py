@@ -4,14 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
-from typing import Any, cast
+from typing import Any, Literal, cast
 
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.numbers import as_digits
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
-from bevel_tui.platforms.common.step_ids import handoff_id, release_id
-from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, ORDERER_TLS, PUBLIC_OPERATIONS, fullname
+from bevel_tui.platforms.common.shared_names import whole_name
+from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id, release_id
+from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, ORDERER_TLS, PUBLIC_OPERATIONS
 from bevel_tui.platforms.fabric.expected import manifests
 from bevel_tui.platforms.fabric.expected.pods import BEHAVIOURS, VERSION
 from bevel_tui.platforms.fabric.images import chart_version
@@ -55,6 +56,21 @@ def _pass_msp_id(step: ReleaseStep, organization: Organization) -> ReleaseStep:
     values = {**step.values, "chaincode": {**step.values["chaincode"], "localMspId": msp_id(organization)}}
     corrected = replace(step, values=values, patches=(*step.patches, SERVER_MSP))
     return mark_correction(Correction("chaincode-peer-msp", reason), step, corrected)
+
+
+def revise_step(step: ReleaseStep, changes: Mapping[str, object]) -> ReleaseStep:
+    """A planned release with these values merged into its own, and with its objects and earlier forms computed again."""
+    step = replace(step, values=_merge_values(step.values, changes))
+    forms = earlier_forms(step.chart, step.values, step.patches)
+    return release_steps.finish_step(step, manifests(step), BEHAVIOURS[step.chart], earlier=forms)
+
+
+def _merge_values(tree: Mapping[str, object], changes: Mapping[str, object]) -> dict[str, object]:
+    merged = dict(tree)
+    for key, new in changes.items():
+        old = merged.get(key)
+        merged[key] = _merge_values(old, new) if isinstance(old, Mapping) and isinstance(new, Mapping) else new
+    return merged
 
 
 @dataclass(frozen=True, slots=True)
@@ -142,28 +158,32 @@ class FabricView:
     def orderer_sets(self, organization: Organization) -> tuple[ObjectRef, ...]:
         """The StatefulSets of an organization's orderers."""
         return tuple(
-            ObjectRef("apps/v1", "StatefulSet", fullname("fabric-orderernode", o.name), self.namespace(organization))
+            ObjectRef("apps/v1", "StatefulSet", whole_name("fabric-orderernode", o.name), self.namespace(organization))
             for o in self.of_role(organization, "orderer")
         )
 
     def peer_sets(self, organization: Organization, peer: str) -> tuple[ObjectRef, ...]:
         """The StatefulSet of a peer."""
-        return (ObjectRef("apps/v1", "StatefulSet", fullname("fabric-peernode", peer), self.namespace(organization)),)
+        return (ObjectRef("apps/v1", "StatefulSet", whole_name("fabric-peernode", peer), self.namespace(organization)),)
 
     def globals(
         self, organization: Organization, *, first: bool = False, version: bool = True, proxy: bool = True
-    ) -> dict[str, Any]:
-        edge: dict[str, Any] = {
-            "provider": "haproxy" if self.exposed else "none",
-            "externalUrlSuffix": self.suffix(organization),
-        }
+    ) -> dict[str, object]:
+        edge = {"provider": "haproxy" if self.exposed else "none", "externalUrlSuffix": self.suffix(organization)}
         tree = shared_chart_values.global_values(
             self.network, organization, platform="fabric", account=ACCOUNT, proxy=edge if proxy else None, first=first
         )
         return {"version": chart_version(self.network), **tree} if version else tree
 
-    def storage(self, organization: Organization) -> dict[str, Any]:
+    def storage(self, organization: Organization) -> dict[str, object]:
         return shared_chart_values.storage_values(self.network.cluster(organization.cluster))
+
+    def describe_nodes(self, organization: Organization, role: Literal["orderer", "peer"]) -> dict[str, object]:
+        """An organization's ``orderers`` or ``peers`` in the values of the genesis chart. Empty if it has none."""
+        port = 7050 if role == "orderer" else 7051
+        names = [node.name for node in self.of_role(organization, role)]
+        nodes = [{"name": name, f"{role}Address": self.address(organization, name, port)} for name in names]
+        return {f"{role}s": nodes} if nodes else {}
 
     # ------------------------------------------------------------ steps
 
@@ -187,16 +207,7 @@ class FabricView:
             values["global"] = {**values.get("global", {}), "ingressClass": ingress_class}
         if release.chart == "fabric-genesis" and (stated_ids := list_stated_ids(self.network)):
             values["mspIds"] = stated_ids
-        conditions = {
-            table.STATED_IDS: "mspIds" in values,
-            table.CLOSED: organization.is_closed,
-            table.EXPOSED: self.exposed,
-            table.OTHER_INGRESS: self.ingress_class(organization) != "haproxy",
-            table.OWN_VAULT_CA: self.network.vault is not None and self.network.vault.ca is not None,
-            **(traits or {}),
-        }
-        from_table = select_patches(table.BY_CHART.get(release.chart, ()), conditions)
-        patches = (*release_steps.common_patches(self.network), *from_table)
+        patches = self._choose_patches(organization, release, {table.STATED_IDS: "mspIds" in values, **(traits or {})})
         if version == VERSION:
             values = shared_chart_values.with_images(self.network, values, *images)
         namespace = self.namespace(organization)
@@ -225,6 +236,19 @@ class FabricView:
             return step
         return _pass_msp_id(correct_release(self.network, step), organization)
 
+    def _choose_patches(
+        self, organization: Organization, release: NamedRelease, own_traits: Mapping[str, bool]
+    ) -> tuple[str, ...]:
+        traits = {
+            table.CLOSED: organization.is_closed,
+            table.EXPOSED: self.exposed,
+            table.OTHER_INGRESS: self.ingress_class(organization) != "haproxy",
+            table.OWN_VAULT_CA: self.network.vault is not None and self.network.vault.ca is not None,
+            **own_traits,
+        }
+        from_table = select_patches(table.BY_CHART.get(release.chart, ()), traits)
+        return (*release_steps.common_patches(self.network), *from_table)
+
     def read_variables(self, release: NamedRelease) -> Mapping[str, str | SecretRef]:
         """The `env` of a chaincode, if the release is its server."""
         if release.role != "chaincode":
@@ -235,7 +259,8 @@ class FabricView:
         """The earlier form of a node, with a reason for an upgrade if the preset needs its metrics, which were off."""
         if self.network.monitoring is None or METRICS not in patches or METRICS in form.patches:
             return form
-        return replace(form, correction="; ".join(filter(None, (form.correction, "it publishes no metrics"))))
+        reason = "it publishes no metrics"
+        return replace(form, correction=f"{form.correction}; {reason}" if form.correction else reason)
 
     def ingress_class(self, organization: Organization) -> str:
         """The IngressClass of the cluster's gateway. The charts support only haproxy."""
@@ -270,6 +295,22 @@ class FabricView:
             **more,
         )
 
+    def copy_to_namespace(
+        self,
+        what: str,
+        source: Organization,
+        ref: tuple[str, str],
+        target: Organization,
+        name: str,
+        need: str,
+        key: str,
+    ) -> HandoffStep:
+        """Copy one key of an object to the ConfigMap `name` in another organization's namespace, after the step `need`."""
+        namespace = self.namespace(target)
+        needs = (need, namespace_id(target.cluster, namespace))
+        copy = ObjectRef("v1", "ConfigMap", name, namespace)
+        return self.handoff(what, source, ref, target, name, None, needs, keep=(key,), target_object=copy)
+
     # ------------------------------------------------------------ endpoints
 
     def builds_chaincode(self, organization: Organization) -> bool:
@@ -279,90 +320,48 @@ class FabricView:
             for chaincode in chaincodes(self.network)
         )
 
-    def endpoint(self, organization: Organization, release: NamedRelease, what: str, **fields: Any) -> Endpoint:
+    def endpoint(
+        self, organization: Organization, release: NamedRelease, what: str, port: int, **fields: Any
+    ) -> Endpoint:
+        """The endpoint for a port of a release's Service. At a gateway, ``ops`` and ``proxy`` have hosts of their own."""
+        name, namespace = "ca" if release.role == "ca" else release.name, self.namespace(organization)
+        label = f"{name}-{what}" if what in ("ops", "proxy") else name
+        public_host, public_port = f"{label}.{namespace}.{self.suffix(organization)}", 80 if what == "ops" else 443
         return Endpoint(
             id=f"{self.step_id(organization, release.name)}/{what}",
             cluster=organization.cluster,
             organization=organization.name,
             release=release.name,
             exposed=self.exposed,
+            host=public_host if self.exposed else f"{name}.{namespace}.svc.cluster.local",
+            port=public_port if self.exposed else port,
+            service=f"{name}.{namespace}:{port}",
             **fields,
         )
+
+    def operations_endpoint(self, organization: Organization, release: NamedRelease) -> Endpoint:
+        """The endpoint of the operations service of a CA or a node."""
+        endpoint = self.endpoint(organization, release, "ops", 9443, protocol="http", probe="fabric-operations")
+        needs_no_docker = release.role == "peer" and not self.builds_chaincode(organization)
+        return replace(endpoint, paths=PUBLIC_OPERATIONS, unused_parts=("docker",) if needs_no_docker else ())
 
     def ca_endpoints(self, organization: Organization, release: NamedRelease) -> tuple[Endpoint, ...]:
         """The endpoints of the CA: the REST interface with its own certificate, and the operations service."""
         namespace = self.namespace(organization)
-        zone = f"{namespace}.{self.suffix(organization)}"
-        local = f"ca.{namespace}.svc.cluster.local"
         trust = (ObjectRef("v1", "Secret", CA_CERTS, namespace), "tls.crt")
-        return (
-            self.endpoint(
-                organization,
-                release,
-                "ca",
-                host=f"ca.{zone}" if self.exposed else local,
-                port=443 if self.exposed else 7054,
-                protocol="tls",
-                probe="fabric-ca",
-                service=f"ca.{namespace}:7054",
-                trust=trust,
-                certificate_names=() if self.exposed else (f"ca.{namespace}",),
-            ),
-            self.endpoint(
-                organization,
-                release,
-                "ops",
-                host=f"ca-ops.{zone}" if self.exposed else local,
-                port=80 if self.exposed else 9443,
-                protocol="http",
-                probe="fabric-operations",
-                paths=PUBLIC_OPERATIONS,
-                service=f"ca.{namespace}:9443",
-            ),
-        )
+        rest = self.endpoint(organization, release, "ca", 7054, protocol="tls", probe="fabric-ca", trust=trust)
+        if not self.exposed:
+            rest = replace(rest, certificate_names=(f"ca.{namespace}",))
+        return rest, self.operations_endpoint(organization, release)
 
     def node_endpoints(self, organization: Organization, release: NamedRelease, grpc: int) -> tuple[Endpoint, ...]:
         """The endpoints of a node: gRPC, grpc-web (with the node's own certificate) and operations."""
-        namespace = self.namespace(organization)
-        zone = f"{namespace}.{self.suffix(organization)}"
-        name = release.name
-        local = f"{name}.{namespace}.svc.cluster.local"
-        trust = (ObjectRef("v1", "Secret", f"{name}-tls", namespace), "cacrt")
-        grpc_endpoint, proxy, operations = (
-            self.endpoint(
-                organization,
-                release,
-                "grpc",
-                host=f"{name}.{zone}" if self.exposed else local,
-                port=443 if self.exposed else grpc,
-                protocol="tls",
-                probe="fabric-grpc",
-                service=f"{name}.{namespace}:{grpc}",
-                trust=trust,
-            ),
-            self.endpoint(
-                organization,
-                release,
-                "proxy",
-                host=f"{name}-proxy.{zone}" if self.exposed else local,
-                port=443 if self.exposed else 7443,
-                protocol="tls",
-                probe="tls",
-                service=f"{name}.{namespace}:7443",
-                trust=trust,
-                certificate_names=(f"{name}.{zone}",) if self.exposed else (),
-            ),
-            self.endpoint(
-                organization,
-                release,
-                "ops",
-                host=f"{name}-ops.{zone}" if self.exposed else local,
-                port=80 if self.exposed else 9443,
-                protocol="http",
-                probe="fabric-operations",
-                paths=PUBLIC_OPERATIONS,
-                service=f"{name}.{namespace}:9443",
-                unused_parts=("docker",) if grpc == 7051 and not self.builds_chaincode(organization) else (),
-            ),
-        )
-        return (grpc_endpoint, proxy, operations) if has_grpc_web(self.network) else (grpc_endpoint, operations)
+        trust = (ObjectRef("v1", "Secret", f"{release.name}-tls", self.namespace(organization)), "cacrt")
+        node = self.endpoint(organization, release, "grpc", grpc, protocol="tls", probe="fabric-grpc", trust=trust)
+        operations = self.operations_endpoint(organization, release)
+        if not has_grpc_web(self.network):
+            return node, operations
+        proxy = self.endpoint(organization, release, "proxy", 7443, protocol="tls", probe="tls", trust=trust)
+        if self.exposed:
+            proxy = replace(proxy, certificate_names=(node.host,))
+        return node, proxy, operations
