@@ -74,8 +74,9 @@ class BlockParts:
         #: the number of the last block of each channel
         self._last: dict[str, int] = {}
 
-    def add(self, part: JsonView) -> LedgerBlock | None:
+    def add(self, summary: Mapping[str, object]) -> LedgerBlock | None:
         """The block, if this is the last part of it."""
+        part = JsonView(summary)
         channel, number = str(part["channel"]), int(part["number"])
         try:
             block = self._join(channel, part)
