@@ -37,3 +37,14 @@ def pause_garbage_collection() -> Iterator[None]:
     finally:
         if was_enabled:
             gc.enable()
+
+
+@contextlib.contextmanager
+def exempt_from_garbage_collection() -> Iterator[None]:
+    """Never search the objects that exist at the end of the block for cycles.
+
+    Textual's modules stay in use until the program ends. One search among them delays the first frame by about 15 ms.
+    """
+    with pause_garbage_collection():
+        yield
+        gc.freeze()

@@ -47,15 +47,7 @@ def load(path: Path | None = None) -> Settings:
     `kubeconfig` is None if $KUBECONFIG is set. Raises BevelError(settings-invalid) with all problems in `details`, each with its path and line.
     """
     path = path or locations.settings_file()
-    try:
-        text = text_files.read_text(path, text_files.MIB)
-    except FileNotFoundError:
-        return Settings.model_validate({})
-    except text_files.NotTextError as exc:
-        raise BevelError(Code.SETTINGS_INVALID, f"{path} at line {exc.line}, column {exc.column}: {exc}") from None
-    except (OSError, text_files.TooLargeError) as exc:
-        reason = (exc.strerror if isinstance(exc, OSError) else None) or f"it is {exc}"
-        raise BevelError(Code.SETTINGS_INVALID, f"{path} cannot be read: {reason}") from None
+    text = _read_text(path)
     if all(not line.strip() or line.lstrip().startswith("#") for line in text.splitlines()):
         return Settings.model_validate({})
     try:
@@ -78,6 +70,19 @@ def load(path: Path | None = None) -> Settings:
     raise BevelError(Code.SETTINGS_INVALID, f"{path} cannot be used", details=tuple(dict.fromkeys(lines)))
 
 
+def _read_text(path: Path) -> str:
+    """A missing file counts as empty."""
+    try:
+        return text_files.read_text(path, text_files.MIB)
+    except FileNotFoundError:
+        return ""
+    except text_files.NotTextError as exc:
+        raise BevelError(Code.SETTINGS_INVALID, f"{path} at line {exc.line}, column {exc.column}: {exc}") from None
+    except (OSError, text_files.TooLargeError) as exc:
+        reason = getattr(exc, "strerror", None) or f"it is {exc}"
+        raise BevelError(Code.SETTINGS_INVALID, f"{path} cannot be read: {reason}") from None
+
+
 def _check_keymap(keymap: Mapping[str, str]) -> Iterator[PresetProblem]:
     """Validate a keymap. Unknown names and keys are errors, and so is a key for two actions, whether the second one
     is in the keymap or a default that does not give way."""
@@ -88,25 +93,27 @@ def _check_keymap(keymap: Mapping[str, str]) -> Iterator[PresetProblem]:
         for key in its.split(",")
     ]
     for action, key_names in keymap.items():
-        if action not in ACTIONS:
-            close = spelling_suggestions.find_nearest(action, ACTIONS)
-            hint = f"; did you mean `{close}`?" if close else "; the help screen (F1) lists the names"
-            yield error("unknown-key", ("keymap", action), f"there is no action `{printable(action)}`{hint}")
-        for key in key_names.split(","):
-            if not is_key(key):
-                message = f"`{printable(key.strip())}` is not a key; valid keys are, for example, f5, ctrl+x, shift+up, space, G"
-                yield error("value", ("keymap", action), message)
-        for key in dict.fromkeys(key.strip() for key in key_names.split(",")):
-            for other_action in (
-                name for name, its in used_keys if its == normalize_key(key) and collide(name, action)
-            ):
-                yield error(
-                    "value",
-                    ("keymap", action),
-                    f"`{printable(key)}` is also the key of `{other_action}` on the same screen",
-                )
+        place, keys = ("keymap", action), [key.strip() for key in key_names.split(",")]
+        yield from _check_spelling(action, keys)
+        for key in dict.fromkeys(keys):
+            for other_action, other_key in used_keys:
+                if other_key == normalize_key(key) and collide(other_action, action):
+                    yield error(
+                        "value", place, f"`{printable(key)}` is also the key of `{other_action}` on the same screen"
+                    )
             if action in ACTIONS:
                 used_keys.append((action, normalize_key(key)))
+
+
+def _check_spelling(action: str, keys: list[str]) -> Iterator[PresetProblem]:
+    if action not in ACTIONS:
+        close = spelling_suggestions.find_nearest(action, ACTIONS)
+        hint = f"; did you mean `{close}`?" if close else "; the help screen (F1) lists the names"
+        yield error("unknown-key", ("keymap", action), f"there is no action `{printable(action)}`{hint}")
+    for key in keys:
+        if not is_key(key):
+            message = f"`{printable(key)}` is not a key; valid keys are, for example, f5, ctrl+x, shift+up, space, G"
+            yield error("value", ("keymap", action), message)
 
 
 def _translate_problem(e: Mapping[str, Any], texts: Mapping[YamlPath, str]) -> PresetProblem:
@@ -114,11 +121,8 @@ def _translate_problem(e: Mapping[str, Any], texts: Mapping[YamlPath, str]) -> P
     path = tuple(e["loc"])
     if e["type"] == "extra_forbidden":
         key = str(path[-1])
-        return error(
-            "unknown-key",
-            path,
-            f"unknown key `{printable(key)}`{spelling_suggestions.suggest_word(key, Settings.model_fields)}",
-        )
+        hint = spelling_suggestions.suggest_word(key, Settings.model_fields)
+        return error("unknown-key", path, f"unknown key `{printable(key)}`{hint}")
     if path == ("timeout",) and e["type"] == "string_pattern_mismatch":
         return error("value", path, "must be a duration such as 90s, 45m or 1h30m")
     if e["type"] == "literal_error":

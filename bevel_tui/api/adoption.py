@@ -6,6 +6,9 @@ import asyncio
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
+from bevel_tui.api.contexts import look
+from bevel_tui.records.errors import BevelError, Code
+
 if TYPE_CHECKING:
     from bevel_tui.clusters.kube.contexts import ShadowedContext
     from bevel_tui.operations.adopt.read_releases import ContextSource
@@ -34,9 +37,7 @@ async def adopt(
     from bevel_tui.operations.adopt.read_releases import read_clusters
     from bevel_tui.operations.adopt.releases_to_networks import describe
 
-    sources: dict[str, ContextSource] = {}
-    if not contexts:
-        contexts, sources = await _answering(kubeconfig)
+    contexts, sources = (contexts, {}) if contexts else await _find_usable_contexts(kubeconfig)
     return describe(await read_clusters(contexts, namespaces, kubeconfig, sources=sources), name)
 
 
@@ -51,44 +52,48 @@ async def running_networks(
     from bevel_tui.operations.adopt import releases_to_networks
     from bevel_tui.operations.adopt.read_releases import read_clusters
 
-    sources: dict[str, ContextSource] = {}
-    if not contexts:
-        contexts, sources = await _answering(kubeconfig)
+    contexts, sources = (contexts, {}) if contexts else await _find_usable_contexts(kubeconfig)
     return releases_to_networks.running_networks(await read_clusters(contexts, namespaces, kubeconfig, sources=sources))
 
 
-async def _answering(kubeconfig: str | None) -> tuple[tuple[str, ...], dict[str, ContextSource]]:
-    """The contexts that answer, one for each cluster, and further clusters by name.
+async def _find_usable_contexts(kubeconfig: str | None) -> tuple[Sequence[str], dict[str, ContextSource]]:
+    """The contexts that answer, one for each cluster, and further clusters by name. Raises BevelError."""
+    rows = {row.context: row async for row in look(kubeconfig)}
+    reachable_rows = [row for row in rows.values() if row.state == "reachable"]
+    contexts_by_cluster = {row.uid or row.context: row.context for row in reversed(reachable_rows)}
+    sources = await _find_hidden_clusters(kubeconfig, set(contexts_by_cluster), set(rows))
+    if not contexts_by_cluster and not sources:
+        raise _explain_unusable(list(rows.values()))
+    return tuple(reversed(contexts_by_cluster.values())), sources
 
-    The latter are in files of $KUBECONFIG whose entries have the same names as those of earlier files. Raises BevelError.
-    """
-    from bevel_tui.api.contexts import look
+
+async def _find_hidden_clusters(
+    kubeconfig: str | None, known_clusters: set[str], taken_names: set[str]
+) -> dict[str, ContextSource]:
+    """The further clusters in files of $KUBECONFIG whose entries have the same names as those of earlier files."""
     from bevel_tui.clusters.kube.contexts import read
     from bevel_tui.operations.adopt.read_releases import ContextSource
-    from bevel_tui.records.errors import BevelError, Code
-
-    rows = {row.context: row async for row in look(kubeconfig)}
-    contexts_by_cluster = {
-        row.uid or row.context: row.context for row in reversed(rows.values()) if row.state == "reachable"
-    }
-    sources: dict[str, ContextSource] = {}
-    hidden = read(kubeconfig).hidden
 
     async def last_row(context: ShadowedContext) -> SurveyRow:
         return [row async for row in look(str(context.file), [context.name])][-1]
 
+    sources: dict[str, ContextSource] = {}
+    hidden = read(kubeconfig).hidden
     for context, row in zip(hidden, await asyncio.gather(*map(last_row, hidden)), strict=True):
         file = str(context.file)
-        if row.state == "reachable" and (row.uid or file) not in contexts_by_cluster:
-            name = context.file.stem if context.file.stem not in {*rows, *sources} else file
-            contexts_by_cluster[row.uid or file] = name
+        cluster = row.uid or file
+        if row.state == "reachable" and cluster not in known_clusters:
+            name = file if context.file.stem in {*taken_names, *sources} else context.file.stem
+            known_clusters.add(cluster)
             sources[name] = ContextSource(file, context.name)
-    if not contexts_by_cluster:
-        causes = tuple(f"{row.context}: {row.cause}" for row in rows.values() if row.cause)
-        denied = next((row for row in rows.values() if row.is_denied), None)
-        code = Code.ACCESS_DENIED if denied else Code.CLUSTER_UNREACHABLE
-        message = (
-            "No cluster in the kubeconfig can be used." if denied else "No cluster in the kubeconfig is responding."
-        )
-        raise BevelError(code, message, details=causes, remedy=denied.remedy if denied else None)
-    return tuple(name for name in reversed(contexts_by_cluster.values()) if name not in sources), sources
+    return sources
+
+
+def _explain_unusable(rows: Sequence[SurveyRow]) -> BevelError:
+    causes = tuple(f"{row.context}: {row.cause}" for row in rows if row.cause)
+    for row in rows:
+        if row.is_denied:
+            return BevelError(
+                Code.ACCESS_DENIED, "No cluster in the kubeconfig can be used.", details=causes, remedy=row.remedy
+            )
+    return BevelError(Code.CLUSTER_UNREACHABLE, "No cluster in the kubeconfig is responding.", details=causes)

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal
@@ -42,11 +42,9 @@ def read_recipients(keys_or_files: Sequence[str]) -> list[str]:
 
     keys = []
     for text in keys_or_files:
-        lines = (
-            [text]
-            if text.startswith(("age1", "ssh-", "AGE-SECRET"))
-            else read_file(Path(text).expanduser()).decode(errors="replace").splitlines()
-        )
+        lines = [text]
+        if not text.startswith(("age1", "ssh-", "AGE-SECRET")):
+            lines = read_file(Path(text).expanduser()).decode(errors="replace").splitlines()
         keys += [line for line in lines if line.strip() and not line.startswith("#")]
     parse_recipients(keys)
     return keys
@@ -90,19 +88,7 @@ async def write_backups(
             tell=warn,
             on_failure=record_failure,
         )
-        try:
-            saved = await cancel.unless_stopped(saving)
-        except BevelError as error:
-            if error.code in {Code.INTERRUPTED, Code.USAGE}:
-                raise
-            failures.append(error)  # the keys are saved nevertheless
-            saved = backups
-        if saved is None:
-            raise BevelError(
-                Code.INTERRUPTED,
-                "Stopped. bevel-tui did not save any volumes. It restarted the nodes that it had stopped.",
-            )
-        backups = saved
+        backups = await _save_volumes(saving, cancel, failures) or backups
     for backup in backups:
         _write_backup(network, backup, options, tell, warn)
         failures += _report_missing_objects(network, backup)
@@ -110,12 +96,29 @@ async def write_backups(
         warn(f"This backup leaves out {', '.join(others)}. To save an organization that you operate, add: --as ORG")
     tell(f"To restore a backup: bevel-tui restore {quoted(options.folder / 'FILE')} --key KEY-FILE")
     if failures:
-        first, *further_failures = failures
-        details = (
-            *first.details,
-            *(line for failure in further_failures for line in (failure.message, *failure.details)),
-        )
-        raise BevelError(first.code, first.message, remedy=first.remedy, details=details)
+        raise _combine_failures(*failures)
+
+
+async def _save_volumes(
+    saving: Awaitable[tuple[Backup, ...]], cancel: Cancellation, failures: list[BevelError]
+) -> tuple[Backup, ...]:
+    """The backups with their volumes. After a failure there are none, and the keys are saved nevertheless."""
+    try:
+        saved = await cancel.unless_stopped(saving)
+    except BevelError as error:
+        if error.code in {Code.INTERRUPTED, Code.USAGE}:
+            raise
+        failures.append(error)
+        return ()
+    if saved is None:
+        message = "Stopped. bevel-tui did not save any volumes. It restarted the nodes that it had stopped."
+        raise BevelError(Code.INTERRUPTED, message)
+    return saved
+
+
+def _combine_failures(first: BevelError, *others: BevelError) -> BevelError:
+    further_lines = (line for failure in others for line in (failure.message, *failure.details))
+    return BevelError(first.code, first.message, remedy=first.remedy, details=(*first.details, *further_lines))
 
 
 def _write_backup(network: Network, backup: Backup, options: BackupOptions, tell: Tell, warn: Tell) -> None:
@@ -184,12 +187,8 @@ class RestoreOptions:
 
 async def restore_files(backup: Backup, options: RestoreOptions, *, tell: Tell, warn: Tell) -> None:
     """Create the objects and volumes of a backup that the cluster lacks. Deploy the network afterwards. Raises BevelError."""
-    context, folder, kubeconfig, storage_class = (
-        options.context,
-        options.folder,
-        options.kubeconfig,
-        options.storage_class,
-    )
+    context, folder = options.context, options.folder
+    kubeconfig, storage_class = options.kubeconfig, options.storage_class
     if backup.volumes:  # before the keys are created, because a deployment would start them with empty volumes
         await steps.check_volumes(backup, context, folder, kubeconfig=kubeconfig, storage_class=storage_class)
     created = await steps.restore_backup(

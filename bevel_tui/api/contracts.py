@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -11,7 +11,7 @@ if TYPE_CHECKING:
     from bevel_tui.clusters.stop_pause_retry import Cancellation
     from bevel_tui.network.model import Network
     from bevel_tui.operations.ledger.contracts import ShowRun
-    from bevel_tui.records.contracts import ClientIdentity, Contract, ContractCall, ContractResult, ContractSource
+    from bevel_tui.records.contracts import Contract, ContractCall, ContractResult, ContractSource
 
 
 async def deploy_contract(
@@ -62,15 +62,6 @@ async def list_contracts(network: Network, *, kubeconfig: str | None = None) -> 
     from bevel_tui.operations.ledger import contracts
 
     return await contracts.list_contracts(network, kubeconfig)
-
-
-async def read_client_files(
-    network: Network, identity: ClientIdentity | None, *, kubeconfig: str | None = None
-) -> Mapping[str, str]:
-    """The files of a client program that come from the clusters. Only `identity` adds a private key. Raises BevelError."""
-    from bevel_tui.operations.ledger import contracts
-
-    return await contracts.read_client_files(network, identity, kubeconfig)
 
 
 def has_contracts(network: Network) -> bool:

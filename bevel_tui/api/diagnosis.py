@@ -10,7 +10,7 @@ if TYPE_CHECKING:
     from bevel_tui.diagnosis.certificate_list import Expiry
     from bevel_tui.diagnosis.snapshot_changes import Moment
     from bevel_tui.network.model import Network
-    from bevel_tui.operations.watch.watch import Watching
+    from bevel_tui.operations.watch.watch import Watching, WatchScope
     from bevel_tui.records.actions import Action, ActionDone, Subject
     from bevel_tui.records.findings import Diagnosis
     from bevel_tui.records.snapshot import Snapshot
@@ -37,16 +37,26 @@ def watch(
     change gives another one. `probe`: seconds between two rounds of reachability checks; None: no checks. The
     clusters are only read. Entering raises BevelError: context-unknown, kubeconfig-unreadable.
     """
-    from bevel_tui.operations.watch.watch import Watching, WatchScope
+    from bevel_tui.operations.watch.watch import Watching
 
-    return Watching(
-        WatchScope(
-            networks=tuple(networks),
-            contexts=tuple(contexts),
-            kubeconfig=kubeconfig,
-            probe=probe,
-            namespaces=frozenset(namespaces),
-        )
+    return Watching(_make_scope(networks, contexts, namespaces, kubeconfig, probe))
+
+
+def _make_scope(
+    networks: Iterable[Network],
+    contexts: Iterable[str],
+    namespaces: Iterable[str],
+    kubeconfig: str | None,
+    probe: float | None = None,
+) -> WatchScope:
+    from bevel_tui.operations.watch.watch import WatchScope
+
+    return WatchScope(
+        networks=tuple(networks),
+        contexts=tuple(contexts),
+        kubeconfig=kubeconfig,
+        probe=probe,
+        namespaces=frozenset(namespaces),
     )
 
 
@@ -63,12 +73,9 @@ async def snapshot(
 
     `on_progress` gets incomplete snapshots in the meantime. Raises BevelError: context-unknown, kubeconfig-unreadable, usage if no network is found.
     """
-    from bevel_tui.operations.watch.watch import WatchScope, take_snapshot
+    from bevel_tui.operations.watch.watch import take_snapshot
 
-    targets = WatchScope(
-        networks=tuple(networks), contexts=tuple(contexts), kubeconfig=kubeconfig, namespaces=frozenset(namespaces)
-    )
-    return await take_snapshot(targets, probe=probe, show=on_progress)
+    return await take_snapshot(_make_scope(networks, contexts, namespaces, kubeconfig), probe=probe, show=on_progress)
 
 
 def diagnose(snapshot: Snapshot, *, kubeconfig: str | None = None) -> Diagnosis:
@@ -95,13 +102,8 @@ async def certificates(
     says so. Raises BevelError: context-unknown, kubeconfig-unreadable, usage if no network is found.
     """
     from bevel_tui.operations.watch.read_certificate_expiry import read_expiry
-    from bevel_tui.operations.watch.watch import WatchScope
 
-    return await read_expiry(
-        WatchScope(
-            networks=tuple(networks), contexts=tuple(contexts), kubeconfig=kubeconfig, namespaces=frozenset(namespaces)
-        )
-    )
+    return await read_expiry(_make_scope(networks, contexts, namespaces, kubeconfig))
 
 
 def expiry(snapshot: Snapshot) -> Expiry:

@@ -6,8 +6,6 @@ from collections.abc import AsyncGenerator
 from contextlib import aclosing
 from typing import TYPE_CHECKING
 
-from bevel_tui.api.running_network import resolve_running
-
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
     from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
@@ -21,9 +19,10 @@ async def follow_ledger(
     Some ledgers can only be read by short-lived pods; `pods` False forbids them. Close the generator
     (`contextlib.aclosing`) to end these pods.
     """
+    from bevel_tui.operations.deploy.read_running_network import read_running_defaults
     from bevel_tui.operations.ledger.read_ledger import follow_ledger as follow
 
-    network = await resolve_running(network, kubeconfig)
+    network = await read_running_defaults(network, kubeconfig)
     async with aclosing(follow(network, query, kubeconfig, pods=pods)) as entries:
         async for entry in entries:
             yield entry
@@ -36,7 +35,8 @@ async def open_ledger_entry(
 
     Raises BevelError.
     """
+    from bevel_tui.operations.deploy.read_running_network import read_running_defaults
     from bevel_tui.operations.ledger.read_ledger import open_entry
 
-    network = await resolve_running(network, kubeconfig)
+    network = await read_running_defaults(network, kubeconfig)
     return await open_entry(network, name, channel, kubeconfig)

@@ -1,4 +1,4 @@
-"""What a preset leaves to the deployment, read from the running network: domains (`domain: auto`), defaults, version."""
+"""The domains that a preset leaves to the deployment (`domain: auto`), read from the running network."""
 
 from __future__ import annotations
 
@@ -16,10 +16,3 @@ async def decided_network(network: Network, kubeconfig: str | None = None) -> Ne
     from bevel_tui.operations.deploy.read_running_network import read_decided_network
 
     return await read_decided_network(network, kubeconfig)
-
-
-async def resolve_running(network: Network, kubeconfig: str | None = None) -> Network:
-    """The Network with the `defaults` and the version that it runs with, if its preset omits them. The clusters are only read."""
-    from bevel_tui.operations.deploy.read_running_network import read_running_defaults
-
-    return await read_running_defaults(network, kubeconfig)

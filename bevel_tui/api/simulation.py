@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from contextlib import suppress
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
@@ -24,13 +25,8 @@ async def read_loopback_routes(network: Network, *, kubeconfig: str | None = Non
         if local := find_by_context(cluster.context):
             routes |= local.routes
             continue
-        try:
-            client = await KubeClient.connect(cluster.context, cluster.kubeconfig or kubeconfig)
-            try:
-                simulation = await simulation_of(client)
-            finally:
-                await client.close()
-        except (ApiError, BevelError):
-            continue
-        routes |= simulation.dial if simulation is not None else {}
+        with suppress(ApiError, BevelError):
+            async with await KubeClient.connect(cluster.context, cluster.kubeconfig or kubeconfig) as client:
+                if simulation := await simulation_of(client):
+                    routes |= simulation.dial
     return routes

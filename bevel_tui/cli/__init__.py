@@ -31,6 +31,8 @@ _MORE_HELP = (
 
 #: options of kubectl that bevel-tui has, too
 _KUBECTL = ("--kubeconfig", "--context", "-n", "--namespace")
+#: the options whose flag differs from the name of their parameter
+_FLAGS = {"own": "--as", "contexts": "--context", "namespaces": "--namespace"}
 #: they read again what the search for their network has read
 _READING_COMMANDS = ("status", "diagnose", "deploy", "plan")
 
@@ -97,19 +99,7 @@ def cli(ctx: click.Context, /, preset: str | None, **options: Any) -> None:
     bevel-tui deploy --preset FILE     deploy the network that FILE describes
     """
     if ctx.invoked_subcommand is not None:
-        misplaced_options = [
-            name
-            for name in (*options, "preset", "contexts", "namespaces")
-            if ctx.get_parameter_source(name) is click.core.ParameterSource.COMMANDLINE
-        ]
-        if misplaced_options:
-            flags = ", ".join(
-                "--" + {"own": "as", "contexts": "context", "namespaces": "namespace"}.get(name, name.replace("_", "-"))
-                for name in misplaced_options
-            )
-            raise click.UsageError(
-                f"{flags} must come after the command: bevel-tui {ctx.invoked_subcommand} {flags} ..."
-            )
+        _refuse_misplaced_options(ctx, (*options, "preset", "contexts", "namespaces"))
         if ctx.invoked_subcommand in _READING_COMMANDS:
             ctx.with_resource(remember_answers(WAITING_AGE))
         return
@@ -118,15 +108,20 @@ def cli(ctx: click.Context, /, preset: str | None, **options: Any) -> None:
         if any(ctx.get_parameter_source(name) is click.core.ParameterSource.COMMANDLINE for name in options):
             raise click.UsageError("--preset is missing: specify a file or a shipped preset.")
         from bevel_tui.cli import setup
-        from bevel_tui.cli.common.options import has_terminal, is_served
 
-        if is_served() or has_terminal():
+        if shared.is_served() or shared.has_terminal():
             ctx.exit(setup.run_wizard(speed=options["speed"], kubeconfig=options["kubeconfig"]))
         click.echo(ctx.get_help())
         ctx.exit(ExitCode.USAGE)
     from bevel_tui.cli.deploy import deploy
 
     ctx.exit(deploy(preset, **options))
+
+
+def _refuse_misplaced_options(ctx: click.Context, names: tuple[str, ...]) -> None:
+    misplaced = [name for name in names if ctx.get_parameter_source(name) is click.core.ParameterSource.COMMANDLINE]
+    if flags := ", ".join(_FLAGS.get(name, f"--{name.replace('_', '-')}") for name in misplaced):
+        raise click.UsageError(f"{flags} must come after the command: bevel-tui {ctx.invoked_subcommand} {flags} ...")
 
 
 def kubectl() -> NoReturn:
@@ -140,11 +135,9 @@ def move_options_behind(arguments: list[str]) -> list[str]:
     while place < len(arguments) and arguments[place].partition("=")[0] in _KUBECTL:
         place += 1 if "=" in arguments[place] else 2
     flags, command_arguments = arguments[:place], arguments[place:]
-    return (
-        [*command_arguments, *flags]
-        if command_arguments and command_arguments[0] in {*COMMANDS, *ALIASES}
-        else arguments
-    )
+    if command_arguments and command_arguments[0] in {*COMMANDS, *ALIASES}:
+        return [*command_arguments, *flags]
+    return arguments
 
 
 def main(program: str | None = None, arguments: list[str] | None = None) -> NoReturn:
@@ -152,25 +145,23 @@ def main(program: str | None = None, arguments: list[str] | None = None) -> NoRe
     for name in ("stdin", "stdout", "stderr"):
         if getattr(sys, name) is None:  # the parent process closed this stream
             setattr(sys, name, os.fdopen(os.open(os.devnull, os.O_RDWR), "r" if name == "stdin" else "w"))
+    sys.exit(int(_run_command(program, arguments)))
+
+
+def _run_command(program: str | None, arguments: list[str] | None) -> int:
     try:
         result = cli.main(arguments, prog_name=program, standalone_mode=False, default_map=shared.SettingsDefaults())
-        code = int(result) if isinstance(result, int) else int(ExitCode.OK)
         sys.stdout.flush()  # flush now, so that write errors are reported
     except click.exceptions.Exit as done:
-        code = done.exit_code
+        return done.exit_code
     except click.ClickException as error:
         error.show()
-        code = int(ExitCode.USAGE)
+        return ExitCode.USAGE
     except (click.exceptions.Abort, KeyboardInterrupt):
-        code = int(ExitCode.INTERRUPTED)
-    except BevelError as error:
-        from bevel_tui.cli.output.errors import show
-
-        show(error)
-        code = int(error.exit_code)
+        return ExitCode.INTERRUPTED
     except BrokenPipeError:  # for example `bevel-tui plan | head`
         sys.stderr.close()
-        code = int(ExitCode.OK)
+        return ExitCode.OK
     except OSError as error:
         if error.errno not in {errno.ENOSPC, errno.EDQUOT, errno.EIO, errno.EROFS, errno.EACCES}:
             raise
@@ -178,20 +169,22 @@ def main(program: str | None = None, arguments: list[str] | None = None) -> NoRe
             sys.stderr.write(f"error: {error.filename or 'the output'}: {error.strerror}\n")
         with contextlib.suppress(OSError):
             sys.stdout.close()  # otherwise the interpreter flushes it at exit and reports an error
-        code = int(ExitCode.FAILED)
+        return ExitCode.FAILED
     except Exception as error:
-        refusal = _of_cluster(error)
-        if refusal is None:
+        user_error = _explain_error(error)
+        if user_error is None:
             raise
         from bevel_tui.cli.output.errors import show
 
-        show(refusal)
-        code = int(refusal.exit_code)
-    sys.exit(code)
+        show(user_error)
+        return user_error.exit_code
+    return result if isinstance(result, int) else ExitCode.OK
 
 
-def _of_cluster(error: Exception) -> BevelError | None:
-    """The error for the user if a cluster refused a request, for example because the login has expired."""
+def _explain_error(error: Exception) -> BevelError | None:
+    """The error for the user, also if a cluster refused a request, for example after a login has expired. None for a bug."""
+    if isinstance(error, BevelError):
+        return error
     if "bevel_tui.clusters.kube.client" not in sys.modules:  # importing it takes long
         return None
     from bevel_tui.clusters.connect_clusters import cluster_error

@@ -12,7 +12,6 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.output_file import must_be_new, write_preset
-from bevel_tui.records.errors import ExitCode
 
 if TYPE_CHECKING:
     from bevel_tui.operations.adopt.releases_to_networks import Adopted
@@ -46,10 +45,7 @@ if TYPE_CHECKING:
 )
 @click.option("--force", is_flag=True, help="Overwrite FILE.")
 @options.kubeconfig
-@click.pass_context
 def command(
-    ctx: click.Context,
-    /,
     contexts: tuple[str, ...],
     namespaces: tuple[str, ...],
     name: str | None,
@@ -70,7 +66,6 @@ def command(
         api.adopt(tuple(dict.fromkeys(contexts)), namespaces=namespaces, name=name, kubeconfig=kubeconfig)
     )
     write_adopted_preset(adopted, output, kubeconfig)
-    ctx.exit(ExitCode.OK)
 
 
 def write_adopted_preset(found: Adopted, output: Path | None, kubeconfig: str | None) -> None:
@@ -92,11 +87,7 @@ def report_adoption(found: Adopted, output: Path | None, kubeconfig: str | None)
     record = platform(network.platform.type)
     yield f"Network {network.name}: {record.title}" + (f"; written to {output}" if output else "")
     for organization in network.organizations:
-        roles = organization.nodes(record.roles_field, record.roles).model_dump()
-        counts = {
-            role: count for role, count in roles.items() if isinstance(count, int) and count and count is not True
-        }
-        nodes = ", ".join(f"{count} {_to_singular(role) if count == 1 else role}" for role, count in counts.items())
+        nodes = _count_nodes(organization.nodes(record.roles_field, record.roles).model_dump())
         yield f"  {organization.name} in cluster {organization.cluster}: {nodes or 'no nodes'}"
     if found.unknown:
         yield "Fill in these settings, which were not found in the clusters:"
@@ -109,6 +100,11 @@ def report_adoption(found: Adopted, output: Path | None, kubeconfig: str | None)
     yield f"  bevel-tui check {flags}"
     yield f"  bevel-tui plan {flags} --diff"
     yield f"  bevel-tui deploy {flags}   (bevel-tui then manages the network)"
+
+
+def _count_nodes(roles: dict[str, object]) -> str:
+    counts = {role: count for role, count in roles.items() if type(count) is int and count}
+    return ", ".join(f"{count} {_to_singular(role) if count == 1 else role}" for role, count in counts.items())
 
 
 def _to_singular(roles: str) -> str:

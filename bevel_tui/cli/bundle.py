@@ -11,18 +11,12 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.diagnose import get_snapshot
-from bevel_tui.records.errors import BevelError, Code, ExitCode
+from bevel_tui.records.errors import BevelError, Code
 
 
 @click.command(cls=help_format.ClickCommand)
 @options.preset
-@click.option(
-    "--snapshot",
-    "file",
-    metavar="FILE",
-    type=click.Path(path_type=Path),
-    help="Read this saved snapshot instead of the clusters.",
-)
+@options.snapshot
 @click.option(
     "--to",
     "path",
@@ -32,10 +26,7 @@ from bevel_tui.records.errors import BevelError, Code, ExitCode
 )
 @click.option("--no-checks", is_flag=True, help="Skip the reachability checks.")
 @options.kubeconfig
-@click.pass_context
 def command(
-    ctx: click.Context,
-    /,
     preset: str | None,
     own: tuple[str, ...],
     file: Path | None,
@@ -63,4 +54,3 @@ def command(
     sys.stderr.write(
         f"{len(names)} files, secrets masked. Before you send the archive, read the included REDACTED.txt.\n"
     )
-    ctx.exit(ExitCode.OK)

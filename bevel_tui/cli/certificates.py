@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-import re
 import sys
 from pathlib import Path
-from typing import Any
 
 import click
 
@@ -15,27 +13,11 @@ from bevel_tui.cli.common import help_format, options
 from bevel_tui.records.errors import ExitCode
 
 
-class Period(click.ParamType):  # type: ignore[type-arg]
-    """A number of days, weeks or hours: 90d, 12w, 36h. A number alone is days."""
-
-    name = "period"
-    _units = {"": 86400.0, "d": 86400.0, "w": 604800.0, "h": 3600.0}  # noqa: RUF012 - never changed
-
-    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> float:
-        """Convert to seconds. Raises click's usage error."""
-        if isinstance(value, int | float):
-            return float(value)
-        match = re.fullmatch(r"(\d{1,6})([dwh]?)", value.strip())
-        if match is None:
-            self.fail(f"{value!r} is not a valid period; use a value such as 90d, 12w or 36h", param, ctx)
-        return float(match[1]) * self._units[match[2]]
-
-
 @click.command(cls=help_format.ClickCommand)
 @options.preset
 @click.option(
     "--within",
-    type=Period(),
+    type=options.Period(),
     metavar="PERIOD",
     help="List only certificates that expire within this period, such as 90d, 12w or 36h.",
 )
@@ -45,13 +27,7 @@ class Period(click.ParamType):  # type: ignore[type-arg]
     is_flag=True,
     help="Exit with code 7 if a certificate expires within the period of --within (default: 90d).",
 )
-@click.option(
-    "--snapshot",
-    "file",
-    metavar="FILE",
-    type=click.Path(path_type=Path),
-    help="Read this saved snapshot instead of the clusters.",
-)
+@options.snapshot
 @click.option("-o", "--output", type=click.Choice(["text", "json"]), default="text", show_default=True)
 @options.kubeconfig
 @options.color
@@ -87,15 +63,11 @@ def command(
     from bevel_tui.cli.output.pager import paged
     from bevel_tui.diagnosis.certificate_list import SOON
 
-    contexts, namespaces = options.named_contexts(), options.named_namespaces()
+    networks, contexts, namespaces = options.choose_scope(file, preset, own)
     if file is not None:
-        if preset or contexts or namespaces:
-            raise click.UsageError("--snapshot does not use a cluster: omit --preset, --context and -n.")
         expiry = api.expiry(api.load_snapshot(file))
     else:
-        networks = [] if preset is None else [options.load_deployed(preset, own)]
-        search_contexts = () if networks else contexts
-        expiry = asyncio.run(api.certificates(networks, search_contexts, kubeconfig=kubeconfig, namespaces=namespaces))
+        expiry = asyncio.run(api.certificates(networks, contexts, kubeconfig=kubeconfig, namespaces=namespaces))
     if output == "json":
         sys.stdout.write(certificates.to_json(expiry, within) + "\n")
     else:

@@ -15,7 +15,6 @@ from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:
-    from bevel_tui.clusters.options import RunOptions
     from bevel_tui.clusters.stop_pause_retry import Cancellation
     from bevel_tui.network.model import Network
     from bevel_tui.views.state import RunView
@@ -100,9 +99,8 @@ class CheckArguments:
 
 async def _run_checks(network: Network, arguments: CheckArguments) -> int:
     """Print the results on stdout. There is no progress, because it takes seconds."""
-    from bevel_tui.clusters.options import RunOptions
 
-    run = RunOptions(
+    run = api.RunOptions(
         kubeconfig=arguments.kubeconfig,
         journal=False,
         vantage=arguments.vantage,
@@ -121,7 +119,7 @@ async def _run_checks(network: Network, arguments: CheckArguments) -> int:
     return finished.exit_code
 
 
-async def _run_round(network: Network, run: RunOptions, cancel: Cancellation) -> RunView:
+async def _run_round(network: Network, run: api.RunOptions, cancel: Cancellation) -> RunView:
     from bevel_tui.views.state import RunView
 
     view = RunView()
@@ -147,7 +145,7 @@ def _show_results(network: Network, arguments: CheckArguments, view: RunView) ->
         checks.text(printer, view.checks, simulated=view.simulated, wide=arguments.output == "wide")
 
 
-async def _watch_checks(network: Network, arguments: CheckArguments, run: RunOptions, cancel: Cancellation) -> int:
+async def _watch_checks(network: Network, arguments: CheckArguments, run: api.RunOptions, cancel: Cancellation) -> int:
     """Repeat the checks until Ctrl+C. Print all results once, then only changes; with JSON, one document per round.
 
     The exit code is that of the last complete round. A cluster that cannot be read for a while does not end the watch.

@@ -18,7 +18,6 @@ from bevel_tui.cli.deploy import RUN_BUDGET
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:
-    from bevel_tui.clusters.options import RunOptions
     from bevel_tui.network.model import Network
 
 
@@ -57,11 +56,10 @@ def command(
       bevel-tui close my-network --dry-run
       bevel-tui close my-network
     """
-    from bevel_tui.clusters.options import RunOptions
 
     network = options.load_network(options.require_preset(preset), own, decide=False)
     _refuse_adopted_network(network)
-    run_options = RunOptions(
+    run_options = api.RunOptions(
         kubeconfig=kubeconfig,
         charts=charts,
         gateway_charts=gateway_charts,
@@ -84,7 +82,7 @@ def _refuse_adopted_network(network: Network) -> None:
         )
 
 
-def _print_changes(network: Network, run_options: RunOptions, output: str) -> int:
+def _print_changes(network: Network, run_options: api.RunOptions, output: str) -> int:
     from bevel_tui.cli.output import changes
 
     render_changes = changes.to_json if output == "jsonl" else changes.text
@@ -93,7 +91,7 @@ def _print_changes(network: Network, run_options: RunOptions, output: str) -> in
     return ExitCode.OK
 
 
-async def _close_network(network: Network, run_options: RunOptions, output: str, color: str, *, yes: bool) -> int:
+async def _close_network(network: Network, run_options: api.RunOptions, output: str, color: str, *, yes: bool) -> int:
     if not yes:
         question = f"Close network {network.name} in {describe_contexts(network)}? Its nodes restart one at a time."
         remedy = "Add --yes to close the network without a prompt, or --dry-run to see the changes."

@@ -5,14 +5,14 @@ from __future__ import annotations
 import asyncio
 import json
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import click
 
 from bevel_tui import api
-from bevel_tui.api.contracts import find_client_command, has_contracts, read_client_files
+from bevel_tui.api.contracts import find_client_command, has_contracts
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.records.errors import BevelError, Code, ExitCode
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text.shell import quoted
 
 if TYPE_CHECKING:
@@ -42,8 +42,15 @@ if TYPE_CHECKING:
 )
 @click.option("--force", is_flag=True, help="Overwrite existing files.")
 @options.kubeconfig
-@click.pass_context
-def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
+def command(
+    preset: str | None,
+    own: tuple[str, ...],
+    output: Path | None,
+    offline: bool,
+    identity: str | None,
+    force: bool,
+    kubeconfig: str | None,
+) -> None:
     """Write connection files for applications: Fabric connection profiles, Ethereum addresses or the Indy genesis. For ledgers with
     contracts, the folder also contains a client program. The files contain a private key only with --identity. Only you can read
     files with keys or tokens.
@@ -53,20 +60,7 @@ def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
       bevel-tui connect --folder use
       bevel-tui connect -o json
     """
-    ctx.exit(connect(options.require_preset(preset), **given))
-
-
-def connect(
-    preset: str,
-    *,
-    own: tuple[str, ...],
-    output: Path | None,
-    offline: bool,
-    identity: str | None,
-    force: bool,
-    kubeconfig: str | None,
-) -> int:
-    """`bevel-tui connect`. Raises BevelError."""
+    preset = options.require_preset(preset)
     if identity is not None and (offline or options.chosen_format()):
         raise click.UsageError(
             "--identity reads a key from a cluster into a file: omit --offline, -o text and -o json."
@@ -80,7 +74,7 @@ def connect(
         )
     if (form := options.chosen_format()) is not None:
         _print_addresses(network, form)
-        return int(ExitCode.OK)
+        return
     output = output or Path(f"{network.name}-connection")
     names, missing = asyncio.run(
         write_files(network, output, kubeconfig, offline=offline, identity=identity, force=force)
@@ -90,7 +84,6 @@ def connect(
     click.echo(f"{', '.join(names)} in {output}")
     if has_contracts(network) and not (offline or missing):
         click.echo(f"Run the client: cd {quoted(output)} && {find_client_command(network)}")
-    return int(ExitCode.OK)
 
 
 def _print_addresses(network: Network, form: str) -> None:
@@ -115,6 +108,7 @@ async def write_files(
     BevelError."""
     from bevel_tui.operations.export import connection
     from bevel_tui.operations.export import files as folder
+    from bevel_tui.operations.ledger.contracts import read_client_files
     from bevel_tui.records.contracts import ClientIdentity
 
     plan = api.plan(network)
@@ -124,10 +118,10 @@ async def write_files(
     missing = list(published_texts.missing)
     if identity is not None:
         organization, _, user = identity.partition("/")
-        files |= await read_client_files(network, ClientIdentity(organization, user), kubeconfig=kubeconfig)
+        files |= await read_client_files(network, ClientIdentity(organization, user), kubeconfig)
     elif not offline and has_contracts(network):
         try:
-            files |= await read_client_files(network, None, kubeconfig=kubeconfig)
+            files |= await read_client_files(network, None, kubeconfig)
         except BevelError as error:  # the addresses are useful without access to a cluster
             missing.append(f"files of the client program: {error.message}")
     folder.write_export(output, files, {}, force=force)

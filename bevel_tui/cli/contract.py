@@ -16,6 +16,8 @@ import click
 from bevel_tui import api
 from bevel_tui.api import contracts
 from bevel_tui.cli.common import help_format, options
+from bevel_tui.cli.common.confirmation import can_ask, confirm, describe_contexts
+from bevel_tui.cli.common.effects_question import confirm_effects
 from bevel_tui.records.errors import BevelError, Code
 
 if TYPE_CHECKING:
@@ -137,7 +139,7 @@ def contract_deploy(**given: Any) -> None:
     else:
         preset_text = _edit_preset(preset, source)
         source = replace(source, preset_folder=Path(preset).absolute().parent)
-        run_options = _confirm_run(network, source, given, run_options)
+        run_options = _confirm_run(network, source, run_options, given["yes"])
     result = asyncio.run(_deploy_contract(network, source, given, run_options))
     if preset_text is not None:
         from bevel_tui.cli.common.output_file import write_output
@@ -248,46 +250,41 @@ def _edit_preset(preset: str, source: ContractSource) -> str | None:
     return None if new_text == text else new_text
 
 
-def _confirm_run(
-    network: Network, source: ContractSource, given: dict[str, Any], run_options: api.RunOptions
-) -> api.RunOptions:
+def _confirm_run(network: Network, source: ContractSource, run_options: api.RunOptions, yes: bool) -> api.RunOptions:
     """Ask if the run does more than the user has named: a first deployment, or other edits of the preset.
 
     Returns the options for a run that does no more than the user has seen. Raises BevelError.
     """
     from bevel_tui.api.inventory import read_deployed
-    from bevel_tui.cli.common.confirmation import confirm, describe_contexts
-    from bevel_tui.cli.common.effects_question import confirm_effects
     from bevel_tui.network.context_option import has_edits
 
-    deployed = asyncio.run(read_deployed(network, kubeconfig=given["kubeconfig"]))
+    deployed = asyncio.run(read_deployed(network, kubeconfig=run_options.kubeconfig))
     if deployed is None:
         question = (
             f"Network {network.name} is not running. Deploy it with the contract to {describe_contexts(network)}?"
         )
-        confirm(
-            question, yes=given["yes"], remedy="Deploy the network first, or add --yes to deploy it with the contract."
-        )
+        confirm(question, yes=yes, remedy="Deploy the network first, or add --yes to deploy it with the contract.")
+        return run_options
+    if yes:
         return run_options
     wanted = contracts.add_contract(network, source, source.preset_folder) or network
-    if not (given["yes"] or source.arguments):
-        effects = asyncio.run(api.preview(wanted, run_options)).effects
-        if repeated := "; ".join(effect.reason for effect in effects if effect.code == "first-call-repeated"):
-            remedy = f"{repeated}. To confirm the call, pass its arguments again or add --yes."
-            confirm("Make this call again?", yes=False, details=(repeated,), remedy=remedy)
+    if not source.arguments:
+        _confirm_repeated_call(wanted, run_options)
     with suppress(BevelError):  # the contract may need what only the preset has, such as its channel
         deployed = contracts.add_contract(deployed, source, source.preset_folder) or deployed
-    if (
-        not given["yes"]
-        and sys.stdin.isatty()
-        and sys.stderr.isatty()
-        and has_edits(wanted, deployed, suspects_folders=True)
-    ):
-        question = (
-            f"The preset has other changes, too. Deploy them to network {network.name} in {describe_contexts(network)}?"
-        )
-        return asyncio.run(confirm_effects(question, wanted, run_options))
-    return run_options
+    if not can_ask() or not has_edits(wanted, deployed, suspects_folders=True):
+        return run_options
+    question = (
+        f"The preset has other changes, too. Deploy them to network {network.name} in {describe_contexts(network)}?"
+    )
+    return asyncio.run(confirm_effects(question, wanted, run_options))
+
+
+def _confirm_repeated_call(network: Network, run_options: api.RunOptions) -> None:
+    effects = asyncio.run(api.preview(network, run_options)).effects
+    if repeated := "; ".join(effect.reason for effect in effects if effect.code == "first-call-repeated"):
+        remedy = f"{repeated}. To confirm the call, pass its arguments again or add --yes."
+        confirm("Make this call again?", yes=False, details=(repeated,), remedy=remedy)
 
 
 def _make_run_options(given: dict[str, Any]) -> api.RunOptions:
@@ -312,9 +309,8 @@ async def _deploy_contract(
         if code and given["output"] == "text":
             write_summary(view, given["color"], ())
 
-    if (
-        contracts.add_contract(network, source) is None
-    ):  # no run reacts to a cancellation, so Ctrl+C must end the command
+    # no run reacts to a cancellation, so Ctrl+C must end the command
+    if contracts.add_contract(network, source) is None:
         return await contracts.deploy_contract(network, source, run_options)
     with cancel_on_signals() as cancel:
         return await contracts.deploy_contract(network, source, run_options, cancel=cancel, show=show)
@@ -330,9 +326,10 @@ def _print_result(result: ContractResult, given: dict[str, Any], *, only_value: 
     if given["output"] == "json":
         printer.raw(ledger.to_result_document(result))
         return
-    if not only_value:
+    if only_value:
+        for line in format_json_value(result.result).splitlines():
+            printer.line(line)
+    else:
         ledger.write_contract_result(printer, result)
-    for line in format_json_value(result.result).splitlines() if only_value else ():
-        printer.line(line)
     if result.note:
         TextStream(sys.stderr).line(f"note: {result.note}")

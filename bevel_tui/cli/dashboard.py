@@ -59,10 +59,9 @@ def command(
       bevel-tui dashboard
       bevel-tui dashboard my-network --readonly
     """
-    from bevel_tui.cli.common.options import shows_screens
     from bevel_tui.cli.common.tls_buffers import shrink_tls_buffers
 
-    if not shows_screens():
+    if not options.shows_screens():
         raise BevelError(
             Code.USAGE,
             "The dashboard needs a terminal with a UTF-8 locale.",

@@ -76,6 +76,11 @@ class DeployArguments:
     speed: float
     local: bool = False
 
+    @property
+    def needs_consent(self) -> bool:
+        """Whether the command asks before it changes clusters."""
+        return not (self.sandbox or self.local or self.yes)
+
 
 def deploy(preset: str, **options: object) -> int:
     """Deploy. Raises BevelError for errors before the run starts."""
@@ -85,25 +90,18 @@ def deploy(preset: str, **options: object) -> int:
 
 async def _run_deployment(preset: str, options: DeployArguments) -> int:
     from bevel_tui.clusters.local_networks import is_local
-    from bevel_tui.clusters.options import RunOptions
 
-    if options.output == "screen" and not shows_screens():
-        raise BevelError(
-            Code.USAGE, "-o screen needs a terminal with a UTF-8 locale.", remedy="Use -o text or -o jsonl."
-        )
-    if options.local and (options.sandbox or shared.named_contexts()):
-        message = "--local creates its own clusters, so it cannot be combined with --sandbox or --context."
-        raise BevelError(Code.USAGE, message, remedy="Omit one of the options.")
+    _refuse_conflicting_options(options)
     network = shared.load_network(preset, options.own, decide=False, local=options.local)
     preset_file = preset if shared.get_found_network() is None else None
     plan = api.plan(network)
-    for source in filter(None, (options.charts, options.gateway_charts)):
+    for source in (options.charts, options.gateway_charts):
         _must_exist(source)
     start_clusters = partial(start_local_clusters, preset) if is_local(network) and not options.sandbox else None
     # a question needs running clusters, and JSON lines begin with run-started
-    if start_clusters is not None and (options.output == "jsonl" or not (options.local or options.yes)):
+    if start_clusters is not None and (options.needs_consent or options.output == "jsonl"):
         network, start_clusters = await start_clusters(network, None), None
-    run_options = RunOptions(
+    run_options = api.RunOptions(
         kubeconfig=options.kubeconfig,
         charts=options.charts,
         gateway_charts=options.gateway_charts,
@@ -113,7 +111,7 @@ async def _run_deployment(preset: str, options: DeployArguments) -> int:
         corrections=options.corrections,
         left_alone=shared.get_left_alone(),
     )
-    if not (options.sandbox or options.local or options.yes):
+    if options.needs_consent:
         run_options = await confirm_effects(
             f"Deploy network {network.name}: {size(plan)} to {describe_contexts(network)}?",
             network,
@@ -130,15 +128,25 @@ async def _run_deployment(preset: str, options: DeployArguments) -> int:
     else:
         with cancel_on_signals() as cancel:
             async with _open_clusters(network, options) as (network, kubeconfig):
-                events = deploy_in_started_clusters(
-                    network, replace(run_options, kubeconfig=kubeconfig), cancel, start_clusters
-                )
+                run_options = replace(run_options, kubeconfig=kubeconfig)
+                events = deploy_in_started_clusters(network, run_options, cancel, start_clusters)
                 code, view = await show_run(events, options.output, options.color)
-    if options.output != "jsonl" and needs_new_consent(view):  # JSON lines describe one run
+    if options.output == "jsonl":  # JSON lines describe one run
+        return code
+    if needs_new_consent(view):
         return await _run_deployment(preset, options)
-    if options.output in ("text", "plain") or (options.output == "screen" and not is_served()):
+    if options.output != "screen" or not is_served():
         _write_result(view, network, preset_file, options)
     return code
+
+
+def _refuse_conflicting_options(options: DeployArguments) -> None:
+    if options.output == "screen" and not shows_screens():
+        message = "-o screen needs a terminal with a UTF-8 locale."
+        raise BevelError(Code.USAGE, message, remedy="Use -o text or -o jsonl.")
+    if options.local and (options.sandbox or shared.named_contexts()):
+        message = "--local creates its own clusters, so it cannot be combined with --sandbox or --context."
+        raise BevelError(Code.USAGE, message, remedy="Omit one of the options.")
 
 
 def _write_result(view: RunView, network: Network, preset_file: str | None, options: DeployArguments) -> None:
@@ -164,9 +172,6 @@ def _write_result(view: RunView, network: Network, preset_file: str | None, opti
         write_summary(view, options.color, lines((*onto_path(), *steps)), is_short=options.output != "plain")
 
 
-# ---------------------------------------------------------------- parts of the above
-
-
 @asynccontextmanager
 async def _open_clusters(network: Network, options: DeployArguments) -> AsyncIterator[tuple[Network, str | None]]:
     """Yield the Network and the kubeconfig: the given ones, or those of simulated clusters that end with the context."""
@@ -179,8 +184,10 @@ async def _open_clusters(network: Network, options: DeployArguments) -> AsyncIte
         yield simulated
 
 
-def _must_exist(charts: str) -> None:
+def _must_exist(charts: str | None) -> None:
     """Report a chart source that does not exist before any cluster is asked. Raises BevelError."""
+    if not charts:
+        return
     from bevel_tui.clusters.helm.chart_sources import parse
 
     folder = parse(charts).path

@@ -5,13 +5,13 @@ from __future__ import annotations
 import asyncio
 import sys
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.cli.common.confirmation import confirm, describe_contexts
+from bevel_tui.cli.common.confirmation import can_ask, confirm, describe_contexts
 from bevel_tui.cli.common.effects_question import needs_new_consent
 from bevel_tui.cli.common.run_output import show_run, write_summary
 from bevel_tui.cli.common.signals import cancel_on_signals
@@ -20,7 +20,6 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text.shell import quoted
 
 if TYPE_CHECKING:
-    from bevel_tui.clusters.options import RunOptions
     from bevel_tui.network.model import Network
     from bevel_tui.views.state import RunView
 
@@ -41,7 +40,20 @@ if TYPE_CHECKING:
 @click.option("-o", "--output", type=click.Choice(["text", "jsonl"]), default="text", show_default=True)
 @options.color
 @click.pass_context
-def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
+def command(
+    ctx: click.Context,
+    /,
+    preset: str | None,
+    own: tuple[str, ...],
+    purge_data: bool,
+    kubeconfig: str | None,
+    allow_destructive: tuple[str, ...],
+    forget_clusters: tuple[str, ...],
+    timeout: float | None,
+    yes: bool,
+    output: str,
+    color: str,
+) -> None:
     """Uninstall a network's nodes. Without --purge-data, its volumes and keys are kept, and `deploy` resumes it.
 
     \b
@@ -49,48 +61,12 @@ def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
       bevel-tui destroy my-network
       bevel-tui destroy my-network --purge-data
     """
+
     name = options.require_preset(preset)
-    if given["yes"]:
+    if yes:
         _refuse_guess(is_named=preset is not None)
-    ctx.exit(destroy(name, **given))
-
-
-def _refuse_guess(*, is_named: bool) -> None:
-    """Check that the command line leaves no doubt about the network, because nobody reads a question. Raises BevelError."""
-    deployed = options.get_found_network()
-    if deployed is None or (is_named and not deployed.unread):
-        return
-    name, context = deployed.network.name, quoted(deployed.found.contexts[0])
-    raise BevelError(
-        Code.USAGE,
-        "With --yes, destroy needs the network's context."
-        if is_named
-        else "With --yes, destroy needs the network's name.",
-        details=tuple(f"context {unread} cannot be read, and may have another network" for unread in deployed.unread),
-        remedy=f"If you mean network {name}, add: {'' if is_named else name + ' '}--context {context}"
-        if deployed.unread
-        else f"If you mean network {name}, add its name: bevel-tui destroy {name}",
-    )
-
-
-def destroy(
-    preset: str,
-    *,
-    own: tuple[str, ...],
-    purge_data: bool,
-    kubeconfig: str | None,
-    forget_clusters: tuple[str, ...],
-    timeout: float | None,
-    yes: bool,
-    output: str,
-    color: str,
-    allow_destructive: tuple[str, ...] = (),
-) -> int:
-    """Ask, remove the network, show the result. Raises BevelError for errors before the run starts."""
-    from bevel_tui.clusters.options import RunOptions
-
-    network = options.load_network(preset, own, decide=False)
-    run_options = RunOptions(
+    network = options.load_network(name, own, decide=False)
+    run_options = api.RunOptions(
         kubeconfig=kubeconfig,
         purge_data=purge_data,
         allow_destructive=allow_destructive,
@@ -106,41 +82,63 @@ def destroy(
 
     code, view = asyncio.run(run())
     if output == "text":
-        flags = options.repeat_options(own)
-        if kubeconfig:
-            flags += f" --kubeconfig {quoted(kubeconfig)}"
-        # with a file, --as would make the next deployment forget the other organizations of this operator
-        has_own_way = kubeconfig or options.repeat_options() or any(each.kubeconfig for each in network.clusters)
-        needs_file = options.get_found_network() is None and has_own_way
-        target = f"--preset {quoted(preset)}" if needs_file else network.name
-        write_summary(view, color, _next_steps(view, target + flags))
-    return code
+        write_summary(view, color, _next_steps(view, _name_target(network, name, own, kubeconfig)))
+    ctx.exit(code)
 
 
-async def _confirm_removal(network: Network, run_options: RunOptions) -> RunOptions:
+def _refuse_guess(*, is_named: bool) -> None:
+    """Check that the command line leaves no doubt about the network, because nobody reads a question. Raises BevelError."""
+    deployed = options.get_found_network()
+    if deployed is None or (is_named and not deployed.unread):
+        return
+    name, context = deployed.network.name, quoted(deployed.found.contexts[0])
+    remedy = f"If you mean network {name}, add its name: bevel-tui destroy {name}"
+    if deployed.unread:
+        remedy = f"If you mean network {name}, add: {'' if is_named else name + ' '}--context {context}"
+    raise BevelError(
+        Code.USAGE,
+        f"With --yes, destroy needs the network's {'context' if is_named else 'name'}.",
+        details=tuple(f"context {unread} cannot be read, and may have another network" for unread in deployed.unread),
+        remedy=remedy,
+    )
+
+
+def _name_target(network: Network, preset: str, own: tuple[str, ...], kubeconfig: str | None) -> str:
+    """The arguments with which a later command reaches this network."""
+    # with a file, --as would make the next deployment forget the other organizations of this operator
+    has_own_way = kubeconfig or options.repeat_options() or any(cluster.kubeconfig for cluster in network.clusters)
+    needs_file = options.get_found_network() is None and has_own_way
+    target = f"--preset {quoted(preset)}" if needs_file else network.name
+    return target + options.repeat_options(own, kubeconfig)
+
+
+async def _confirm_removal(network: Network, run_options: api.RunOptions) -> api.RunOptions:
     """Show what the others lose, ask, and return the options for a run that does no more. Raises BevelError."""
-    from bevel_tui.api.previews import preview_removal
-    from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.clusters.local_networks import is_local
 
     # local clusters may be stopped, and are then deleted as a whole
-    is_whole_and_local = is_local(network) and all(each.managed for each in network.organizations)
-    if sys.stdin.isatty() and sys.stderr.isatty() and not is_whole_and_local:
-        preview = await preview_removal(network, run_options)
-        run_options = replace(run_options, shown=preview.shown)
-        if needed := [change for change in preview.changes if change.needs]:
-            raise BevelError(
-                Code.DESTRUCTIVE,
-                "The purge would stop the ledger of the other organizations for good.",
-                details=tuple(change.cause for change in needed),
-                remedy=needed[0].remedy,
-            )
-        for effect in preview.effects:
-            TextStream(sys.stderr).line(f"  ! {effect}")
+    is_whole_and_local = is_local(network) and all(organization.managed for organization in network.organizations)
+    if can_ask() and not is_whole_and_local:
+        run_options = await _show_losses(network, run_options)
     places = "local clusters" if is_local(network) else "namespaces"
     loss = f"its ledger data, keys and {places} WILL BE DELETED" if run_options.purge_data else "ledger data stays"
     confirm(f"Remove network {network.name} from {describe_contexts(network)} ({loss})?", yes=False)
     return run_options
+
+
+async def _show_losses(network: Network, run_options: api.RunOptions) -> api.RunOptions:
+    from bevel_tui.api.previews import preview_removal
+    from bevel_tui.cli.output.text_stream import TextStream
+
+    preview = await preview_removal(network, run_options)
+    if needed := [change for change in preview.changes if change.needs]:
+        message = "The purge would stop the ledger of the other organizations for good."
+        raise BevelError(
+            Code.DESTRUCTIVE, message, details=tuple(change.cause for change in needed), remedy=needed[0].remedy
+        )
+    for effect in preview.effects:
+        TextStream(sys.stderr).line(f"  ! {effect}")
+    return replace(run_options, shown=preview.shown)
 
 
 def _next_steps(view: RunView, flags: str) -> tuple[str, ...]:
@@ -150,11 +148,6 @@ def _next_steps(view: RunView, flags: str) -> tuple[str, ...]:
 
     if not any(notice.code == DATA_KEPT for notice in view.notices):
         return ()
-    return lines(
-        (
-            NextStep("Deploy the network again, with its existing ledger", f"bevel-tui deploy {flags}"),
-            NextStep(
-                "Delete the ledger permanently: volumes, keys, genesis", f"bevel-tui destroy {flags} --purge-data"
-            ),
-        )
-    )
+    resume = NextStep("Deploy the network again, with its existing ledger", f"bevel-tui deploy {flags}")
+    purge = NextStep("Delete the ledger permanently: volumes, keys, genesis", f"bevel-tui destroy {flags} --purge-data")
+    return lines((resume, purge))

@@ -21,13 +21,7 @@ if TYPE_CHECKING:
 
 @click.command(cls=help_format.ClickCommand)
 @options.preset
-@click.option(
-    "--snapshot",
-    "file",
-    metavar="FILE",
-    type=click.Path(path_type=Path),
-    help="Read this saved snapshot instead of the clusters.",
-)
+@options.snapshot
 @click.option(
     "--save",
     metavar="FILE",
@@ -106,17 +100,13 @@ def get_snapshot(
     both are given."""
     from bevel_tui.cli.common.status_preview import open_preview
 
-    contexts, namespaces = options.named_contexts(), options.named_namespaces()
+    networks, contexts, namespaces = options.choose_scope(file, preset, own)
     if file is not None:
-        if preset or contexts or namespaces:
-            raise click.UsageError("--snapshot does not use a cluster: omit --preset, --context and -n.")
         return api.load_snapshot(file), None
-    networks = [] if preset is None else [options.load_deployed(preset, own)]
-    search_contexts = () if networks else contexts  # with a preset, these options choose the contexts of its clusters
     with open_preview() as show:
         snapshot = asyncio.run(
             api.snapshot(
-                networks, search_contexts, kubeconfig=kubeconfig, probe=probe, namespaces=namespaces, on_progress=show
+                networks, contexts, kubeconfig=kubeconfig, probe=probe, namespaces=namespaces, on_progress=show
             )
         )
     return snapshot, networks[0].name if networks else None

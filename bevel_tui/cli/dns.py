@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import sys
-from typing import Any
+from typing import TYPE_CHECKING, Literal
 
 import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.records.errors import ExitCode
+
+if TYPE_CHECKING:
+    from bevel_tui.reachability.dns.record_formats import Form
 
 #: a copy of `api.dns_forms`, which would import too much; a test compares the two
 FORMS = ("table", "zone", "route53", "azure", "gcp", "digitalocean", "external-dns", "nsupdate", "terraform")
@@ -30,7 +33,18 @@ PROVIDERS = ("aws", "azure", "gcp", "digitalocean")
 @options.kubeconfig
 @options.color
 @click.pass_context
-def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
+def command(
+    ctx: click.Context,
+    /,
+    preset: str | None,
+    own: tuple[str, ...],
+    output: Form | Literal["json"],
+    cluster: str | None,
+    zone: str | None,
+    provider: str | None,
+    kubeconfig: str | None,
+    color: str,
+) -> None:
     """Show the DNS records to create, in your DNS provider's format.
 
     The table also shows the current answer from each name server. The exit code is 5 if a domain does not resolve to
@@ -42,37 +56,18 @@ def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
       bevel-tui dns my-network.yaml -o zone       lines for a zone file
       bevel-tui dns my-network.yaml -o terraform  resources for your cloud
     """
-    ctx.exit(show_records(options.require_preset(preset), **given))
-
-
-def show_records(
-    preset: str,
-    *,
-    own: tuple[str, ...],
-    output: Any,
-    cluster: str | None,
-    zone: str | None,
-    provider: str | None,
-    kubeconfig: str | None,
-    color: str,
-) -> int:
-    """Print the records on stdout, and missing information on stderr, so that the records can be piped."""
     from bevel_tui.cli.output import dns
     from bevel_tui.cli.output.choose_renderer import results
-    from bevel_tui.clusters.options import RunOptions
 
-    network = options.load_network(preset, own)
+    network = options.load_network(options.require_preset(preset), own)
     if cluster is not None and cluster not in {network_cluster.name for network_cluster in network.clusters}:
         raise click.UsageError(f"The preset has no cluster named {cluster}.")
-    domain_states = asyncio.run(api.domains(network, RunOptions(kubeconfig=kubeconfig, journal=False)))
-    states = [
-        # names that contain their address need no record
-        state.model_copy(update={"records": (), "changes": ()})
-        if network.has_address_names(network.cluster(state.cluster))
-        else state
-        for state in domain_states
-        if cluster in (None, state.cluster)
-    ]
+    domain_states = asyncio.run(api.domains(network, api.RunOptions(kubeconfig=kubeconfig, journal=False)))
+    states = []
+    for state in domain_states:
+        if cluster in (None, state.cluster):
+            needs_records = not network.has_address_names(network.cluster(state.cluster))
+            states.append(state if needs_records else state.model_copy(update={"records": (), "changes": ()}))
     if zone is not None:
         states = dns.select_zone(states, zone.lower().rstrip("."))
     if output == "json":
@@ -81,4 +76,4 @@ def show_records(
         dns.print_table(results(colour=color), states)
     else:
         dns.print_changes(states, output, provider)
-    return ExitCode.OK if all(state.ready for state in states) else ExitCode.UNREACHABLE
+    ctx.exit(ExitCode.OK if all(state.ready for state in states) else ExitCode.UNREACHABLE)

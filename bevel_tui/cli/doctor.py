@@ -70,9 +70,8 @@ def command(
     answers.append(_check_settings())
     if network is not None and not offline and all(answer.status != "failed" for answer in answers):
         from bevel_tui.api.evidence import examine_clusters
-        from bevel_tui.clusters.options import RunOptions
 
-        run_options = RunOptions(kubeconfig=kubeconfig, charts=charts, gateway_charts=gateway_charts, journal=False)
+        run_options = api.RunOptions(kubeconfig=kubeconfig, charts=charts, gateway_charts=gateway_charts, journal=False)
         answers += asyncio.run(examine_clusters(network, run_options))
     if output == "json":
         sys.stdout.write(doctor.to_json(answers) + "\n")
@@ -83,13 +82,12 @@ def command(
 
 def print_missing_roles(preset: str, own: tuple[str, ...], cluster: str, kubeconfig: str | None) -> int:
     """Print namespaces, roles and bindings that the cluster's owner can apply. Raises BevelError."""
-    from bevel_tui.clusters.options import RunOptions
 
     network = options.load_network(preset, own, decide=False)
     names = [network_cluster.name for network_cluster in network.clusters]
     if cluster not in names:
         raise click.UsageError(f"The preset has no cluster named {cluster!r}. Its clusters are {', '.join(names)}.")
-    manifests = asyncio.run(api.missing_roles(network, RunOptions(kubeconfig=kubeconfig, journal=False)))
+    manifests = asyncio.run(api.missing_roles(network, api.RunOptions(kubeconfig=kubeconfig, journal=False)))
     if cluster in manifests:
         sys.stdout.write(manifests[cluster])
     else:

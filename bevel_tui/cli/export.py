@@ -4,19 +4,20 @@ from __future__ import annotations
 
 import asyncio
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.output_file import must_be_new, write_output
-from bevel_tui.records.errors import BevelError, Code, ExitCode
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text import address_names
 from bevel_tui.records.text.enumerations import join_names
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
+    from bevel_tui.operations.export.files import ExportTarget
 
 ENGINES = ("flux", "argocd", "helmfile")
 ALERT_RULES = "alert-rules"
@@ -49,8 +50,18 @@ ALERT_RULES = "alert-rules"
 @click.option("--branch", default="main", show_default=True, help="Branch in the Git repository.")
 @click.option("--secret-store", metavar="NAME", help="External Secrets ClusterSecretStore that provides the secrets.")
 @click.option("--force", is_flag=True, help="Overwrite existing files.")
-@click.pass_context
-def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
+def command(
+    preset: str | None,
+    own: tuple[str, ...],
+    form: str | None,
+    output: Path | None,
+    force: bool,
+    charts: str | None,
+    gateway_charts: str | None,
+    repository: str | None,
+    branch: str,
+    secret_store: str | None,
+) -> None:
     """Convert a preset for use with other tools. The files contain no secrets. Settings that a format does not support are listed
     on stderr.
 
@@ -59,40 +70,40 @@ def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
       bevel-tui export --preset my-network.yaml --format network-yaml
       bevel-tui export --preset my-network.yaml --format flux --to deploy
     """
-    given["form"] = given["form"] or options.chosen_format()
-    if given["form"] is None:
+    form = form or options.chosen_format()
+    if form is None:
         raise click.UsageError("--format is missing: choose network-yaml, flux, argocd, helmfile or alert-rules.")
-    ctx.exit(export(options.require_preset(preset), **given))
-
-
-def export(
-    preset: str, *, own: tuple[str, ...], form: str, output: Path | None, force: bool, charts: str | None,
-    gateway_charts: str | None, repository: str | None, branch: str, secret_store: str | None,
-) -> int:  # fmt: skip
-    """`bevel-tui export`. Raises BevelError."""
-    network = _keep_versions(options.load_network(preset, own, decide=False), form)
+    network = _keep_versions(options.load_network(options.require_preset(preset), own, decide=False), form)
     if form == ALERT_RULES:
-        if output is None:
-            raise click.UsageError("--to is missing: specify a folder.")
-        return write_alert_rules(network, output, force=force)
+        write_alert_rules(network, _require_folder(output), force=force)
+        return
     _require_domains(network)
     _compare_with_clusters()
     if form == "network-yaml":
-        return write_network_yaml(network, output, force=force)
-    existing = [organization.name for organization in network.organizations if organization.state == "existing"]
-    if existing:
+        write_network_yaml(network, output, force=force)
+        return
+    from bevel_tui.operations.export import files
+
+    _refuse_adopted_organizations(network)
+    _refuse_source_folders(network)
+    target = files.ExportTarget(form, repository or files.REPOSITORY, branch, secret_store)
+    sources = api.RunOptions(charts=charts, gateway_charts=gateway_charts)
+    write_engine_folder(network, _require_folder(output), target, sources, force=force)
+
+
+def _require_folder(output: Path | None) -> Path:
+    if output is None:
+        raise click.UsageError("--to is missing: specify a folder.")
+    return output
+
+
+def _refuse_adopted_organizations(network: Network) -> None:
+    if existing := [organization.name for organization in network.organizations if organization.state == "existing"]:
         raise BevelError(
             Code.USAGE,
             f"The releases for {', '.join(existing)} keep their current values, which are not included in the export.",
             remedy="Change the values where they are defined; `bevel-tui plan --preset FILE --diff` lists the values.",
         )
-    _refuse_source_folders(network)
-    if output is None:
-        raise click.UsageError("--to is missing: specify a folder.")
-    return write_engine_folder(
-        network, output, form, force=force, charts=charts, gateway_charts=gateway_charts, repository=repository,
-        branch=branch, store=secret_store,
-    )  # fmt: skip
 
 
 def _keep_versions(network: Network, form: str) -> Network:
@@ -149,7 +160,7 @@ def _require_domains(network: Network) -> None:
         )
 
 
-def write_alert_rules(network: Network, output: Path, *, force: bool) -> int:
+def write_alert_rules(network: Network, output: Path, *, force: bool) -> None:
     """Write the alert rules, a file for each cluster."""
     from bevel_tui.operations.export.files import write_export
     from bevel_tui.operations.export.prometheus_files import render_rule_files
@@ -160,31 +171,25 @@ def write_alert_rules(network: Network, output: Path, *, force: bool) -> int:
     click.echo(
         f"Wrote rules for {', '.join(rules)} to {output}. Add each file to `rule_files` in that cluster's Prometheus configuration."
     )
-    return int(ExitCode.OK)
 
 
 def write_engine_folder(
-    network: Any, output: Path, name: str, *, force: bool, charts: str | None, gateway_charts: str | None,
-    repository: str | None, branch: str, store: str | None,
-) -> int:  # fmt: skip
+    network: Network, output: Path, target: ExportTarget, sources: api.RunOptions, *, force: bool
+) -> None:
     """Write a folder for a GitOps engine, with the charts."""
-    from bevel_tui.clusters.options import RunOptions
     from bevel_tui.operations.export import files
     from bevel_tui.operations.export.releases import ExportPlan, release_folder
 
     plan = api.plan(network)
-    target = files.ExportTarget(name, repository or files.REPOSITORY, branch, store)
-    sources = RunOptions(charts=charts, gateway_charts=gateway_charts)
     trees = asyncio.run(api.private_charts(network, sources, progress=lambda text: click.echo(text, err=True)))
     places = {f"charts/{release_folder(step)}": trees[step.id] for step in ExportPlan(network, plan).releases}
     count = files.write_export(output, files.render_texts(network, plan, target), places, force=force)
     for line in files.list_manual_steps(network, plan, target):
         click.echo(f"to do: {line}", err=True)
     click.echo(f"Wrote {count} files to {output}. README.md explains the next steps.")
-    return int(ExitCode.OK)
 
 
-def write_network_yaml(network: Any, output: Path | None, *, force: bool) -> int:
+def write_network_yaml(network: Network, output: Path | None, *, force: bool) -> None:
     """Write the file for Bevel's playbooks."""
     from bevel_tui.records.preset_problem import format_path
 
@@ -194,4 +199,3 @@ def write_network_yaml(network: Any, output: Path | None, *, force: bool) -> int
     for problem in exported.lost:
         prefix = "lost" if problem.code == "not-in-network-yaml" else "note"
         click.echo(f"{prefix}: {format_path(problem.path)}: {problem.message}", err=True)
-    return int(ExitCode.OK)

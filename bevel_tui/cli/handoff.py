@@ -6,13 +6,13 @@ import asyncio
 import hmac
 import sys
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.records.errors import BevelError, Code, ExitCode
+from bevel_tui.records.errors import BevelError, Code
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.state.bundle_file import Bundle
@@ -52,10 +52,22 @@ _bundle = click.argument("bundle", type=click.Path(path_type=Path))
     help="Bundle file to write. Default: NETWORK-for-ORG.handoff.yaml in the current folder.",
 )
 @options.kubeconfig
-@click.pass_context
-def handoff_export(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
+def export_bundle(
+    preset: str | None, own: tuple[str, ...], receivers: tuple[str, ...], output: Path | None, kubeconfig: str | None
+) -> None:
     """Write a bundle for other operators, with all public data that is available so far. The command does not change the clusters."""
-    ctx.exit(export(options.require_preset(preset), **given))
+    from bevel_tui.clusters.state.bundle_file import save_bundle
+
+    network = options.load_network(options.require_preset(preset), own)
+    bundle = asyncio.run(api.hand_over(network, receivers, api.RunOptions(kubeconfig=kubeconfig, journal=False)))
+    path = output or Path(f"{network.name}-for-{'-'.join(bundle.receivers)}.handoff.yaml")
+    save_bundle(bundle, path)
+    _write_lines(*_describe_bundle(bundle), f"written to {path}")
+    if bundle.pending:
+        _write_lines(
+            "Export again when the remaining material is ready. The next bundle will also include this material."
+        )
+    _write_lines("Send the file. Give the recipient the digest over a separate channel, such as a phone call.")
 
 
 @command.command("import")
@@ -73,54 +85,16 @@ def handoff_export(ctx: click.Context, /, preset: str | None, **given: Any) -> N
     help="Accept a genesis that differs from the one that you imported before.",
 )
 @options.kubeconfig
-@click.pass_context
-def handoff_import(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
-    """Check a bundle against your plan and store it in your clusters. Any run that is waiting for the bundle then continues."""
-    ctx.exit(import_bundle(options.require_preset(preset), **given))
-
-
-@command.command("show")
-@options.preset
-@_bundle
-@click.pass_context
-def handoff_show(ctx: click.Context, /, **given: Any) -> None:
-    """Show the contents of a bundle. With --preset, also show whether your plan needs the bundle. The command changes nothing."""
-    ctx.exit(show(**given))
-
-
-def export(
-    preset: str, *, own: tuple[str, ...], receivers: tuple[str, ...], output: Path | None, kubeconfig: str | None
-) -> int:
-    """`bevel-tui handoff export`. Raises BevelError."""
-    from bevel_tui.clusters.options import RunOptions
-    from bevel_tui.clusters.state.bundle_file import save_bundle
-
-    network = options.load_network(preset, own)
-    bundle = asyncio.run(api.hand_over(network, receivers, RunOptions(kubeconfig=kubeconfig, journal=False)))
-    path = output or Path(f"{network.name}-for-{'-'.join(bundle.receivers)}.handoff.yaml")
-    save_bundle(bundle, path)
-    _write_lines(*_describe_bundle(bundle), f"written to {path}")
-    if bundle.pending:
-        _write_lines(
-            "Export again when the remaining material is ready. The next bundle will also include this material."
-        )
-    _write_lines("Send the file. Give the recipient the digest over a separate channel, such as a phone call.")
-    return ExitCode.OK
-
-
 def import_bundle(
-    preset: str,
-    *,
+    preset: str | None,
     own: tuple[str, ...],
     bundle: Path,
     digest: str | None,
+    allow_destructive: tuple[str, ...],
     kubeconfig: str | None,
-    allow_destructive: tuple[str, ...] = (),
-) -> int:
-    """`bevel-tui handoff import`. Raises BevelError."""
-    from bevel_tui.clusters.options import RunOptions
-
-    network = options.load_network(preset, own)
+) -> None:
+    """Check a bundle against your plan and store it in your clusters. Any run that is waiting for the bundle then continues."""
+    network = options.load_network(options.require_preset(preset), own)
     opened_bundle = api.open_bundle(bundle)
     if digest is not None and not hmac.compare_digest(opened_bundle.digest.encode(), digest.strip().lower().encode()):
         raise BevelError(
@@ -128,28 +102,28 @@ def import_bundle(
             f"The digest of {bundle} is {opened_bundle.digest}, which differs from --digest.",
             remedy="Nothing was imported. Ask the sender for the correct digest.",
         )
-    run_options = RunOptions(kubeconfig=kubeconfig, allow_destructive=allow_destructive, journal=False)
+    run_options = api.RunOptions(kubeconfig=kubeconfig, allow_destructive=allow_destructive, journal=False)
     import_result = asyncio.run(api.take_over(network, opened_bundle, run_options))
     for note in import_result.notes:
         sys.stderr.write(f"warning: {note}\n")
     _write_lines(*_describe_bundle(opened_bundle))
     targets = ", ".join(import_result.stored)
-    _write_lines(
-        f"imported into {targets}"
-        if import_result.changed
-        else f"nothing new: the bundle is already stored in {targets}"
-    )
+    if import_result.changed:
+        _write_lines(f"imported into {targets}")
+    else:
+        _write_lines(f"nothing new: the bundle is already stored in {targets}")
     _write_lines("A waiting deployment continues automatically. To start a deployment: bevel-tui deploy --preset FILE")
-    return ExitCode.OK
 
 
-def show(*, preset: str | None, own: tuple[str, ...], bundle: Path) -> int:
-    """`bevel-tui handoff show`. Raises BevelError."""
+@command.command("show")
+@options.preset
+@_bundle
+def show_bundle(preset: str | None, own: tuple[str, ...], bundle: Path) -> None:
+    """Show the contents of a bundle. With --preset, also show whether your plan needs the bundle. The command changes nothing."""
     opened_bundle = api.open_bundle(bundle, options.load_network(preset, own) if preset is not None else None)
     _write_lines(*_describe_bundle(opened_bundle, values=True))
     if preset is not None:
         _write_lines("Your plan needs everything in this bundle.")
-    return ExitCode.OK
 
 
 def _describe_bundle(bundle: Bundle, *, values: bool = False) -> list[str]:

@@ -45,11 +45,10 @@ def command(
       bevel-tui images --preset my-network.yaml
       bevel-tui images --preset my-network.yaml -o crane > copy.sh
     """
-    from bevel_tui.clusters.options import RunOptions
     from bevel_tui.records.network import BEVEL_DEFAULTS
 
     network = options.load_network(options.require_preset(preset), own, decide=False)
-    sources = RunOptions(charts=charts, gateway_charts=gateway_charts)
+    sources = api.RunOptions(charts=charts, gateway_charts=gateway_charts)
     images = asyncio.run(api.list_images(network, sources, progress=lambda text: click.echo(text, err=True)))
     needed_charts = api.list_charts(network)
     if output == "json":
@@ -77,8 +76,6 @@ def _list_lines(images: Sequence[NeededImage], charts: Sequence[NeededChart]) ->
 
 def _write_script(copy: str, images: Sequence[NeededImage], charts: Sequence[NeededChart]) -> list[str]:
     """Raises BevelError(USAGE) if no image has a mirror."""
-    from bevel_tui.clusters.helm.chart_archive import is_archive_url
-
     lines = [
         copy.format(source=quoted(image.source), target=quoted(image.target))
         for image in images
@@ -90,13 +87,20 @@ def _write_script(copy: str, images: Sequence[NeededImage], charts: Sequence[Nee
             "The preset has no mirror to copy the images to.",
             remedy="Add `pods: {mirror: registry.example.com/ledger}` to the preset.",
         )
-    for chart in charts:
-        source, version = quoted(chart.source), f"--version {chart.version} --destination charts"
-        if chart.source.startswith("oci://"):
-            lines.append(f"helm pull {source}/{chart.name} {version}")
-        elif "://" in chart.source and is_archive_url(chart.source):
-            lines.append(f"curl -fLo {chart.field.removeprefix('charts.')}-charts.tar.gz {source}")
-        elif "://" in chart.source:
-            lines.append(f"helm pull {chart.name} --repo {source} {version}")
+    lines += [command for chart in charts if (command := _write_download(chart))]
     folders = ["mkdir -p charts"] if any(line.startswith("helm") for line in lines) else []
     return ["#!/bin/sh", "set -e", *folders, *dict.fromkeys(lines)]
+
+
+def _write_download(chart: NeededChart) -> str:
+    """The command that downloads a chart. Empty for a local one."""
+    from bevel_tui.clusters.helm.chart_archive import is_archive_url
+
+    source, version = quoted(chart.source), f"--version {chart.version} --destination charts"
+    if "://" not in chart.source:
+        return ""
+    if chart.source.startswith("oci://"):
+        return f"helm pull {source}/{chart.name} {version}"
+    if is_archive_url(chart.source):
+        return f"curl -fLo {chart.field.removeprefix('charts.')}-charts.tar.gz {source}"
+    return f"helm pull {chart.name} --repo {source} {version}"

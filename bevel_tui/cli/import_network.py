@@ -11,11 +11,14 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.output_file import must_be_new, write_preset
-from bevel_tui.records.errors import BevelError, Code, ExitCode
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.text.shell import quoted
+from bevel_tui.views.state_labels import plural
 
 if TYPE_CHECKING:
     from bevel_tui.network.bevel_yaml.contexts_and_namespaces import ImportedLocations
-    from bevel_tui.operations.adopt.releases_to_networks import Adopted
+    from bevel_tui.network.bevel_yaml.read import Imported
+    from bevel_tui.operations.adopt.releases_to_networks import Adopted, RunningNetwork
 
 
 @click.command(cls=help_format.ClickCommand)
@@ -50,8 +53,7 @@ if TYPE_CHECKING:
 @click.option("--force", is_flag=True, help="Overwrite FILE.")
 @click.option("-v", "--verbose", is_flag=True, help="Also list the network.yaml fields that bevel-tui does not need.")
 @options.kubeconfig
-@click.pass_context
-def command(ctx: click.Context, /, file: Path, existing: bool, kubeconfig: str | None, **given: Any) -> None:
+def command(file: Path, existing: bool, kubeconfig: str | None, **given: Any) -> None:
     """Convert a Bevel network.yaml to a preset. If any part of the file is not supported, no preset is written.
 
     \b
@@ -66,13 +68,14 @@ def command(ctx: click.Context, /, file: Path, existing: bool, kubeconfig: str |
                 "--existing is for running networks; --as-new and --without-vault are for new networks."
             )
         contexts = dict(_split_pair(text) for text in given["contexts"])
-        ctx.exit(describe_running(file, contexts, given["name"], given["output"], kubeconfig, force=given["force"]))
-    ctx.exit(import_file(file, **given))
+        describe_running(file, contexts, given["name"], given["output"], kubeconfig, force=given["force"])
+    else:
+        import_file(file, **given)
 
 
 def describe_running(
     file: Path, contexts: dict[str, str], name: str | None, output: Path | None, kubeconfig: str | None, *, force: bool
-) -> int:
+) -> None:
     """`bevel-tui import --existing`. Raises BevelError."""
     from bevel_tui.cli.adopt import write_adopted_preset
     from bevel_tui.network.bevel_yaml.contexts_and_namespaces import read_places
@@ -90,15 +93,10 @@ def describe_running(
             f"Not found in the clusters: {', '.join(lacking)}. To deploy these organizations, add them to the preset.",
             err=True,
         )
-    return int(ExitCode.OK)
 
 
 async def _describe_network(file_places: ImportedLocations, name: str | None, kubeconfig: str | None) -> Adopted:
     """Describe the network that a network.yaml is about. Raises BevelError."""
-    from bevel_tui.operations.adopt.releases_to_networks import NoNetworkError, SeveralNetworksError
-    from bevel_tui.platforms.registry import platform
-    from bevel_tui.records.text.shell import quoted
-
     namespaces = set(file_places.namespaces.values())
     try:
         running_networks = await api.running_networks(file_places.contexts, kubeconfig=kubeconfig)
@@ -106,6 +104,14 @@ async def _describe_network(file_places: ImportedLocations, name: str | None, ku
         if error.code != Code.ACCESS_DENIED:
             raise
         return await api.adopt(file_places.contexts, namespaces=tuple(namespaces), name=name, kubeconfig=kubeconfig)
+    return _choose_network(running_networks, file_places).describe(name)
+
+
+def _choose_network(running_networks: tuple[RunningNetwork, ...], file_places: ImportedLocations) -> RunningNetwork:
+    from bevel_tui.operations.adopt.releases_to_networks import NoNetworkError, SeveralNetworksError
+    from bevel_tui.platforms.registry import platform
+
+    namespaces = set(file_places.namespaces.values())
     platform_networks = [network for network in running_networks if network.kind == file_places.platform]
     if not platform_networks:
         raise NoNetworkError(
@@ -124,7 +130,7 @@ async def _describe_network(file_places: ImportedLocations, name: str | None, ku
         command += [f"-n {namespace}" for namespace in several.networks[0][1]]
         several.remedy = f"Adopt one of these networks: {' '.join(command)}"
         raise several
-    return chosen[0].describe(name)
+    return chosen[0]
 
 
 def import_file(
@@ -137,7 +143,7 @@ def import_file(
     without_vault: bool,
     force: bool,
     verbose: bool,
-) -> int:
+) -> None:
     """`bevel-tui import`. Raises BevelError."""
     from bevel_tui.network.bevel_yaml.read import format_header
     from bevel_tui.network.save import dump
@@ -162,7 +168,6 @@ def import_file(
     write_preset(preset, output)
     for line in _report_import(imported, output, verbose=verbose):
         click.echo(line, err=True)
-    return int(ExitCode.OK)
 
 
 def _split_pair(text: str) -> tuple[str, str]:
@@ -172,7 +177,7 @@ def _split_pair(text: str) -> tuple[str, str]:
     return organization, context
 
 
-def _report_import(imported: Any, output: Path | None, *, verbose: bool) -> list[str]:
+def _report_import(imported: Imported, output: Path | None, *, verbose: bool) -> list[str]:
     from bevel_tui.platforms.common.network_yaml.bevel_yaml_notes import HEADINGS
 
     lines = []
@@ -183,10 +188,6 @@ def _report_import(imported: Any, output: Path | None, *, verbose: bool) -> list
         elif notes:
             lines += [f"{heading}:", *(f"  {note}" for note in notes)]
     network = imported.network
-    count = len(network.organizations)
-    lines.append(
-        f"Network {network.name}: {network.platform.type}, {count} organization{'s' if count > 1 else ''} in "
-        f"{len(network.clusters)} cluster{'s' if len(network.clusters) > 1 else ''}"
-        + (f"; written to {output}" if output else "")
-    )
-    return lines
+    size = f"{plural(len(network.organizations), 'organization')} in {plural(len(network.clusters), 'cluster')}"
+    place = f"; written to {output}" if output else ""
+    return [*lines, f"Network {network.name}: {network.platform.type}, {size}{place}"]

@@ -17,8 +17,10 @@ from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.records.errors import BevelError, Code, ExitCode
+from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
 
 if TYPE_CHECKING:
+    from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.network.model import Network
 
 #: blocks that are shown without --since
@@ -152,30 +154,20 @@ async def _print_ledger(network: Network, arguments: LedgerArguments) -> int:
     from bevel_tui.api.ledger import follow_ledger
     from bevel_tui.cli.output import ledger
     from bevel_tui.cli.output.choose_renderer import results
-    from bevel_tui.records.ledger import LedgerBlock, LedgerQuery
     from bevel_tui.views.ledger_explorer import LedgerView
 
     view = LedgerView(arguments.organization)
     printer = results(colour=arguments.color)
     since = None if arguments.since is None else time.time() - arguments.since
     query = LedgerQuery(blocks=BLOCKS, since=since, channel=arguments.channel, follow=arguments.follow)
-    as_lines = arguments.follow and arguments.output == "json"
-    if as_lines:
+    if arguments.follow and arguments.output == "json":
         ledger.write_start(printer, network.name, network.platform.type)
 
-    async def read() -> bool:
+    async def read() -> None:
         async with aclosing(follow_ledger(network, query, kubeconfig=arguments.kubeconfig)) as entries:
             async for given_entry in entries:
-                entry = view.apply(given_entry)
-                if entry is None:
-                    continue
-                if as_lines:
-                    ledger.write_data(printer, entry)
-                elif arguments.output == "text" and isinstance(entry, LedgerBlock):
-                    ledger.write_block(printer, entry)
-                elif arguments.follow and not isinstance(entry, LedgerBlock) and entry.problem:
-                    ledger.write_problem(printer, entry)
-        return True
+                if (entry := view.apply(given_entry)) is not None:
+                    _print_news(printer, entry, arguments)
 
     with cancel_on_signals() as cancel:
         await cancel.unless_stopped(read())
@@ -184,6 +176,17 @@ async def _print_ledger(network: Network, arguments: LedgerArguments) -> int:
     elif arguments.output == "text":
         ledger.write_heights(printer, view)
         printer.line(view.describe_state(time.time()))
-    heights = view.heights.values()
-    answers = any(not height.problem for height in heights)
-    return ExitCode.OK if answers else ExitCode.UNREACHABLE
+    has_answer = any(not height.problem for height in view.heights.values())
+    return ExitCode.OK if has_answer else ExitCode.UNREACHABLE
+
+
+def _print_news(printer: TextStream, entry: LedgerBlock | NodeHeight, arguments: LedgerArguments) -> None:
+    from bevel_tui.cli.output import ledger
+
+    if arguments.output == "json":
+        if arguments.follow:
+            ledger.write_data(printer, entry)
+    elif isinstance(entry, LedgerBlock):
+        ledger.write_block(printer, entry)
+    elif arguments.follow and entry.problem:
+        ledger.write_problem(printer, entry)

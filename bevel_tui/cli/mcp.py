@@ -19,13 +19,7 @@ if TYPE_CHECKING:
 
 @click.command(cls=help_format.ClickCommand)
 @options.preset
-@click.option(
-    "--snapshot",
-    "file",
-    metavar="FILE",
-    type=click.Path(path_type=Path),
-    help="Read this saved snapshot instead of the clusters.",
-)
+@options.snapshot
 @options.kubeconfig
 def command(preset: str | None, own: tuple[str, ...], file: Path | None, kubeconfig: str | None) -> None:
     """Give your AI assistant read-only diagnostics over the Model Context Protocol. Secrets are masked.
@@ -48,18 +42,14 @@ def command(preset: str | None, own: tuple[str, ...], file: Path | None, kubecon
     from bevel_tui.cli.assistant.evidence import EvidenceReader
     from bevel_tui.cli.assistant.server import build_server
 
-    contexts, namespaces = options.named_contexts(), options.named_namespaces()
-    if file is not None and (preset or contexts or namespaces):
-        raise click.UsageError("--snapshot does not use a cluster: omit --preset, --context and -n.")
+    networks, contexts, namespaces = options.choose_scope(file, preset, own)
     saved = None if file is None else api.load_snapshot(file)
-    networks = [] if preset is None else [options.load_deployed(preset, own)]
 
     async def take_snapshot() -> Snapshot:
         if saved is not None:
             return saved
-        search_contexts = () if networks else contexts
         deployed = [await read_deployed(network, kubeconfig=kubeconfig) or network for network in networks]
-        return await api.snapshot(deployed, search_contexts, kubeconfig=kubeconfig, probe=True, namespaces=namespaces)
+        return await api.snapshot(deployed, contexts, kubeconfig=kubeconfig, probe=True, namespaces=namespaces)
 
     with api.terminal_taken():  # a credential plugin must not read the protocol
         asyncio.run(build_server(EvidenceReader(take_snapshot, kubeconfig, is_live=saved is None)).run_stdio_async())

@@ -72,9 +72,8 @@ def plan(
         if diff or exit_code or output == "mermaid":
             raise BevelError(Code.USAGE, "--manifests cannot be combined with --diff, --exit-code or -o mermaid.")
         from bevel_tui.cli.output.manifests import print_manifests
-        from bevel_tui.clusters.options import RunOptions
 
-        sources = RunOptions(charts=charts, gateway_charts=gateway_charts)
+        sources = api.RunOptions(charts=charts, gateway_charts=gateway_charts)
         asyncio.run(print_manifests(network, manifests, sources, as_json=output == "json"))
         return ExitCode.OK
     if not (diff or exit_code):
@@ -85,9 +84,7 @@ def plan(
         return ExitCode.OK
     if output == "mermaid":
         raise BevelError(Code.USAGE, "--diff does not support Mermaid output: use -o text or -o json.")
-    from bevel_tui.clusters.options import RunOptions
-
-    run_options = RunOptions(
+    run_options = api.RunOptions(
         kubeconfig=kubeconfig,
         charts=charts,
         gateway_charts=gateway_charts,
@@ -97,25 +94,29 @@ def plan(
         left_alone=options.get_left_alone(),
         journal=False,
     )
-    preview = asyncio.run(api.preview(network, run_options))
+    return _print_changes(network, run_options, output, exit_code=exit_code)
+
+
+def _print_changes(network: Network, run_options: api.RunOptions, output: str, *, exit_code: bool) -> int:
     from bevel_tui.cli.output import changes
 
+    preview = asyncio.run(api.preview(network, run_options))
     render_changes = changes.to_json if output == "json" else changes.text
     sys.stdout.write(render_changes(network.name, preview).removesuffix("\n") + "\n")
     sys.stdout.flush()
     if output == "text":
         sys.stderr.writelines(f"note: {note}\n" for note in preview.notes)
-        _warn_of_exposure(network, kubeconfig)
+        _warn_of_exposure(network, run_options.kubeconfig)
     return judge_changes(preview.changes, exit_code=exit_code)
 
 
 def _warn_of_exposure(network: Network, kubeconfig: str | None) -> None:
     """Say on stderr what is open to strangers, because an unchanged preset leaves it so."""
-    from bevel_tui.api.evidence import read_exposure_warnings
     from bevel_tui.cli.output.text_stream import TextStream
+    from bevel_tui.operations.deploy.probe.exposure import read_warnings
     from bevel_tui.views.problems import from_check, merge_equal
 
-    warnings = asyncio.run(read_exposure_warnings(network, kubeconfig))
+    warnings = asyncio.run(read_warnings(network, kubeconfig))
     printer = TextStream(sys.stderr)
     problems = [replace(from_check(warning), places=(warning.facts["organization"],)) for warning in warnings]
     for problem in merge_equal(problems):

@@ -3,18 +3,15 @@
 from __future__ import annotations
 
 import asyncio
-import sys
 from contextlib import aclosing
 from typing import TYPE_CHECKING
 
 import click
 
 from bevel_tui import api
-from bevel_tui.cli.certificates import Period
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.confirmation import confirm, describe_contexts
 from bevel_tui.cli.common.signals import cancel_on_signals
-from bevel_tui.records.errors import ExitCode
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
@@ -25,7 +22,7 @@ if TYPE_CHECKING:
 @options.preset
 @click.option(
     "--within",
-    type=Period(),
+    type=options.Period(),
     default="90d",
     show_default=True,
     metavar="PERIOD",
@@ -44,10 +41,7 @@ if TYPE_CHECKING:
 @options.yes
 @click.option("-o", "--output", type=click.Choice(["text", "jsonl"]), default="text", show_default=True)
 @options.color
-@click.pass_context
 def command(
-    ctx: click.Context,
-    /,
     preset: str | None,
     own: tuple[str, ...],
     within: float,
@@ -77,79 +71,59 @@ def command(
     """
     if ca and new_keys:
         raise click.UsageError("Use either --ca or --new-key.")
-    network = options.load_deployed(preset, own)
-    ctx.exit(
-        asyncio.run(
-            _renew_certificates(
-                network,
-                within,
-                kubeconfig,
-                color,
-                ca=ca,
-                new_keys=new_keys,
-                dry_run=dry_run,
-                yes=yes,
-                as_json=output == "jsonl",
-            )
-        )
-    )
-
-
-async def _renew_certificates(
-    network: Network,
-    within: float,
-    kubeconfig: str | None,
-    color: str,
-    *,
-    ca: bool,
-    new_keys: tuple[str, ...],
-    dry_run: bool,
-    yes: bool,
-    as_json: bool,
-) -> int:
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.platforms.registry import platform
-    from bevel_tui.views.renewal import describe_renewal, list_next_steps, list_renewal_pauses
+    from bevel_tui.views.renewal import describe_renewal, list_renewal_pauses
+
+    network = options.load_deployed(preset, own)
 
     printer = results(colour=color)
 
     def print_renewal(renewal: Renewal) -> None:
-        if as_json:
+        if output == "jsonl":
             printer.raw(renewal.model_dump_json())
         else:
             printer.line(*describe_renewal(renewal))
 
-    record = platform(network.platform.type)
-    if record.certificates() is None and not new_keys:
-        if not as_json:
-            printer.line(f"There is nothing to renew: {record.title} uses keys that never expire.")
-        return ExitCode.OK
-    due = await api.due_renewals(network, within, authorities=ca, new_keys=new_keys, kubeconfig=kubeconfig)
-    work = [renewal for renewal in due if renewal.state == "due"]
-    if dry_run or not work:
-        for renewal in due:
-            print_renewal(renewal)
-        if not due and not as_json:
-            printer.line(
-                f"None of your certificates expires within {within / 86400:g} days, so there is nothing to renew."
-            )
-        return ExitCode.OK
-    question = f"Renew {len(work)} identities of network {network.name} in {describe_contexts(network)}, and restart the nodes that use them one at a time?"
+    async def renew() -> list[str]:
+        """Returns the closing sentences."""
+        record = platform(network.platform.type)
+        if record.certificates() is None and not new_keys:
+            return [f"There is nothing to renew: {record.title} uses keys that never expire."]
+        due = await api.due_renewals(network, within, authorities=ca, new_keys=new_keys, kubeconfig=kubeconfig)
+        if not due:
+            return [f"None of your certificates expires within {within / 86400:g} days, so there is nothing to renew."]
+        work = [renewal for renewal in due if renewal.state == "due"]
+        if dry_run or not work:
+            for renewal in due:
+                print_renewal(renewal)
+            return []
+        confirm(_write_question(network, work, new_keys), yes=yes, details=list_renewal_pauses(network, work))
+        with cancel_on_signals() as cancel:
+            run = api.renew(network, within, authorities=ca, new_keys=new_keys, kubeconfig=kubeconfig, cancel=cancel)
+            async with aclosing(run) as renewals:
+                async for renewal in renewals:
+                    print_renewal(renewal)
+        return _describe_success(network, work, new_keys)
+
+    for sentence in asyncio.run(renew()):
+        if output == "text":
+            printer.line(sentence)
+
+
+def _write_question(network: Network, work: list[Renewal], new_keys: tuple[str, ...]) -> str:
     if new_keys:
         users = ", ".join(f"{user.name} of {user.organization}" for user in work)
-        question = f"Revoke all certificates of {users} in {describe_contexts(network)}, and create new keys?"
-    confirm(question, yes=yes, details=list_renewal_pauses(network, work))
-    with cancel_on_signals() as cancel:
-        async with aclosing(
-            api.renew(network, within, authorities=ca, new_keys=new_keys, kubeconfig=kubeconfig, cancel=cancel)
-        ) as renewals:
-            async for renewal in renewals:
-                print_renewal(renewal)
-    if new_keys and not as_json:
-        printer.line("Next, give applications the new keys (`bevel-tui connect`), and make a new backup.")
-    elif not as_json:
-        printer.line("bevel-tui renewed all certificates that expire within the specified period.")
-        for sentence in list_next_steps(network, work):
-            printer.line(sentence)
-    sys.stdout.flush()
-    return ExitCode.OK
+        return f"Revoke all certificates of {users} in {describe_contexts(network)}, and create new keys?"
+    return f"Renew {len(work)} identities of network {network.name} in {describe_contexts(network)}, and restart the nodes that use them one at a time?"
+
+
+def _describe_success(network: Network, work: list[Renewal], new_keys: tuple[str, ...]) -> list[str]:
+    from bevel_tui.views.renewal import list_next_steps
+
+    if new_keys:
+        return ["Next, give applications the new keys (`bevel-tui connect`), and make a new backup."]
+    return [
+        "bevel-tui renewed all certificates that expire within the specified period.",
+        *list_next_steps(network, work),
+    ]

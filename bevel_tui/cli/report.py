@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Any
+from typing import Literal
 
 import click
 
 from bevel_tui.cli.common import help_format
 from bevel_tui.cli.common.output_file import write_output
-from bevel_tui.records.errors import ExitCode
 
 
 @click.command(cls=help_format.ClickCommand)
@@ -19,7 +18,7 @@ from bevel_tui.records.errors import ExitCode
     "--file", type=click.Path(path_type=Path, dir_okay=False), help="Report file to write. Default: standard output."
 )
 @click.pass_context
-def command(ctx: click.Context, /, **given: Any) -> None:
+def command(ctx: click.Context, /, run: str | None, output: Literal["md", "html", "json"], file: Path | None) -> None:
     """Show the report for a run. RUN is a run ID, an ID prefix, or an events file. Default: the latest
     run.
 
@@ -28,22 +27,12 @@ def command(ctx: click.Context, /, **given: Any) -> None:
       bevel-tui report                                     the latest run
       bevel-tui report 20260102 -o html --file run.html    by ID prefix
     """
-    from bevel_tui.cli.output.pager import paged
-
-    rendered = ctx.get_parameter_source("output") is click.core.ParameterSource.DEFAULT
-    with paged():
-        code = report(**given, rendered=rendered)
-    ctx.exit(code)
-
-
-def report(run: str | None, *, output: Any, file: Path | None, rendered: bool = False) -> int:
-    """`bevel-tui report`. `rendered`: on a terminal, show Markdown as formatted text. Raises BevelError."""
-    from bevel_tui.cli.output.pager import write_markdown
+    from bevel_tui.cli.output.pager import paged, write_markdown
     from bevel_tui.views.report import saved_runs
 
-    text = saved_runs.render(saved_runs.of(run), output)
-    if rendered and output == "md" and file is None:
-        write_markdown(text)
-    else:
-        write_output(text, file)
-    return int(ExitCode.OK)
+    with paged():
+        text = saved_runs.render(saved_runs.of(run), output)
+        if file is None and ctx.get_parameter_source("output") is click.core.ParameterSource.DEFAULT:
+            write_markdown(text)  # formatted on a terminal
+        else:
+            write_output(text, file)

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import sys
+from pathlib import Path
 
 import click
 
 from bevel_tui import api
-from bevel_tui.cli.certificates import Period
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.records.errors import ExitCode
 from bevel_tui.records.text.shell import in_context, quoted
 from bevel_tui.views.state_labels import plural
 
@@ -46,41 +45,23 @@ def command() -> None:
 )
 @click.option(
     "--certificate-age",
-    type=Period(),
+    type=options.Period(),
     default="0d",
     metavar="PERIOD",
     help=(
         "Age of a Fabric network's certificates immediately after deployment. For example, with 340d, they expire in 25 days."
     ),
 )
-@click.pass_context
-def up(
-    ctx: click.Context,
-    /,
-    clusters: int | None,
-    preset: str | None,
-    speed: float,
-    faults: tuple[str, ...],
-    certificate_age: float,
-) -> None:
+def up(clusters: int | None, preset: str | None, speed: float, faults: tuple[str, ...], certificate_age: float) -> None:
     """Keep simulated clusters running until you press Ctrl+C. The command prints the path to their kubeconfig."""
     if clusters is not None and preset is not None:
         raise click.UsageError("--clusters and --preset cannot be used together.")
-    ctx.exit(sandbox_up(preset, clusters or 2, speed, faults, certificate_age))
-
-
-def sandbox_up(
-    preset: str | None, clusters: int, speed: float, faults: tuple[str, ...] = (), certificate_age: float = 0.0
-) -> int:
-    """Run the contexts of a preset, or sandbox-1 to sandbox-N, until Ctrl+C. `certificate_age` is seconds."""
-    from pathlib import Path
-
     from bevel_tui.sandbox.faults.inject import parse_fault
     from bevel_tui.sandbox.process import run_foreground
 
     for fault in faults:
         parse_fault(fault)  # report a wrong name before any cluster starts
-    contexts = [f"sandbox-{number + 1}" for number in range(clusters)]
+    contexts = [f"sandbox-{number + 1}" for number in range(clusters or 2)]
     domains: list[str] = []
     if preset is not None:
         network = api.load(preset)
@@ -105,7 +86,6 @@ def sandbox_up(
     sys.stderr.flush()
     age = certificate_age / 86400
     asyncio.run(run_foreground(contexts, speed=speed, domains=domains, faults=faults, certificate_age=age, ready=ready))
-    return ExitCode.OK
 
 
 @command.command("faults")

@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-import gc
 import io
 import itertools
 import sys
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast
 
@@ -16,6 +14,7 @@ import click
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.options import is_served, shows_screens
 from bevel_tui.cli.common.run_settings import read_run_settings
+from bevel_tui.garbage_collection import exempt_from_garbage_collection
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:
@@ -63,7 +62,7 @@ def run_wizard(*, kubeconfig: str | None = None, output: Path | None = None, spe
     from bevel_tui.cli.common.tls_buffers import shrink_tls_buffers
 
     shrink_tls_buffers()
-    with _exempt_from_garbage_collection():
+    with exempt_from_garbage_collection():
         app, setup = build_wizard(kubeconfig, output, speed)
     with api.terminal_taken():
         code = app.run()
@@ -82,23 +81,10 @@ def _run_demo() -> int:
     return int(root.invoke(demo) or 0)
 
 
-@contextmanager
-def _exempt_from_garbage_collection() -> Iterator[None]:
-    """Never search the objects that exist at the end of the block for cycles.
-
-    Textual's modules stay in use until the program ends. One search among them delays the first frame by about 15 ms.
-    """
-    gc.disable()
-    try:
-        yield
-    finally:
-        gc.freeze()
-        gc.enable()
-
-
 def build_wizard(kubeconfig: str | None, output: Path | None, speed: float) -> tuple[BevelApp, Setup]:
     """The application with its start screen, and the state of the wizard. Raises BevelError for invalid settings."""
     from bevel_tui import locations
+    from bevel_tui.clusters.kube.contexts import kubeconfig_paths
     from bevel_tui.ui.app import BevelApp
     from bevel_tui.ui.wizard.recent_presets import RecentPresets
     from bevel_tui.ui.wizard.session import Setup, has_contexts
@@ -111,7 +97,7 @@ def build_wizard(kubeconfig: str | None, output: Path | None, speed: float) -> t
         chosen = settings.load()
         appearance = {"theme": chosen.theme, "keymap": chosen.keymap}
     setup = Setup(build_hooks(speed), kubeconfig, output, RecentPresets(), read_run_settings())
-    first = StartScreen(setup, clusters=has_contexts(_find_kubeconfigs(kubeconfig)))
+    first = StartScreen(setup, clusters=has_contexts(kubeconfig_paths(kubeconfig)))
     return BevelApp(first, **appearance), setup
 
 
@@ -121,26 +107,25 @@ def _print_result(app: BevelApp, setup: Setup) -> None:
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.cli.output.summary import closing
 
-    runs = [session for session in app.sessions if session.deployment is not None and not session.deployment.check]
-    if runs:
-        # a repair has no file, and after a rehearsal only the file leads on
-        rehearsals = [run for run in runs if run.deployment and run.deployment.rehearsal and run.deployment.preset]
-        is_repair = runs[-1].deployment is not None and runs[-1].deployment.is_stored
-        steps = (rehearsals if is_repair and rehearsals else runs)[-1].next_steps()
-        view = runs[-1].view
-        # after a rehearsal no address works any more, and the user needs the ways to go on
-        if not rehearsals and short_summary.is_short(view) and view.finished is not None:
-            short_summary.write(results(), view, view.finished, steps[:1], saved=str(setup.saved or ""))
-        else:
-            closing(results(), view, preset=setup.saved, report=runs[-1].report, steps=steps)
-    elif setup.saved is not None and setup.saved_now:
-        sys.stdout.write(f"Saved {setup.saved}. To deploy it:\n  {setup.command()}\n")
-
-
-def _find_kubeconfigs(explicit: str | None) -> tuple[Path, ...]:
-    from bevel_tui.clusters.kube.contexts import kubeconfig_paths
-
-    return kubeconfig_paths(explicit)
+    last = last_rehearsal = None
+    is_repair = False
+    for session in app.sessions:
+        if session.deployment is None or session.deployment.check:
+            continue
+        last, is_repair = session, session.deployment.is_stored
+        if session.deployment.rehearsal and session.deployment.preset:
+            last_rehearsal = session
+    if last is None:
+        if setup.saved is not None and setup.saved_now:
+            sys.stdout.write(f"Saved {setup.saved}. To deploy it:\n  {setup.command()}\n")
+        return
+    # a repair has no file, and after a rehearsal only the file leads on
+    steps = (last_rehearsal if is_repair and last_rehearsal else last).next_steps()
+    # after a rehearsal no address works any more, and the user needs the ways to go on
+    if last_rehearsal is None and short_summary.is_short(last.view) and last.view.finished is not None:
+        short_summary.write(results(), last.view, last.view.finished, steps[:1], saved=str(setup.saved or ""))
+    else:
+        closing(results(), last.view, preset=setup.saved, report=last.report, steps=steps)
 
 
 def build_hooks(speed: float) -> Hooks:

@@ -14,13 +14,7 @@ from bevel_tui.cli.diagnose import exit_code, get_snapshot
 
 @click.command(cls=help_format.ClickCommand)
 @options.preset
-@click.option(
-    "--snapshot",
-    "file",
-    metavar="FILE",
-    type=click.Path(path_type=Path),
-    help="Read this saved snapshot instead of the clusters.",
-)
+@options.snapshot
 @click.option("--no-checks", is_flag=True, help="Skip the reachability checks, and do not query the ledger nodes.")
 @click.option("-o", "--output", type=click.Choice(["text", "json"]), default="text", show_default=True)
 @options.kubeconfig

@@ -16,13 +16,14 @@ import yaml
 from pydantic import BaseModel, Field
 
 from bevel_tui import api
-from bevel_tui.api.evidence import open_reader, read_secret_values
+from bevel_tui.api.evidence import read_secret_values
 from bevel_tui.diagnosis.health.judge import WORKS
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
+from bevel_tui.operations.watch.read_evidence import open_reader
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.masking.object_masking import mask_object
 from bevel_tui.records.masking.redaction import Redaction
-from bevel_tui.records.objects import Object, get_metadata, get_name, get_namespace, get_spec
+from bevel_tui.records.objects import KubeEvent, KubeObject, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.views.object_health import health
 from bevel_tui.views.report.assistant_text import bound_lines, describe_findings, describe_nodes, mask_lines
@@ -109,9 +110,7 @@ class EvidenceReader:
         place = await self._find_cluster(cluster)
         for obj in await self._list(place, kind, namespace, api_version):
             state = health(obj)
-            lines.append(
-                f"{_name_object(obj)} {state.state} {state.note} created {get_metadata(obj).get('creationTimestamp')}"
-            )
+            lines.append(f"{_name_object(obj)} {state.state} {state.note} created {obj.meta.get('creationTimestamp')}")
         return self._answer(lines, contains, skip, gap=self._describe_gap(place, kind, namespace))
 
     async def get_object(
@@ -127,7 +126,7 @@ class EvidenceReader:
         """One whole Kubernetes object as YAML, with arguments and the data of a ConfigMap. A Secret has only its keys."""
         obj = await self._get(await self._find_cluster(cluster), kind, namespace, name, api_version)
         # YAML escapes and folds long strings, after which the mask would not recognize a secret in them
-        masked = self._make_redaction().tree("", mask_object(obj))
+        masked = self._make_redaction().tree("", mask_object(obj.json))
         return self._answer(
             yaml.safe_dump(masked, sort_keys=False, width=200).splitlines(), contains, skip, is_masked=True
         )
@@ -144,8 +143,8 @@ class EvidenceReader:
     ) -> ToolAnswer:
         """The last lines of any container's log, also of a healthy one. Repeated lines are folded."""
         place = await self._find_cluster(cluster)
-        spec = get_spec(await self._get(place, "Pod", namespace, pod, None))
-        names = [str(each.get("name")) for each in (*spec.get("containers", ()), *spec.get("initContainers", ()))]
+        spec = Pod(await self._get(place, "Pod", namespace, pod, None)).pod_spec
+        names = [entry.name for entry in (*spec.containers, *spec.init_containers)]
         container = container or next(iter(names), "")
         if container not in names:
             raise BevelError(
@@ -172,14 +171,11 @@ class EvidenceReader:
         """Kubernetes events, the newest first."""
         lines = []
         place = await self._find_cluster(cluster)
-        for event in await self._list(place, "Event", namespace, None):
-            about = event.get("involvedObject") or {}
-            if name in str(about.get("name")):
-                when = event.get("lastTimestamp") or event.get("eventTime")
-                subject = f"{about.get('kind')} {get_namespace(event)}/{about.get('name')}"
-                lines.append(
-                    f"{when} {event.get('type')} {event.get('reason')} x{event.get('count') or 1} {subject}: {event.get('message')}"
-                )
+        for event in map(KubeEvent, await self._list(place, "Event", namespace, None)):
+            if name in event.subject.name:
+                when, count = event.get("lastTimestamp") or event.get("eventTime"), event.number("count") or 1
+                subject = f"{event.subject.kind} {event.namespace}/{event.subject.name}"
+                lines.append(f"{when} {event.type} {event.reason} x{count} {subject}: {event.message}")
         return self._answer(
             sorted(lines, reverse=True), contains, skip, gap=self._describe_gap(place, "Event", namespace)
         )
@@ -193,9 +189,8 @@ class EvidenceReader:
             for change in place.changed
         ]
         writes = []
-        for namespace in sorted(
-            {name for network in snapshot.networks for name in network.namespaces.get(cluster, ())}
-        ):
+        namespaces = {name for network in snapshot.networks for name in network.namespaces.get(cluster, ())}
+        for namespace in sorted(namespaces):
             for kind in _WRITTEN_KINDS:
                 objects = await self._list(place, kind, namespace, None, reads_secrets=False)
                 writes += [f"{_describe_last_write(obj)} {kind} {_name_object(obj)}" for obj in objects]
@@ -242,18 +237,17 @@ class EvidenceReader:
         selected = [line for line in masked if contains.lower() in line.lower()][skip:]
         bounded = bound_lines(selected, LIMIT, keeps_end=keeps_end)
         is_cut = is_cut or bounded.cut_count > 0
-        notes = [note, "" if self._is_live else _REDUCED]
+        remark = ""
         if not selected:
-            notes.insert(0, f"Not recorded: {gap}." if gap else "There are none.")
+            remark = f"Not recorded: {gap}." if gap else "There are none."
         elif len(bounded.lines) < len(selected) and not keeps_end:
-            notes.insert(
-                0, f"The answer was cut. Narrow it with contains, or continue with skip={skip + len(bounded.lines)}."
-            )
+            remark = f"The answer was cut. Narrow it with contains, or continue with skip={skip + len(bounded.lines)}."
         elif is_cut:
-            notes.insert(
-                0, "Earlier lines were left out. Use contains or lines." if keeps_end else "Long lines were shortened."
+            remark = (
+                "Earlier lines were left out. Use contains or lines." if keeps_end else "Long lines were shortened."
             )
-        return ToolAnswer(untrusted_data=list(bounded.lines), is_cut=is_cut, note=" ".join(filter(None, notes)))
+        notes = [text for text in (remark, note, "" if self._is_live else _REDUCED) if text]
+        return ToolAnswer(untrusted_data=list(bounded.lines), is_cut=is_cut, note=" ".join(notes))
 
     def _describe_gap(self, cluster: ClusterSnapshot, kind: str, namespace: str | None) -> str:
         """Why objects may exist that a saved snapshot does not have. Empty if it has them all."""
@@ -290,34 +284,32 @@ class EvidenceReader:
         api_version: str | None,
         *,
         reads_secrets: bool = True,
-    ) -> list[Object]:
+    ) -> list[KubeObject]:
         if not self._is_live:
-            objects = [{"kind": known, **obj} for known in _match_kinds(cluster, kind) for obj in cluster.of(known)]
-            return [obj for obj in objects if namespace in (None, get_namespace(obj))]
+            objects = [
+                KubeObject({"kind": known, **obj}) for known in _match_kinds(cluster, kind) for obj in cluster.of(known)
+            ]
+            return [obj for obj in objects if namespace in (None, obj.namespace)]
         async with open_reader(cluster, self._kubeconfig) as reader:
             if reads_secrets:
                 self._secret_values.update(await reader.read_secret_values([namespace]))
-            return await reader.list_objects(kind, namespace, api_version)
+            return list(map(KubeObject, await reader.list_objects(kind, namespace, api_version)))
 
     async def _get(
         self, cluster: ClusterSnapshot, kind: str, namespace: str | None, name: str, api_version: str | None
-    ) -> Object:
+    ) -> KubeObject:
         if self._is_live:
             async with open_reader(cluster, self._kubeconfig) as reader:
                 self._secret_values.update(await reader.read_secret_values([namespace] if namespace else ()))
-                obj = await reader.get_object(kind, namespace, name, api_version)
+                obj = KubeObject.maybe(await reader.get_object(kind, namespace, name, api_version))
         else:
-            obj = next(
-                (o for o in await self._list(cluster, kind, namespace, api_version) if get_name(o) == name), None
-            )
-        if obj is None:
-            if gap := self._describe_gap(cluster, kind, namespace):
-                raise BevelError(Code.USAGE, f"{kind} {name} is not recorded: {gap}.", remedy=_REDUCED)
-            place = f"namespace {namespace}" if namespace else "the cluster"
-            raise BevelError(
-                Code.USAGE, f"There is no {kind} {name} in {place}.", remedy="" if self._is_live else _REDUCED
-            )
-        return obj
+            obj = next((o for o in await self._list(cluster, kind, namespace, api_version) if o.name == name), None)
+        if obj is not None:
+            return obj
+        if gap := self._describe_gap(cluster, kind, namespace):
+            raise BevelError(Code.USAGE, f"{kind} {name} is not recorded: {gap}.", remedy=_REDUCED)
+        place = f"namespace {namespace}" if namespace else "the cluster"
+        raise BevelError(Code.USAGE, f"There is no {kind} {name} in {place}.", remedy="" if self._is_live else _REDUCED)
 
 
 _ORDER = {"failed": 0, "warning": 1, "skipped": 2, "ok": 3}
@@ -327,19 +319,17 @@ def _match_kinds(cluster: ClusterSnapshot, word: str) -> list[str]:
     return [kind for kind in cluster.objects if word.lower() in (kind.lower(), f"{kind.lower()}s", f"{kind.lower()}es")]
 
 
-def _name_object(obj: Object) -> str:
-    return "/".join(filter(None, (get_namespace(obj), get_name(obj))))
+def _name_object(obj: KubeObject) -> str:
+    return f"{obj.namespace}/{obj.name}" if obj.namespace else obj.name
 
 
-def _describe_last_write(obj: Object) -> str:
+def _describe_last_write(obj: KubeObject) -> str:
     """The time and the author of an object's last change, apart from its status."""
-    metadata = get_metadata(obj)
-    writes = [
-        f"{entry['time']} {entry.get('manager')}"
-        for entry in metadata.get("managedFields") or ()
-        if entry.get("time") and not entry.get("subresource")
+    entries = [
+        entry for entry in obj.meta.parts("managedFields") if entry.flag("time") and not entry.flag("subresource")
     ]
-    return max(writes, default=f"{metadata.get('creationTimestamp')} (created)")
+    writes = [f"{entry['time']} {entry.get('manager')}" for entry in entries]
+    return max(writes, default=f"{obj.meta.get('creationTimestamp')} (created)")
 
 
 def _fold_repeats(lines: Iterable[str]) -> Iterator[str]:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Awaitable, Callable
-from typing import Any
 
 from mcp.server import MCPServer
 from mcp.server.mcpserver.exceptions import ToolError
@@ -48,7 +47,7 @@ def _report_errors(
     """The tool with errors that the model can read. The server hides the text of all others."""
 
     @functools.wraps(tool)
-    async def call(**arguments: Any) -> ToolAnswer:
+    async def call(**arguments: object) -> ToolAnswer:
         try:
             return await tool(**arguments)
         except BevelError as error:

@@ -13,13 +13,18 @@ if TYPE_CHECKING:
     from bevel_tui.network.model import Network
 
 
+def can_ask() -> bool:
+    """Whether a person sees a question and can answer it."""
+    return sys.stdin.isatty() and sys.stderr.isatty()
+
+
 def confirm(question: str, *, yes: bool, details: tuple[str, ...] = (), remedy: str | None = None) -> None:
     """Ask for confirmation. Raises BevelError: confirmation-needed without a terminal, interrupted if the user refuses.
 
     `remedy` is for commands that have more options than --yes to continue without a terminal."""
     if yes:
         return
-    if not (sys.stdin.isatty() and sys.stderr.isatty()):
+    if not can_ask():
         raise BevelError(
             Code.CONFIRMATION,
             "This command changes clusters, but it cannot prompt for confirmation without a terminal.",

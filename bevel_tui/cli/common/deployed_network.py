@@ -5,13 +5,14 @@ from __future__ import annotations
 import asyncio
 import re
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.clusters.state.find_networks import FoundNetwork, NetworkSearch, find_networks
 from bevel_tui.network import shipped
 from bevel_tui.network.context_option import use_contexts
 from bevel_tui.network.model import Network
+from bevel_tui.network.ownership import seen_by
 from bevel_tui.plan.running.stored_records import NETWORK_KEY, parse_inventory
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text.shell import quoted
@@ -29,6 +30,11 @@ class DeployedNetwork:
     found: FoundNetwork
     unread: tuple[str, ...]
 
+    def with_all_operated(self) -> DeployedNetwork:
+        """A copy that manages each organization which any deployment to the clusters that were found has managed."""
+        names = list_operated(self.found) & {organization.name for organization in self.network.organizations}
+        return replace(self, network=seen_by(self.network, names))
+
 
 class NotDeployedError(BevelError):
     """No context that can be read has the network."""
@@ -44,15 +50,7 @@ def find_deployed_network(name: str | None, contexts: Sequence[str], kubeconfig:
     if not networks:
         raise _describe_no_network(search, name)
     if len(networks) > 1:
-        has_one_name = len({network.name for network in networks}) == 1
-        raise BevelError(
-            Code.USAGE,
-            f"There are {len(networks)} networks: {', '.join(network.name for network in networks)}.",
-            details=tuple(f"{each.name} ({each.state}) in context {', '.join(each.contexts)}" for each in networks),
-            remedy=f"Select one by its context, for example: --context {quoted(networks[0].contexts[0])}"
-            if has_one_name
-            else f"Name one of them, such as: --preset {networks[0].name}",
-        )
+        raise _describe_several_networks(networks)
     network = use_contexts(networks[0].parse(), [context for context in contexts if _CLUSTER.match(context)])
     return DeployedNetwork(network, networks[0], tuple(search.failures))
 
@@ -71,6 +69,19 @@ def refuse_mistyped_name(name: str, contexts: Sequence[str], kubeconfig: str | N
             f"There is no network, file or shipped preset named {name}.",
             remedy=f"Did you mean the deployed network {nearest}?",
         )
+
+
+def _describe_several_networks(networks: Sequence[FoundNetwork]) -> BevelError:
+    names = [network.name for network in networks]
+    remedy = f"Name one of them, such as: --preset {names[0]}"
+    if len(set(names)) == 1:
+        remedy = f"Select one by its context, for example: --context {quoted(networks[0].contexts[0])}"
+    details = tuple(
+        f"{network.name} ({network.state}) in context {', '.join(network.contexts)}" for network in networks
+    )
+    return BevelError(
+        Code.USAGE, f"There are {len(names)} networks: {', '.join(names)}.", details=details, remedy=remedy
+    )
 
 
 def _describe_no_network(search: NetworkSearch, name: str | None) -> NotDeployedError:
@@ -143,11 +154,9 @@ def describe_unfinished(deployed: DeployedNetwork) -> str:
         for change in list_changed_fields(completed, network)
         if not change.key.endswith((".context", ".kubeconfig", ".managed"))
     ]
-    return (
-        f"{sentence} Compared with the last complete deployment, it changes: {', '.join(changes)}."
-        if changes
-        else sentence
-    )
+    if not changes:
+        return sentence
+    return f"{sentence} Compared with the last complete deployment, it changes: {', '.join(changes)}."
 
 
 def write_show_command(found: FoundNetwork) -> str:

@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from bevel_tui import api
-from bevel_tui.cli.common.confirmation import confirm
+from bevel_tui.cli.common.confirmation import can_ask, confirm
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:
@@ -28,7 +28,7 @@ async def confirm_effects(
     from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.views.effects import list_effect_lines
 
-    if sys.stdin.isatty() and sys.stderr.isatty():
+    if can_ask():
         printer = TextStream(sys.stderr)
         printer.line(f"Comparing network {network.name} with the clusters...")
         preview = await api.preview(network, options)
@@ -59,28 +59,36 @@ def judge_changes(changes: Sequence[Change], *, exit_code: bool) -> int:
     Records alone prove no loss if they do not identify these clusters, because somebody may have copied them. Without
     `exit_code`, that is a warning.
     """
-    if remedy := " ".join(dict.fromkeys(change.remedy for change in changes if change.remedy)):
-        refusal = BevelError(
-            Code.DESTRUCTIVE, "This deployment is blocked because it would lose keys or data.", remedy=remedy
+    _refuse_losses(changes, exit_code=exit_code)
+    _refuse_impossible(changes)
+    if flags := " ".join(dict.fromkeys(f"--allow-destructive {change.needs}" for change in changes if change.needs)):
+        raise BevelError(
+            Code.DESTRUCTIVE,
+            "This deployment is blocked because it would delete network data, revoke certificates or stop a part of the ledger.",
+            remedy=f"Undo the change in the preset. If the change is intended, add: {flags}",
         )
-        if exit_code or not all(change.is_presumed for change in changes if change.remedy):
-            raise refusal
-        from bevel_tui.cli.output import errors
-
-        errors.show(refusal, is_warning=True)
-    _refuse_destructive(changes)
     if codes := ", ".join(dict.fromkeys(change.obstacle for change in changes if change.obstacle)):
         raise BevelError(Code.NOT_ADMITTED, f"The clusters would reject a part of this deployment ({codes}).")
     return ExitCode.CHANGES if exit_code and changes else ExitCode.OK
 
 
-def _refuse_destructive(changes: Sequence[Change]) -> None:
-    """Raises BevelError(DESTRUCTIVE) for changes of the preset that a deployment refuses."""
-    needed = list(dict.fromkeys(change.needs for change in changes if change.needs))
-    hopeless = [change for change in changes if change.is_effect and change.group == "refuse" and not change.needs]
-    if not needed and not hopeless:
+def _refuse_losses(changes: Sequence[Change], *, exit_code: bool) -> None:
+    losses = [change for change in changes if change.remedy]
+    if not losses:
         return
-    if hopeless:
+    remedy = " ".join(dict.fromkeys(change.remedy for change in losses))
+    refusal = BevelError(
+        Code.DESTRUCTIVE, "This deployment is blocked because it would lose keys or data.", remedy=remedy
+    )
+    if exit_code or not all(change.is_presumed for change in losses):
+        raise refusal
+    from bevel_tui.cli.output import errors
+
+    errors.show(refusal, is_warning=True)
+
+
+def _refuse_impossible(changes: Sequence[Change]) -> None:
+    if hopeless := [change for change in changes if change.is_effect and change.group == "refuse" and not change.needs]:
         from bevel_tui.plan.decide.gate_table import IMPOSSIBLE
 
         raise BevelError(
@@ -89,9 +97,3 @@ def _refuse_destructive(changes: Sequence[Change]) -> None:
             details=tuple(f"{change.step}: {change.cause}" for change in hopeless),
             remedy=IMPOSSIBLE,
         )
-    flags = " ".join(f"--allow-destructive {name}" for name in needed)
-    raise BevelError(
-        Code.DESTRUCTIVE,
-        "This deployment is blocked because it would delete network data, revoke certificates or stop a part of the ledger.",
-        remedy=f"Undo the change in the preset. If the change is intended, add: {flags}",
-    )

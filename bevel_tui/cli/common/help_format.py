@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any
 
 import click
 
@@ -77,7 +76,7 @@ class ClickCommand(GroupedCommand):
             raise click.UsageError(f"Got an extra argument ({arguments[-1]}). Specify one file or network.", ctx)
         return arguments
 
-    def invoke(self, ctx: click.Context) -> Any:
+    def invoke(self, ctx: click.Context) -> object:
         """Run the command. A name that it got in the place of a file is looked up first."""
         options.require_valid_settings(ctx)
         if ctx.args and self._takes_network():
@@ -112,11 +111,9 @@ class ClickGroup(GroupedCommand, click.Group):
             return super().resolve_command(ctx, args)
         except click.UsageError as error:
             meant = suggest_command(args[0], self.list_commands(ctx))
-            hint = (
-                f"Did you mean '{meant}'?"
-                if meant
-                else f"{ctx.command_path} {'--help' if ctx.parent else 'help all'} lists the commands."
-            )
+            hint = f"{ctx.command_path} {'--help' if ctx.parent else 'help all'} lists the commands."
+            if meant:
+                hint = f"Did you mean '{meant}'?"
             raise click.UsageError(f"{error.message} {hint}", ctx) from None
 
 

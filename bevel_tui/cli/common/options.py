@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from bevel_tui.network.model import Network
 
 
-Command = TypeVar("Command", bound=Callable[..., Any])
+Command = TypeVar("Command", bound=Callable[..., object])
 
 
 class Duration(click.ParamType):  # type: ignore[type-arg]
@@ -28,7 +28,7 @@ class Duration(click.ParamType):  # type: ignore[type-arg]
     name = "duration"
     _units = {"h": 3600.0, "m": 60.0, "s": 1.0, "": 1.0}  # noqa: RUF012 - never changed
 
-    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> float:
+    def convert(self, value: str | float, param: click.Parameter | None, ctx: click.Context | None) -> float:
         """Convert to seconds. Raises click's usage error."""
         if isinstance(value, int | float):
             return float(value)
@@ -39,6 +39,22 @@ class Duration(click.ParamType):  # type: ignore[type-arg]
 
     def _add_parts(self, parts: list[tuple[str, str]]) -> float:
         return sum(float(number) * self._units[unit] for number, unit in parts)
+
+
+class Period(click.ParamType):  # type: ignore[type-arg]
+    """A number of days, weeks or hours: 90d, 12w, 36h. A number alone is days."""
+
+    name = "period"
+    _units = {"": 86400.0, "d": 86400.0, "w": 604800.0, "h": 3600.0}  # noqa: RUF012 - never changed
+
+    def convert(self, value: str | float, param: click.Parameter | None, ctx: click.Context | None) -> float:
+        """Convert to seconds. Raises click's usage error."""
+        if isinstance(value, int | float):
+            return float(value)
+        match = re.fullmatch(r"(\d{1,6})([dwh]?)", value.strip())
+        if match is None:
+            self.fail(f"{value!r} is not a valid period; use a value such as 90d, 12w or 36h", param, ctx)
+        return float(match[1]) * self._units[match[2]]
 
 
 #: formats that `-o` has in some command
@@ -155,6 +171,13 @@ kubeconfig = click.option(
     envvar="BEVEL_TUI_KUBECONFIG",
     help="Path to the kubeconfig file. By default, the files listed in $KUBECONFIG are merged.",
 )
+snapshot = click.option(
+    "--snapshot",
+    "file",
+    metavar="FILE",
+    type=click.Path(path_type=Path),
+    help="Read this saved snapshot instead of the clusters.",
+)
 charts = options(
     click.option(
         "--charts",
@@ -250,39 +273,42 @@ def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None
     is_preset = name is not None and (Path(name).is_file() or name in shipped.names())
     if is_preset and (not prefers_deployed or _read_named(_DOMAINS)):
         return
-    from dataclasses import replace
-
-    from bevel_tui.cli.common import deployed_network
-    from bevel_tui.network.ownership import seen_by
+    from bevel_tui.cli.common.deployed_network import NotDeployedError, find_deployed_network, refuse_mistyped_name
 
     kubeconfig = ctx.params.get("kubeconfig")
     try:
-        deployed = deployed_network.find_deployed_network(name, named_contexts(), kubeconfig)
-    except deployed_network.NotDeployedError as error:
-        if name is not None and _find_local_copy(name) is not None:
-            return
-        if name is None or (prefers_deployed and not is_preset and error.code == Code.CLUSTER_UNREACHABLE):
+        deployed = find_deployed_network(name, named_contexts(), kubeconfig)
+    except NotDeployedError as error:
+        if name is None:
             raise
-        if not is_preset and error.code != Code.CLUSTER_UNREACHABLE:
-            deployed_network.refuse_mistyped_name(name, named_contexts(), kubeconfig)
+        if _find_local_copy(name) is not None or is_preset:
+            return
+        if error.code != Code.CLUSTER_UNREACHABLE:
+            refuse_mistyped_name(name, named_contexts(), kubeconfig)
+        elif prefers_deployed:
+            raise
         return  # `load_network` reports a preset that does not exist
+    _accept_network(ctx, deployed)
+
+
+def _accept_network(ctx: click.Context, deployed: DeployedNetwork) -> None:
+    """Keep the network for `load_network`, and tell the user what was found. Raises BevelError."""
+    from bevel_tui.cli.common.deployed_network import describe_unfinished, refuse_uncertain_network
+
     if _read_named(_DOMAINS):
         raise click.UsageError("--domain needs a preset file.")
-    has_operator = bool(ctx.params.get("own") or named_namespaces())
-    if ctx.info_name == "backup" and ctx.params["volumes"] == "none" and deployed.found.has_several_operators():
+    found, has_operator = deployed.found, bool(ctx.params.get("own") or named_namespaces())
+    if ctx.info_name == "backup" and ctx.params["volumes"] == "none" and found.has_several_operators():
         # it only reads, so it saves all that was deployed to the clusters that this machine reaches
-        operated = deployed_network.list_operated(deployed.found) & {
-            each.name for each in deployed.network.organizations
-        }
-        deployed, has_operator = replace(deployed, network=seen_by(deployed.network, operated)), True
+        deployed, has_operator = deployed.with_all_operated(), True
     ctx.meta[_FOUND] = deployed
     if "yes" in ctx.params:  # the command changes clusters
-        deployed_network.refuse_uncertain_network(deployed, kubeconfig, has_operator=has_operator)
-        state = "running" if deployed.found.state == "running" else "stopped"
-        _write_note(f"Found the {state} network {deployed.found.name} in context {', '.join(deployed.found.contexts)}.")
-        if ctx.info_name == "deploy" and (unfinished := deployed_network.describe_unfinished(deployed)):
+        refuse_uncertain_network(deployed, ctx.params.get("kubeconfig"), has_operator=has_operator)
+        state = "running" if found.state == "running" else "stopped"
+        _write_note(f"Found the {state} network {found.name} in context {', '.join(found.contexts)}.")
+        if ctx.info_name == "deploy" and (unfinished := describe_unfinished(deployed)):
             _write_note(unfinished)
-    if deployed.found.state == "unrecorded":
+    if found.state == "unrecorded":
         _write_note(
             "The clusters store only the preset of its first deployment. If you have changed it since, specify your file."
         )
@@ -313,10 +339,7 @@ def _choose_clusters(network: Network, *, local: bool) -> Network:
     from bevel_tui.clusters.local_networks import is_local
 
     ctx = click.get_current_context()
-    describes_preset = ctx.info_name in ("export", "images") or (
-        ctx.info_name == "plan" and not (ctx.params["diff"] or ctx.params["exit_code"])
-    )
-    if not (local or is_local(network) or (not describes_preset and _may_use_local(network.name))):
+    if not (local or is_local(network) or (not _describes_preset(ctx) and _may_use_local(network.name))):
         return network
     from bevel_tui.clusters.local.preset import has_other_clusters, use_local_clusters
 
@@ -329,6 +352,13 @@ def _choose_clusters(network: Network, *, local: bool) -> Network:
     elif not (local or is_local(network)):
         _write_note(f"The preset's contexts do not exist, so this command uses the local clusters of {network.name}.")
     return use_local_clusters(network)
+
+
+def _describes_preset(ctx: click.Context) -> bool:
+    """Whether the command reads no cluster."""
+    if ctx.info_name == "plan":
+        return not (ctx.params["diff"] or ctx.params["exit_code"])
+    return ctx.info_name in ("export", "images")
 
 
 def is_name(preset: str, network: Network) -> bool:
@@ -371,19 +401,17 @@ def load_network(preset: str, own: Iterable[str] = (), *, decide: bool = True, l
     from bevel_tui.records.text.shell import quoted
 
     deployed = get_found_network()
+    kubeconfig = click.get_current_context().params.get("kubeconfig")
     if deployed is not None:
         network = _choose_organizations(deployed, {*own, *organizations_in(deployed.network, named_namespaces())})
         if is_local(network):
             network = _choose_clusters(network, local=False)
-    else:
-        source = preset if preset in shipped.names() else _find_local_copy(preset) or preset
-        network = api.load(source, own, named_contexts(), named_namespaces(), _read_named(_DOMAINS))
-        network = _choose_clusters(network, local=local)
-    kubeconfig = click.get_current_context().params.get("kubeconfig")
-    tail = repeat_options(own) + (f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else "")
-    TextStream.preset_option = f"{network.name}{tail}" if deployed is not None else f"--preset {quoted(preset)}{tail}"
-    if deployed is not None:
+        TextStream.preset_option = network.name + repeat_options(own, kubeconfig)
         return network
+    source = preset if preset in shipped.names() else _find_local_copy(preset) or preset
+    network = api.load(source, own, named_contexts(), named_namespaces(), _read_named(_DOMAINS))
+    network = _choose_clusters(network, local=local)
+    TextStream.preset_option = f"--preset {quoted(preset)}{repeat_options(own, kubeconfig)}"
     if not (decide and (network.has_undecided_domains or has_example_domains(network))):
         return network
     import asyncio
@@ -442,14 +470,26 @@ def load_deployed(preset: str | None, own: Iterable[str] = (), *, decide: bool =
     return network
 
 
+def choose_scope(
+    snapshot_file: Path | None, preset: str | None, own: Iterable[str]
+) -> tuple[list[Network], tuple[str, ...], tuple[str, ...]]:
+    """The networks, contexts and namespaces of a command that reads clusters or a snapshot. Raises BevelError and click.UsageError."""
+    contexts, namespaces = named_contexts(), named_namespaces()
+    if snapshot_file is not None and (preset or contexts or namespaces):
+        raise click.UsageError("--snapshot does not use a cluster: omit --preset, --context and -n.")
+    if preset is None or snapshot_file is not None:
+        return [], contexts, namespaces
+    return [load_deployed(preset, own)], (), namespaces  # --context has chosen the contexts of its clusters
+
+
 def _write_note(text: str) -> None:
     from bevel_tui.cli.output.text_stream import TextStream
 
     TextStream(sys.stderr).line(f"note: {text}")
 
 
-def repeat_options(own: Iterable[str] = ()) -> str:
-    """The `--as`, `--context`, `-n` and `--domain` options of the current command, to repeat after the preset."""
+def repeat_options(own: Iterable[str] = (), kubeconfig: str | None = None) -> str:
+    """The `--as`, `--context`, `-n` and `--domain` options of the current command and a `kubeconfig`, to repeat after the preset."""
     from bevel_tui.records.text.shell import quoted
 
     flags = [
@@ -457,6 +497,7 @@ def repeat_options(own: Iterable[str] = ()) -> str:
         ("--context", named_contexts()),
         ("-n", named_namespaces()),
         ("--domain", _read_named(_DOMAINS)),
+        ("--kubeconfig", [kubeconfig] if kubeconfig else []),
     ]
     return "".join(f" {flag} {quoted(value)}" for flag, values in flags for value in values)
 
@@ -472,27 +513,26 @@ def named_namespaces() -> tuple[str, ...]:
 
 
 def _read_named(key: str) -> tuple[str, ...]:
-    values: tuple[str, ...] = tuple(click.get_current_context().meta.get(key, ()))
-    return values
+    return tuple(click.get_current_context().meta.get(key, ()))
 
 
 #: options that the settings file can set (`bevel_tui.settings.Settings`)
 SETTABLE = frozenset({"kubeconfig", "charts", "gateway_charts", "timeout", "color"})
 
 
-class SettingsDefaults(Mapping[str, Any]):
+class SettingsDefaults(Mapping[str, object]):
     """Reads defaults from the settings file, for options that neither a flag nor the environment sets.
 
     The file is read when the first value is needed, so that `--version` never reads it. An invalid file gives no
     values; `require_valid_settings` reports it, so that `--help` always works.
     """
 
-    def __init__(self, found: tuple[dict[str, Any], BevelError | None] | None = None) -> None:
+    def __init__(self, found: tuple[dict[str, object], BevelError | None] | None = None) -> None:
         self._found = found
         #: the reason why the file is invalid
         self.problem: BevelError | None = None
 
-    def __getitem__(self, name: str) -> Any:
+    def __getitem__(self, name: str) -> object:
         if name not in SETTABLE:
             raise KeyError(name)
         self._found = self._found or _load_settings()
@@ -512,7 +552,7 @@ class SettingsDefaults(Mapping[str, Any]):
         return SettingsDefaults(self._found) if name in (*COMMANDS, "invoke", "query") else super().get(name, default)
 
 
-def _load_settings() -> tuple[dict[str, Any], BevelError | None]:
+def _load_settings() -> tuple[dict[str, object], BevelError | None]:
     """The settings, or the reason why the file is invalid."""
     from bevel_tui import locations
 

@@ -15,7 +15,7 @@ from bevel_tui.cli.output.text_stream import is_dumb, is_terminal
 from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
-    from bevel_tui.records.snapshot import Snapshot
+    from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
 
 @contextmanager
@@ -40,16 +40,21 @@ def open_preview() -> Iterator[Callable[[Snapshot], None] | None]:
 
 def describe_progress(snapshot: Snapshot) -> Iterator[str]:
     """The lines about an incomplete snapshot."""
+    for network in snapshot.networks:
+        yield from _describe_network(snapshot, network)
+    yield f"Checking ... {len(snapshot.checks)} results so far" if snapshot.networks else "Reading the clusters ..."
+
+
+def _describe_network(snapshot: Snapshot, network: NetworkFacts) -> Iterator[str]:
     from bevel_tui.diagnosis.health.judge import judge_health
 
+    health = judge_health(snapshot, network)
     is_read = all(cluster.access.state != "connecting" for cluster in snapshot.clusters)
-    for network in snapshot.networks:
-        health = judge_health(snapshot, network)
-        is_known = is_read and bool(health.stopped or health.blocked or health.broken_links)
-        yield f"Network {network.name} ({network.platform})"
-        yield f"Ledger  {health.sentence if is_known and health.answer != 'unknown' else 'asking the nodes ...'}"
-        for cluster in (cluster for cluster in snapshot.clusters if cluster.cluster in network.clusters):
+    has_outage = health.answer != "unknown" and (health.stopped or health.blocked or health.broken_links)
+    yield f"Network {network.name} ({network.platform})"
+    yield f"Ledger  {health.sentence if is_read and has_outage else 'asking the nodes ...'}"
+    for cluster in snapshot.clusters:
+        if cluster.cluster in network.clusters:
             states = [state.state for state in health.nodes if state.cluster == cluster.cluster]
             count = f"{states.count('ready')} of {len(states)} ledger nodes ready"
             yield f"  {cluster.cluster}: {count if cluster.access.state == 'ok' else cluster.access.state}"
-    yield f"Checking ... {len(snapshot.checks)} results so far" if snapshot.networks else "Reading the clusters ..."
