@@ -89,12 +89,12 @@ async def _offered_elsewhere(somebody: Customer, network: Network, namespaces: S
     file, preset = folder / "network.yaml", folder / "imported.yaml"
     file.write_text(yaml.safe_dump({"network": {"type": network.platform.type, "organizations": running}}))
 
-    def describe() -> int:
+    def describe() -> None:
         with click.Context(click.Command("import")):
-            return describe_running(file, {}, None, preset, somebody.kubeconfig, force=True)
+            describe_running(file, {}, None, preset, somebody.kubeconfig, force=True)
 
-    code = await asyncio.to_thread(describe)
-    assert (code, load(str(preset))) == (0, network)
+    await asyncio.to_thread(describe)
+    assert load(str(preset)) == network
 
     setup = Setup(kubeconfig=somebody.kubeconfig)
     async with BevelApp(StartScreen(setup, clusters=True)).run_test(size=(120, 40)) as pilot:

@@ -13,11 +13,11 @@ from pathlib import Path
 
 import pytest
 
-from bevel_tui.clusters.kube.client import KubeClient, ref_of
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.network.rules.load_balancers import AWS_SCHEME
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
-from bevel_tui.records.objects import get_annotations
+from bevel_tui.records.objects import KubeObject, get_annotations
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.services import BALANCER_ZONE
 from tests.cli.conftest import Run, bevel  # noqa: F401 - a fixture
@@ -47,9 +47,9 @@ class Cloud:
     async def shape_nodes(self, label: str, cpu: str, memory: str) -> None:
         for client in self.clients:
             for node in await client.list("v1", "Node"):
-                await client.patch(ref_of(node), {"metadata": {"labels": {label: "default"}}})
+                await client.patch(KubeObject(node).ref, {"metadata": {"labels": {label: "default"}}})
                 status = {"allocatable": {"cpu": cpu, "memory": memory}}
-                await client.patch(ref_of(node), {"status": status}, subresource="status")
+                await client.patch(KubeObject(node).ref, {"status": status}, subresource="status")
 
     async def run(self, command: str, exit_code: int) -> str:
         arguments = shlex.split(command.replace("YOUR-DOMAIN", "trade.internal"))[1:]
