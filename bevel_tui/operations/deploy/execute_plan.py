@@ -115,20 +115,23 @@ def needs_and_parts(steps: tuple[Step, ...]) -> tuple[dict[str, tuple[str, ...]]
     Checks wait for each component separately, so they start with the last releases. For steps of other operators and
     for handoffs through bundles, only the end is known.
     """
-    releases = [step for step in steps if isinstance(step, ReleaseStep)]
-    ours = {step.id for step in releases if step.managed}
-    gateways = {step.id for step in releases if step.origin != "ledger"}
+    by_id = {step.id: step for step in steps}
+    ours = {step.id: step for step in steps if isinstance(step, ReleaseStep) and step.managed}
     needs, parts = run_needs(steps), dict[str, dict[str, Hashable]]()
-    checks = {step.id for step in steps if isinstance(step, CheckStep)}
-    for name, table in collect_waits(steps).items():
-        if not needs[name]:
-            continue
-        needs[name] = (*needs[name], *(need for need in table if need in ours and need not in needs[name]))
-        if name in checks:
-            parts[name] = {need: BEGUN for need in needs[name] if need in ours - gateways}
-        else:
-            parts[name] = {need: wait for need, wait in table.items() if wait is not None and need in ours}
+    for name, all_waits in collect_waits(steps).items():
+        if needs[name]:
+            waits = {need: wait for need, wait in all_waits.items() if need in ours}
+            needs[name] += tuple(need for need in waits if need not in needs[name])
+            parts[name] = _choose_parts(by_id[name], [ours[need] for need in needs[name] if need in ours], waits)
     return needs, parts
+
+
+def _choose_parts(
+    step: Step, needed: Iterable[ReleaseStep], waits: Mapping[str, StepNeed | None]
+) -> dict[str, Hashable]:
+    if isinstance(step, CheckStep):
+        return {release.id: BEGUN for release in needed if release.origin == "ledger"}
+    return {need: wait for need, wait in waits.items() if wait is not None}
 
 
 def _make_task(ctx: RunContext, step: Step, needs: tuple[str, ...], parts: Mapping[str, Hashable]) -> Task:

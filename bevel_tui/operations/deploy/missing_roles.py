@@ -58,11 +58,7 @@ async def find_missing_roles(
     creation of the namespaces. Raises BevelError if a cluster cannot be used.
     """
     options, backends = options or RunOptions(), parts or Backends()
-    steps = [
-        step
-        for step in build(read_versions(network)).steps
-        if step.managed and not (isinstance(step, HandoffStep) and step.crossing == "export")
-    ]
+    steps = [step for step in build(read_versions(network)).steps if _changes_own_cluster(step)]
     decisions = {step.id: Decision("create", "") for step in steps if not isinstance(step, NamespaceStep)}
     permissions = needed_permissions(steps, decisions)
     manifests: dict[str, str] = {}
@@ -73,6 +69,10 @@ async def find_missing_roles(
                 if manifest := await _write_manifest(network, access, own_steps, permissions[cluster]):
                     manifests[cluster] = manifest
     return manifests
+
+
+def _changes_own_cluster(step: Step) -> bool:
+    return step.managed and not (isinstance(step, HandoffStep) and step.crossing == "export")
 
 
 async def _write_manifest(
@@ -121,17 +121,7 @@ async def _make_objects(
     """Return the objects in the order in which they must be applied. Raises ApiError."""
     roles = [KubeObject(role) for role in yaml.safe_load_all(render_roles(rights, name))]
     subject = await _read_subject(access) if roles else {}
-    namespaces = {role.namespace for role in roles if role.namespace}
-    labels = {str(step.namespace): dict(step.labels) for step in steps if isinstance(step, NamespaceStep)}
-    if await find_missing_rights(access.client, [CREATE_NAMESPACES]):
-        namespaces |= {HOME, *labels}
-    objects: list[Object] = []
-    for namespace in sorted(namespaces):
-        if not await _has_namespace(access, namespace):
-            metadata: dict[str, object] = {"name": namespace}
-            if labels.get(namespace):
-                metadata["labels"] = labels[namespace]
-            objects.append({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata})
+    namespaces = await _make_missing_namespaces(access, {role.namespace for role in roles if role.namespace}, steps)
     bindings = [
         {
             "apiVersion": f"{_RBAC}/v1",
@@ -142,7 +132,20 @@ async def _make_objects(
         }
         for role in roles
     ]
-    return [*objects, *(role.json for role in roles), *bindings]
+    return [*namespaces, *(role.json for role in roles), *bindings]
+
+
+async def _make_missing_namespaces(access: ConnectedCluster, names: set[str], steps: Iterable[Step]) -> list[Object]:
+    """Those of the roles, and all others if the user may not create them."""
+    labels = {str(step.namespace): dict(step.labels) for step in steps if isinstance(step, NamespaceStep)}
+    if await find_missing_rights(access.client, [CREATE_NAMESPACES]):
+        names = {*names, HOME, *labels}
+    namespaces: list[Object] = []
+    for name in sorted(names):
+        if not await _has_namespace(access, name):
+            metadata = {"name": name, "labels": labels[name]} if labels.get(name) else {"name": name}
+            namespaces.append({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata})
+    return namespaces
 
 
 async def _has_namespace(access: ConnectedCluster, name: str) -> bool:

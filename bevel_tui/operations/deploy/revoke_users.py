@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.renewal import revocation
-from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, read_own_organizations, renewal_error
-from bevel_tui.operations.renewal.revocation_record import is_published, publish_lists, read_record, write_record
+from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, read_own_organizations
+from bevel_tui.operations.renewal.revocation_record import publish_lists, read_record, write_record
 from bevel_tui.plan.decide.steps.revocations import list_strangers, select_subjects
+from bevel_tui.plan.running.organization_certificates import renewal_error
+from bevel_tui.plan.running.user_states import is_published, list_deviations, list_unfinished
 from bevel_tui.records.effects import USER, USER_STAYS
 from bevel_tui.records.events import Notice
 
@@ -37,8 +39,8 @@ async def _settle_organization(run: Run, org: OrganizationRenewal, consented: se
 
     def list_open_users() -> set[str]:
         # a user whom this run has enrolled again has the attributes that the CA remembered
-        outdated = revocation.list_deviations(org).keys() & org.own.list_users(org.organization).keys()
-        return revocation.list_unfinished(org, record) | (outdated - tolerated)
+        outdated = list_deviations(org).keys() & org.own.list_users(org.organization).keys()
+        return list_unfinished(org, record) | (outdated - tolerated)
 
     async def revoke(users: set[str], identities: list[str], serials: list[int]) -> None:
         subjects = ", ".join([*sorted(users), *(["strangers"] if identities or serials else [])])

@@ -6,9 +6,8 @@ from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 
 from bevel_tui.clusters.jobs import name_job
-from bevel_tui.operations.renewal.job_results import RENEWAL, read_job_result
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
-from bevel_tui.operations.renewal.signatures import find_job_settings, sign_with_ca
+from bevel_tui.operations.renewal.renewal_jobs import RENEWAL, find_job_settings, read_job_result, sign_with_ca
 from bevel_tui.plan.running.organization_certificates import renewal_error
 from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
 from bevel_tui.platforms.common.renewal.renewal_records import (
@@ -39,19 +38,7 @@ async def enrol_identities(
         return
     if not org.known.ca:
         raise renewal_error(f"Namespace {org.namespace} has no CA certificate (Secret {org.own.CA_SECRET}).")
-    tasks = [
-        Enrolment(
-            number,
-            identity.enrolment,
-            entry.profile,
-            entry.secret,
-            entry.certificate,
-            entry.key,
-            read_dns_names(entry.pem),
-        )
-        for number, (identity, entry) in enumerate(due_entries)
-    ]
-    answers = await run_renewal_job(org, tasks)
+    answers = await run_renewal_job(org, [_describe_enrolment(number, *due) for number, due in enumerate(due_entries)])
     certificates = dict(answers.certificates)
     if may_sign:
         certificates |= await _sign_unknown(org, [entry for _, entry in due_entries], answers.refusals)
@@ -68,6 +55,11 @@ async def enrol_identities(
         message = f"The CA for {org.organization.name} did not issue new certificates."
         message += " Nothing was changed." if may_sign else " The old ones are revoked."
         raise BevelError(Code.STEP_FAILED, message, details=tuple(problems))
+
+
+def _describe_enrolment(number: int, identity: EnrolledIdentity, entry: HeldCertificate) -> Enrolment:
+    names = read_dns_names(entry.pem)
+    return Enrolment(number, identity.enrolment, entry.profile, entry.secret, entry.certificate, entry.key, names)
 
 
 async def _sign_unknown(

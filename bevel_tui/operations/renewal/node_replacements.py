@@ -1,23 +1,47 @@
-"""Replace the nodes whose certificates are due, as the rule for stopping a node (`network.stop_rule`) permits."""
+"""Replace the nodes whose certificates are due, as the rule for stopping a node (`network.stop_rule`) permits.
+
+Each node gets its certificates and restarts. `judge_pod` says whether it works, as after any restart. It cannot tell whether the
+node serves its new certificate and still has its channels, because that needs the organization's keys. A Job asks that. If a
+check fails, the old certificates return.
+"""
 
 from __future__ import annotations
 
+import contextlib
+import time
 from collections.abc import AsyncGenerator, Sequence
 from contextlib import aclosing
+from dataclasses import replace
 from typing import NamedTuple
 
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.nodes.node_control import read_pods, restart_node
+from bevel_tui.clusters.nodes.node_pods import NodePods
 from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.operation import StopSignal
 from bevel_tui.network.stop_rule import list_stoppable_nodes
+from bevel_tui.operations.renewal.enrolment import run_renewal_job
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
-from bevel_tui.operations.renewal.replace_nodes import replace_node, require_working_orderers
+from bevel_tui.operations.renewal.secret_data import (
+    remove_old_certificates,
+    restore_old_certificates,
+    write_new_certificates,
+)
+from bevel_tui.plan.running.organization_certificates import REMEDY, read_expiry, renewal_error
 from bevel_tui.platforms.common.quorums import LedgerNode
-from bevel_tui.platforms.common.renewal.renewal_records import EnrolledIdentity
+from bevel_tui.platforms.common.renewal.renewal_records import EnrolledIdentity, RenewedNode, parse_certificate
 from bevel_tui.reachability.joined_streams import join_streams
-from bevel_tui.records.errors import BevelError
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.objects import Pod
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import Step
 from bevel_tui.tasks import gather_all
+
+#: timeout in seconds until a replaced pod is ready
+_READY = 600.0
+#: the same for a node that was down already, most likely for another reason
+_READY_AFTER_OUTAGE = 90.0
 
 
 class DueNode(NamedTuple):
@@ -126,3 +150,104 @@ async def _replace_in_turn(
         yield report
     if node is not None:
         stops.note_return(node.id)
+
+
+async def replace_node(
+    org: OrganizationRenewal, one: EnrolledIdentity, remark: str = ""
+) -> AsyncGenerator[Renewal, None]:
+    """Renew one node. If it fails, restore the old certificates, unless they have expired, and raise BevelError."""
+    await write_new_certificates(org, one)
+    yield org.report("enrolled", one, remark)
+    seconds = _READY_AFTER_OUTAGE if one.name in org.down else None
+    node = NodePods.of_stateful_set(org.access, org.namespace, org.own.workload(one))
+    node = replace(node, network=org.network, role=one.role)
+    try:
+        await _restart(node, seconds)
+        await _require_accepted_certificates(
+            org,
+            [
+                _describe_expected_node(org, one, replaced=True),
+                *(_describe_expected_node(org, orderer) for orderer in _list_other_orderers(org, one)),
+            ],
+        )
+    except BevelError as error:
+        if min(read_expiry(entry.before or entry.pem) for entry in one.held) > time.time():
+            await restore_old_certificates(org, one)
+            with contextlib.suppress(BevelError):  # the failure may have other causes than the certificates
+                await _restart(node, seconds)
+            yield org.report("restored", one, error.message)
+        raise
+    org.down.discard(one.name)
+    await remove_old_certificates(org, one)
+    yield org.report("renewed", one)
+
+
+async def require_working_orderers(org: OrganizationRenewal) -> None:
+    """Check that the orderers that count as working have their channels, except those whose renewal was interrupted.
+    Raises BevelError."""
+    orderers = [orderer for orderer in org.known.of("orderer") if not orderer.cut_off and orderer.name not in org.down]
+    await _require_accepted_certificates(org, [_describe_expected_node(org, orderer) for orderer in orderers])
+
+
+def _list_other_orderers(org: OrganizationRenewal, identity: EnrolledIdentity) -> tuple[EnrolledIdentity, ...]:
+    """The other working orderers if the node is one. They must take part in consensus before the next node is replaced."""
+    if identity.role != "orderer":
+        return ()
+    return tuple(orderer for orderer in org.known.of("orderer") if orderer.name not in {identity.name, *org.down})
+
+
+def _describe_expected_node(
+    org: OrganizationRenewal, identity: EnrolledIdentity, *, replaced: bool = False
+) -> RenewedNode:
+    """The expected state of a node. With `replaced` it must show the certificate in its Secret."""
+    from cryptography.hazmat.primitives import hashes
+
+    tls = next((entry for entry in identity.held if entry.profile), None)
+    pem = org.new.get((tls.secret, tls.certificate), tls.pem) if tls and replaced else None
+    fingerprint = parse_certificate(pem).fingerprint(hashes.SHA256()).hex() if pem else ""
+    return org.own.node(org.network, identity, org.namespace, fingerprint)
+
+
+async def _add_pod_address(org: OrganizationRenewal, node: RenewedNode) -> RenewedNode:
+    """Peers get no address: clients in the cluster must find a peer by its name before the next one stops."""
+    for orderer in org.known.of("orderer"):
+        if orderer.name == node.name:
+            with contextlib.suppress(ApiError):  # the node's name works without it
+                for pod in await read_pods(
+                    NodePods.of_stateful_set(org.access, org.namespace, org.own.workload(orderer))
+                ):
+                    return replace(node, pod_address=Pod(pod).status.text("podIP"))
+    return node
+
+
+async def _require_accepted_certificates(org: OrganizationRenewal, nodes: Sequence[RenewedNode]) -> None:
+    """Check that the nodes serve the expected certificates and have their channels, within their timeouts. Raises BevelError."""
+    if not nodes:
+        return
+    answers = await run_renewal_job(org, [await _add_pod_address(org, node) for node in nodes])
+    problems = []
+    for node in nodes:
+        state, channels = answers.nodes.get(node.name, ("silent", ()))
+        org.leads[node.name] = sum(bool(channel.get("leads")) for channel in channels)
+        if state != "well":
+            channel_states = ", ".join(
+                f"{c.get('name')}: {c.get('consensusRelation')}, {c.get('status')}" for c in channels
+            )
+            problems.append(
+                f"{node.name}: {org.own.STATES.get(state, state)}{f' ({channel_states})' if channel_states else ''}"
+            )
+    if problems:
+        message = f"Not every node of {org.organization.name} is healthy, so bevel-tui will not change any more nodes."
+        raise BevelError(Code.STEP_FAILED, message, remedy=REMEDY, details=tuple(problems))
+
+
+async def replace_pod(access: ConnectedCluster, namespace: str, workload: str) -> None:
+    """Restart a StatefulSet with one pod that is no node of the ledger, and wait until it is ready. Raises BevelError."""
+    await _restart(NodePods.of_stateful_set(access, namespace, workload), None)
+
+
+async def _restart(node: NodePods, seconds: float | None) -> None:
+    try:
+        await restart_node(node, seconds or _READY)
+    except ApiError as error:
+        raise renewal_error(f"Pod {node.namespace}/{node.name}-0 cannot be replaced: {error.message}") from None

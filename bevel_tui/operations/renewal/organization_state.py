@@ -15,10 +15,7 @@ from bevel_tui.plan.running.organization_certificates import (
     OrganizationCertificates,
     list_own_organizations,
     read_organization,
-    renewal_error,
 )
-
-__all__ = ["OrganizationRenewal", "read_own_organizations", "renewal_error", "reread_secrets"]
 
 
 @dataclass(kw_only=True)

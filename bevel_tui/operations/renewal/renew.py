@@ -24,7 +24,7 @@ from bevel_tui.operations.renewal.expiry_alert import update_expiry_alerts
 from bevel_tui.operations.renewal.node_replacements import replace_due_nodes
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
 from bevel_tui.operations.renewal.renew_ca import mark_run_finished, renew_authority
-from bevel_tui.operations.renewal.renew_in_ledger import change_ledger_configuration
+from bevel_tui.operations.renewal.renewal_jobs import change_ledger_configuration
 from bevel_tui.operations.renewal.revocation import remember_serials, revoke
 from bevel_tui.operations.renewal.revocation_record import read_record
 from bevel_tui.operations.renewal.secret_data import (

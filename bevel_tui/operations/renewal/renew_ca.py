@@ -8,11 +8,10 @@ from dataclasses import replace
 from datetime import UTC, datetime
 
 from bevel_tui.operations.renewal.certificate_copies import replace_copies
+from bevel_tui.operations.renewal.node_replacements import replace_pod
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, reread_secrets
-from bevel_tui.operations.renewal.renew_in_ledger import change_ledger_configuration
-from bevel_tui.operations.renewal.replace_nodes import replace_pod
+from bevel_tui.operations.renewal.renewal_jobs import change_ledger_configuration, sign_with_ca
 from bevel_tui.operations.renewal.secret_data import encode_certificate, patch_secret, patch_secret_and_vault
-from bevel_tui.operations.renewal.signatures import sign_with_ca
 from bevel_tui.plan.running.organization_certificates import CA_PERIOD, UNFINISHED, read_expiry, renewal_error
 from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate, lifetime
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, CertificateChange

@@ -2,47 +2,55 @@
 
 A removed user, a changed attribute and a leaked key take the same way. The user loses the password and all certificates,
 and gets new keys if the preset still has the user. A mark on the Secrets lets the next run finish an interrupted one.
+New passwords and keys go from this process's memory into their Secrets, and Jobs read them there.
 """
 
 from __future__ import annotations
 
 import base64
-from collections.abc import Collection, Iterable, Sequence
+import secrets
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 
 from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import ec
 
 from bevel_tui.clusters.jobs import name_job
-from bevel_tui.operations.renewal.job_results import RENEWAL, read_job_result
+from bevel_tui.clusters.operation import evaluate_in
+from bevel_tui.operations.renewal.enrolment import enrol_identities
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, reread_secrets
+from bevel_tui.operations.renewal.renewal_jobs import RENEWAL, find_job_settings, read_job_result, sign_with_ca
 from bevel_tui.operations.renewal.revocation_record import publish_lists
 from bevel_tui.operations.renewal.secret_data import patch_secret
-from bevel_tui.operations.renewal.signatures import find_job_settings, sign_with_ca
-from bevel_tui.operations.renewal.user_keys import replace_keys, replace_passwords
+from bevel_tui.operations.renewal.vault import set_vault_entries
 from bevel_tui.plan.running.organization_certificates import renewal_error
 from bevel_tui.plan.running.user_states import (
     RevocationRecord,
     find_users,
-    list_deviations,
     list_own_identities,
-    list_unfinished,
-    refuse_own,
 )
 from bevel_tui.platforms.common.renewal.renewal_records import (
+    BEFORE,
     EARLIER_SERIALS,
     REPLACED,
     REVOKED,
     REVOKING,
     USER_STATE,
     EnrolledIdentity,
+    HeldCertificate,
     RevocationRequest,
 )
 from bevel_tui.platforms.common.renewal.revocation_lists import RevocationList
+from bevel_tui.platforms.common.renewal.vault_job import refer_to_secret
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import network_labels
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.restricted_job import read_reports
 from bevel_tui.records.steps import ObjectRef
 
-__all__ = ["find_users", "list_deviations", "list_unfinished", "refuse_own", "remember_serials", "revoke"]
+#: suffix of the entries that wait in a Secret for the CA's certificate
+_NEXT = ".next"
 
 
 async def revoke(
@@ -114,3 +122,75 @@ async def _mark_users(org: OrganizationRenewal, users: Iterable[EnrolledIdentity
         for entry in reversed(user.held):  # the first Secret decides
             secret = ObjectRef("v1", "Secret", entry.secret, org.namespace)
             await patch_secret(org.access, secret, {}, {USER_STATE: state})
+
+
+@dataclass(frozen=True, slots=True)
+class _KeyChange:
+    """A Secret's `old` certificate, its new `key` (PEM), and the `draft` from which a renewal makes its request."""
+
+    old: HeldCertificate
+    key: bytes = field(repr=False)
+    draft: HeldCertificate
+
+
+async def replace_passwords(org: OrganizationRenewal, users: Iterable[str]) -> None:
+    """Store new passwords, unless the organization is open. Raises BevelError and ApiError."""
+    present = await evaluate_in(org.access, lambda running: running.namespace(org.access.name, org.namespace).secrets)
+    for user in users:
+        secret, key = org.own.locate_password(org.own.name_user(user, org.namespace))
+        if secret in (obj.name for obj in map(KubeObject, present)):
+            await _store_values(org, secret, {key: f"p{secrets.token_hex(16)}".encode()})
+
+
+async def replace_keys(org: OrganizationRenewal, users: Sequence[EnrolledIdentity]) -> None:
+    """Give users new keys, and certificates with the attributes that the CA has for them. Raises BevelError."""
+    changes = {entry: _make_key(entry) for user in users for entry in user.held}
+    for change in changes.values():
+        draft = change.draft
+        await _store_values(org, draft.secret, {draft.key: change.key, draft.certificate: draft.pem})
+    drafted_users = [replace(user, held=tuple(changes[entry].draft for entry in user.held)) for user in users]
+    await enrol_identities(org, drafted_users, may_sign=False)
+    public = _take_public_values(org, users, changes.values())
+    in_vault = {
+        old.secret: {**public[old.secret], old.key: refer_to_secret(old.secret, change.draft.key)}
+        for old, change in changes.items()
+    }
+    await set_vault_entries(org, in_vault, list(in_vault))
+    for old, change in changes.items():
+        obsolete = dict.fromkeys((change.draft.key, change.draft.certificate, old.certificate + BEFORE))
+        await _store_values(org, old.secret, {**public[old.secret], old.key: change.key, **obsolete})
+
+
+def _take_public_values(
+    org: OrganizationRenewal, users: Sequence[EnrolledIdentity], changes: Iterable[_KeyChange]
+) -> dict[str, dict[str, bytes]]:
+    """Remove the new certificates from `org.new`. Return them and the CA's, by Secret and key."""
+    public = {}
+    for change in changes:
+        secret = change.old.secret
+        certificate = org.new.pop((secret, change.draft.certificate))
+        public[secret] = {change.old.certificate: certificate}
+        if secret in org.known.administrators:  # Bevel makes each user the administrator of its own folder
+            public[secret]["admincerts"] = certificate
+    for user in users:
+        for copy in user.authorities:
+            public[copy.secret][copy.key] = org.known.ca
+    return public
+
+
+def _make_key(entry: HeldCertificate) -> _KeyChange:
+    """The draft is self-signed, and has the old subject."""
+    key, pem = ec.generate_private_key(ec.SECP256R1()), serialization.Encoding.PEM
+    subject, moment = entry.parsed.subject, entry.parsed.not_valid_before_utc
+    signed = x509.CertificateBuilder(subject, subject, key.public_key(), 1, moment, moment).sign(key, hashes.SHA256())
+    draft = HeldCertificate(
+        entry.secret, entry.certificate + _NEXT, entry.key + _NEXT, entry.profile, signed.public_bytes(pem)
+    )
+    return _KeyChange(
+        entry, key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()), draft
+    )
+
+
+async def _store_values(org: OrganizationRenewal, secret: str, values: Mapping[str, bytes | None]) -> None:
+    data = {key: None if value is None else base64.b64encode(value).decode() for key, value in values.items()}
+    await patch_secret(org.access, ObjectRef("v1", "Secret", secret, org.namespace), data)

@@ -12,9 +12,9 @@ from functools import partial
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
-from bevel_tui.operations.renewal.renew_in_ledger import run_ledger_job
+from bevel_tui.operations.renewal.renewal_jobs import run_ledger_job
 from bevel_tui.plan.running.organization_certificates import renewal_error
-from bevel_tui.plan.running.user_states import RevocationRecord, find_record, is_published
+from bevel_tui.plan.running.user_states import RevocationRecord, find_record
 from bevel_tui.platforms.common.renewal.renewal_records import IDENTITIES_KEY, LISTS_KEY, REVOCATIONS, CertificateChange
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import KubeObject
@@ -22,8 +22,6 @@ from bevel_tui.records.restricted_job import read_reports
 
 #: one to collect the lists, one to spread them, and one because a pod can mount an outdated ConfigMap
 _ROUNDS = 3
-
-__all__ = ["RevocationRecord", "is_published", "publish_lists", "read_record", "write_record"]
 
 
 async def read_record(org: OrganizationRenewal) -> RevocationRecord:

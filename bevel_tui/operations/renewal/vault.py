@@ -10,9 +10,13 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import name_job
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network
-from bevel_tui.operations.renewal.job_results import RENEWAL, read_job_result
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
-from bevel_tui.operations.renewal.signatures import read_preparing_container, select_scheduling
+from bevel_tui.operations.renewal.renewal_jobs import (
+    RENEWAL,
+    read_job_result,
+    read_preparing_container,
+    select_scheduling,
+)
 from bevel_tui.plan.running.organization_certificates import renewal_error
 from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.renewal import vault_job

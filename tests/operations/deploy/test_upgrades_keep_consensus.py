@@ -13,12 +13,12 @@ import pytest
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.nodes.node_pods import judge_pod
-from bevel_tui.clusters.nodes.node_roles import find_consensus_container
 from bevel_tui.clusters.nodes.node_stops import CLIENT_RETURN
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.load import parse
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
+from bevel_tui.plan.running.node_roles import find_consensus_container
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.sandbox.process import ClusterSpec, serve

@@ -14,7 +14,7 @@ from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.nodes.node_control import restart_node
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.operations.renewal import replace_nodes
+from bevel_tui.operations.renewal import node_replacements
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.renewal import Renewal
@@ -123,7 +123,7 @@ async def test_failed_node_gets_its_old_certificate_back(
     async def restart_with_little_patience(node, seconds):
         await restart_node(node, 5.0 if node.name.endswith("peer0") else seconds)
 
-    monkeypatch.setattr(replace_nodes, "restart_node", restart_with_little_patience)
+    monkeypatch.setattr(node_replacements, "restart_node", restart_with_little_patience)
     with pytest.raises(BevelError) as failed:
         async for one in api.renew(NETWORK, 400 * DAY, kubeconfig=str(running.kubeconfig)):
             if one.name == "peer0":

@@ -9,10 +9,10 @@ from __future__ import annotations
 import math
 import re
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from bevel_tui.network.model import Cluster, Network
-from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelease
+from bevel_tui.operations.deploy.admission.planned_workloads import WORKLOADS, PlannedRelease
 from bevel_tui.operations.deploy.admission.quotas import Usage, measure_pod, select_replaced_pods
 from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
 from bevel_tui.plan.pod_settings import has_restricted_pods
@@ -50,17 +50,26 @@ def judge_new_releases(running: Running, network: Network, releases: Sequence[Pl
     cluster, nodes = network.cluster(first.cluster), _list_nodes(running, first.cluster)
     if not nodes:
         return []
-    workloads = [workload for release in new_releases for workload in release.workloads]
+    workloads = _list_workloads(new_releases)
     problems = [*_check_architecture(nodes, workloads), *_check_small_volumes(network, cluster, workloads)]
     # the placeholders of the gateways' charts do not show their tolerations
-    own_releases = [release for release in new_releases if release.step.origin != "gateways"]
-    if taints := find_blocking_taints(nodes, [workload for release in own_releases for workload in release.workloads]):
+    own_workloads = _list_workloads(release for release in new_releases if release.step.origin != "gateways")
+    if taints := find_blocking_taints(nodes, own_workloads):
         if not capacity.creates_nodes_for_pods(nodes):
             problems.append(_describe_taints(taints, can_grow=capacity.can_grow(running, cluster.name)))
     elif resource := find_lacking_resource(nodes, workloads):
         can_grow = capacity.can_grow(running, cluster.name)
         problems.append(_describe_lack(network, cluster, nodes, resource, can_grow=can_grow))
     return [Obstacle(cluster.name, first.id, problem) for problem in problems]
+
+
+def _list_workloads(releases: Iterable[PlannedRelease]) -> list[Workload]:
+    return [obj for release in releases for obj in release.objects if obj.kind in WORKLOADS]
+
+
+def _list_placed_pods(running: Running, cluster: str) -> list[Pod]:
+    pods = map(Pod, running.list_if_allowed(cluster, "v1", "Pod"))
+    return [pod for pod in pods if pod.pod_spec.node_name and pod.phase not in _ENDED]
 
 
 def _list_nodes(running: Running, cluster: str) -> list[KubeObject]:
@@ -81,13 +90,11 @@ def judge_free_room(running: Running, releases: Sequence[PlannedRelease]) -> lis
     nodes = _list_nodes(running, cluster)
     if not nodes or capacity.can_grow(running, cluster):
         return []
-    pods = map(Pod, running.list_if_allowed(cluster, "v1", "Pod"))
-    placed = [pod for pod in pods if pod.pod_spec.node_name and pod.phase not in _ENDED]
+    placed = _list_placed_pods(running, cluster)
     growing = [release for release in releases if _needs_more_room(release, placed)]
     replaced = select_replaced_pods(growing, placed)
-    workloads = [obj for release in growing for obj in release.objects]
     staying = [pod for pod in placed if pod not in replaced]
-    resource = find_lacking_resource(nodes, workloads, staying) if placed else None
+    resource = find_lacking_resource(nodes, _list_workloads(growing), staying) if placed else None
     if resource is None:
         return []
     cause = (

@@ -32,11 +32,6 @@ class PlannedRelease:
     model: str
     objects: tuple[Workload, ...]
 
-    @property
-    def workloads(self) -> list[Workload]:
-        """The objects without the claims."""
-        return [obj for obj in self.objects if obj.kind in WORKLOADS]
-
 
 async def list_planned_releases(
     proposal: Proposal, tools: StepTools, rendered: Mapping[str, str | None]

@@ -152,18 +152,27 @@ def _has_own_level(running: Running, cluster: str, namespace: str) -> bool:
 
 def _judge_gateway(submission: Submission, running: Running, cluster: str) -> list[Obstacle]:
     """The gateway is judged if a release with routes changes, or if the gateway refuses its routes."""
-    steps = [step for step in submission.steps if step.cluster == cluster]
-    releases = [step for step in steps if isinstance(step, ReleaseStep) and step.managed]
+    releases = _list_own_releases(submission, cluster)
     nodes = [step for step in releases if exposed_endpoints(step.endpoints)]
     with_routes = [step for step in releases if list_needs(step)] or nodes
     unsettled = [step.id for step in with_routes if step.id in submission.unsettled]
     if not unsettled:
         return []
-    network = submission.network
-    steps += [step for step in submission.former_steps if step.cluster == cluster]
-    namespaces = frozenset(str(step.namespace) for step in steps if step.organization)
+    network, namespaces = submission.network, _list_namespaces(submission, cluster)
     problems = judge_gateway(running, network, network.cluster(cluster), nodes, namespaces)
     return [Obstacle(cluster, unsettled[0], problem) for problem in dict.fromkeys(problems)]
+
+
+def _list_own_releases(submission: Submission, cluster: str) -> list[ReleaseStep]:
+    return [
+        step for step in submission.steps if isinstance(step, ReleaseStep) and step.cluster == cluster and step.managed
+    ]
+
+
+def _list_namespaces(submission: Submission, cluster: str) -> frozenset[str]:
+    """The namespaces that organizations have now, or had in the last deployment."""
+    steps = (*submission.steps, *submission.former_steps)
+    return frozenset(str(step.namespace) for step in steps if step.cluster == cluster and step.organization)
 
 
 def _mask_secrets(obstacle: Obstacle, secrets: Sequence[str]) -> Obstacle:

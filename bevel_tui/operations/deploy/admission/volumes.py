@@ -6,6 +6,7 @@ import json
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
+from functools import partial
 
 from bevel_tui.clusters.cluster_values import DEFAULT_CLASS
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
@@ -60,9 +61,7 @@ def judge_volumes(
     `former_steps` are those of the last deployment. They stand for StatefulSets that were removed without their claims.
     """
     former = {step.id: step for step in former_steps if isinstance(step, ReleaseStep)}
-    refs = [ref for step in steps for ref in list_claim_refs(step)]
-    objects = dict(zip(refs, apply_to_each(lambda ref: running.get(cluster, ref), refs), strict=True))
-    claims = [(step, planned) for step in steps for planned in list_planned_claims(step, objects.get)]
+    claims = _list_claims(running, cluster, steps)
 
     def judge_claim(claim: tuple[ReleaseStep, PlannedClaim]) -> Obstacle | None:
         step, planned = claim
@@ -71,10 +70,20 @@ def judge_volumes(
         return Obstacle(cluster, step.id, make_problem("PVC-RESIZE", *problem)) if problem else None
 
     obstacles = [obstacle for obstacle in apply_to_each(judge_claim, claims) if obstacle is not None]
-    missing = [(step, planned) for step, planned in claims if planned.claim is None and CLUSTER_CLASS in step.patches]
-    if missing and (problem := _check_class(running, cluster, missing[0][1].template)):
-        obstacles.append(Obstacle(cluster, missing[0][0].id, make_problem("PVC-NOSC", *problem)))
+    for step, planned in claims:
+        if planned.claim is None and CLUSTER_CLASS in step.patches:
+            if problem := _check_class(running, cluster, planned.template):
+                obstacles.append(Obstacle(cluster, step.id, make_problem("PVC-NOSC", *problem)))
+            break  # the first new claim stands for all
     return obstacles
+
+
+def _list_claims(
+    running: Running, cluster: str, steps: Sequence[ReleaseStep]
+) -> list[tuple[ReleaseStep, PlannedClaim]]:
+    refs = [ref for step in steps for ref in list_claim_refs(step)]
+    objects = dict(zip(refs, apply_to_each(partial(running.get, cluster), refs), strict=True))
+    return [(step, planned) for step in steps for planned in list_planned_claims(step, objects.get)]
 
 
 def _find_former_template(former: ReleaseStep | None, planned: PlannedClaim) -> Object | None:
@@ -145,18 +154,19 @@ def _check_class(running: Running, cluster: str, template: Object) -> tuple[str,
     is_auto_mode = is_eks_auto_mode(running.list_if_allowed(cluster, "v1", "Node"))
     unusable_drivers = _NOT_IN_AUTO_MODE if is_auto_mode else ()
     usable = {obj.name: obj for obj in classes if obj.text("provisioner") not in unusable_drivers}
-    wanted, names = _get_class_name(template), sorted(usable)
+    wanted = _get_class_name(template)
     has_default = any(obj.annotations.get(DEFAULT_CLASS) == "true" for obj in usable.values())
     if wanted in usable or (not wanted and has_default):
         return None
     cause = f"the cluster has no StorageClass {wanted}" if wanted else "the cluster has no default StorageClass"
     if len(usable) < len(classes):
         cause += " that works with EKS Auto Mode"
+    return cause, _advise_class(sorted(usable), is_auto_mode=is_auto_mode)
+
+
+def _advise_class(names: Sequence[str], *, is_auto_mode: bool) -> str:
     if names:
-        return cause, f"Set `clusters[].storage.class` in the preset to one of: {', '.join(names)}."
+        return f"Set `clusters[].storage.class` in the preset to one of: {', '.join(names)}."
     if is_auto_mode:
-        return (
-            cause,
-            f"Create a StorageClass with the provisioner {_AUTO_MODE_DRIVER}, and name it in `clusters[].storage.class`.",
-        )
-    return cause, "Install a storage driver with a StorageClass."
+        return f"Create a StorageClass with the provisioner {_AUTO_MODE_DRIVER}, and name it in `clusters[].storage.class`."
+    return "Install a storage driver with a StorageClass."

@@ -1,6 +1,6 @@
-"""Creation of a node's keys, for charts whose own keys would be wrong.
+"""Creation of passwords, and of a node's keys for charts whose own keys would be wrong.
 
-The keys are written from this process's memory directly into the Secret. An existing Secret is never changed.
+They are written from this process's memory directly into their Secret. An existing value is never changed.
 """
 
 from __future__ import annotations
@@ -9,39 +9,40 @@ import asyncio
 import base64
 import secrets
 from collections.abc import Mapping
+from datetime import UTC, datetime, timedelta
 
 from bevel_tui.clusters.create_missing import create_missing
-from bevel_tui.operations.deploy.install import passwords_step
+from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.operations.deploy.install.secret_step import build_secret
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.platforms.registry import node_keys
-from bevel_tui.records.labels import network_labels
-from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.steps import KeysStep, ObjectRef, PasswordsStep
+from bevel_tui.records.objects import KubeObject, Pod
+from bevel_tui.records.steps import KeysStep, ObjectRef, Password, PasswordsStep
 from bevel_tui.records.text.shell import kubectl
+
+#: clients must be given each new certificate, so it lasts long
+CERTIFICATE_DAYS = 3650
 
 
 async def perform(ctx: RunContext, step: KeysStep) -> Result:
     """Create the Secret if it does not exist. If an existing one lacks a key, the step fails. Raises ApiError."""
     if isinstance(step, PasswordsStep):
-        return await passwords_step.perform(ctx, step)
+        return await _write_passwords(ctx, step)
     client = ctx.access(step).client
     ref = ObjectRef("v1", "Secret", step.name, step.namespace)
     existing_secret = await client.get(ref)
     if existing_secret is not None:
         return _check_existing_keys(step, KubeObject(existing_secret).data, ctx.access(step).context)
     password = None if step.password is None else str(ctx.tools.secrets.fill(step.password))
-    data = await asyncio.to_thread(make_keys, step.keys, password)
-    new_secret = {
-        "apiVersion": "v1",
-        "kind": "Secret",
-        "metadata": {"name": step.name, "namespace": step.namespace, "labels": network_labels(ctx.plan.network_name)},
-        "type": "Opaque",
-        "data": {key: base64.b64encode(value.encode()).decode() for key, value in data.items()},
-    }
-    if not await create_missing(client, new_secret):
+    keys = await asyncio.to_thread(make_keys, step.keys, password)
+    if not await create_missing(client, build_secret(ctx, step, _encode(keys))):
         return await perform(ctx, step)
     return Result("ok")
+
+
+def _encode(entries: Mapping[str, str]) -> dict[str, str]:
+    return {key: base64.b64encode(value.encode()).decode() for key, value in entries.items()}
 
 
 def make_keys(kind: str, password: str | None) -> dict[str, str]:
@@ -59,3 +60,65 @@ def _check_existing_keys(step: KeysStep, data: Mapping[str, str], context: str) 
         f"If the node is installed, uninstall it. Then delete the Secret "
         f"({kubectl(context, step.namespace)} delete secret {step.name}) and run the same command again.",
     )
+
+
+async def _write_passwords(ctx: RunContext, step: PasswordsStep) -> Result:
+    """Create the Secret, or add the passwords that it lacks. Raises ApiError."""
+    client = ctx.access(step).client
+    secret = await client.get(ObjectRef("v1", "Secret", step.name, step.namespace))
+    data = dict(KubeObject(secret).data)
+    missing = [password for password in step.passwords if password.key not in data]
+    if secret is not None and not missing:
+        return Result("unchanged")
+    entries = {} if step.certificate_for is None else _make_certificate(step.certificate_for)
+    for password in missing:
+        if password.key not in entries:
+            entries |= await _make_entries(client, password)
+    data |= _encode(entries)
+    if secret is not None:
+        secret["metadata"].pop("managedFields", None)
+        await client.replace({**secret, "data": data})
+        return Result("ok")
+    if not await create_missing(client, build_secret(ctx, step, data)):
+        return await _write_passwords(ctx, step)
+    if step.applied_by is not None:
+        await _restart_reader(client, step.applied_by, step.name)
+    return Result("ok")
+
+
+async def _restart_reader(client: ClusterClient, pod: ObjectRef, secret: str) -> None:
+    volumes = Pod(await client.get(pod)).pod_spec.volumes
+    if any(volume.text("secret", "secretName") == secret for volume in volumes):
+        await client.delete(pod)
+
+
+async def _make_entries(client: ClusterClient, password: Password) -> dict[str, str]:
+    if password.former_if is not None and await client.get(password.former_if) is not None:
+        return {password.key: password.former, f"{password.key}.former": "true"}
+    # Scripts put passwords into URLs, YAML and SQL without quotes. The first letter keeps YAML from reading a number.
+    return {password.key: f"p{secrets.token_hex(16)}"}
+
+
+def _make_certificate(host: str) -> dict[str, str]:
+    """A self-signed certificate and its key. It is no CA, so a client that trusts it trusts only these hosts."""
+    from cryptography import x509
+    from cryptography.hazmat.primitives import hashes, serialization
+    from cryptography.hazmat.primitives.asymmetric import ec
+    from cryptography.x509.oid import ExtendedKeyUsageOID
+
+    key = ec.generate_private_key(ec.SECP256R1())
+    # Clients look up trusted certificates by subject, and organizations can share a domain.
+    name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, f"bevel-tui {secrets.token_hex(8)}")])
+    now = datetime.now(UTC)
+    certificate = (
+        x509.CertificateBuilder(name, name, key.public_key(), x509.random_serial_number())
+        .not_valid_before(now - timedelta(hours=1))
+        .not_valid_after(now + timedelta(days=CERTIFICATE_DAYS))
+        .add_extension(x509.SubjectAlternativeName([x509.DNSName(host)]), critical=False)
+        .add_extension(x509.BasicConstraints(ca=False, path_length=None), critical=True)
+        .add_extension(x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH]), critical=False)
+        .sign(key, hashes.SHA256())
+    )
+    pem = serialization.Encoding.PEM
+    private = key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
+    return {"tls.crt": certificate.public_bytes(pem).decode(), "tls.key": private.decode()}

@@ -32,8 +32,7 @@ Needs = Mapping[str, tuple[str, ...]]
 async def order_node_changes(ctx: RunContext, needs: Needs) -> Needs:
     """Return `needs` with the turns of the running nodes that may change, and write them into `ctx.schedule`."""
     nodes = list_ledger_nodes(ctx.network)
-    own_nodes = [node for node in nodes if node.managed and node.id in ctx.decisions]
-    stoppable = [node for node in own_nodes if is_stoppable(node)]
+    stoppable = [node for node in nodes if _is_ours(ctx, node) and is_stoppable(node)]
     changing = [node for node in stoppable if _is_running_and_may_change(ctx, node)]
     leaving = _list_leaving_nodes(ctx.proposal)
     if not changing and not leaving:
@@ -49,9 +48,13 @@ async def order_node_changes(ctx: RunContext, needs: Needs) -> Needs:
     return needs
 
 
+def _is_ours(ctx: RunContext, node: LedgerNode) -> bool:
+    return node.managed and node.id in ctx.decisions
+
+
 def _is_absent(ctx: RunContext, node: LedgerNode) -> bool:
     """Whether this run must first install the node. Those of other operators count as installed."""
-    return node.managed and node.id in ctx.decisions and not ctx.decisions[node.id].records
+    return _is_ours(ctx, node) and not ctx.decisions[node.id].records
 
 
 def _is_running_and_may_change(ctx: RunContext, node: LedgerNode) -> bool:

@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Mapping
 
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.records.labels import is_ours, network_labels
-from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.steps import ObjectRef, SecretStep
+from bevel_tui.records.steps import KeysStep, ObjectRef, SecretStep
 
 _TOO_LATE = Problem(
     "The nodes have restarted too late for this change of the rules.", "Deploy again, which allows twice the time."
@@ -23,14 +24,7 @@ async def perform(ctx: RunContext, step: SecretStep) -> Result:
     data = ctx.tools.secrets.data(step)
     existing_secret = await client.get(ObjectRef("v1", "Secret", step.name, step.namespace))
     if existing_secret is None:
-        metadata = {"name": step.name, "namespace": step.namespace, "labels": network_labels(ctx.plan.network_name)}
-        new_secret = {
-            "apiVersion": "v1",
-            "kind": "Secret",
-            "metadata": metadata,
-            "type": step.secret_type,
-            "data": data,
-        }
+        new_secret = build_secret(ctx, step, data, step.secret_type)
         if step.too_late_at:  # the pods go by the cluster's clock, which a dry run tells
             server_time = KubeObject(await client.try_create(new_secret)).created_at
             if max(time.time(), server_time or 0) >= step.too_late_at:
@@ -50,3 +44,9 @@ async def perform(ctx: RunContext, step: SecretStep) -> Result:
     if step.applied_by is not None:
         await client.delete(step.applied_by)
     return Result("ok")
+
+
+def build_secret(ctx: RunContext, step: SecretStep | KeysStep, data: Mapping[str, str], kind: str = "Opaque") -> Object:
+    """Return the Secret of a step. `data` is in base64."""
+    metadata = {"name": step.name, "namespace": step.namespace, "labels": network_labels(ctx.plan.network_name)}
+    return {"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "type": kind, "data": data}

@@ -10,7 +10,9 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Iterable
 
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.object_watches import ObjectCache
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.operations.deploy.install import terminating_crds
 from bevel_tui.operations.deploy.install.wait_until_ready import ReleaseWait
@@ -47,16 +49,21 @@ async def wait_for_deleted_objects(ctx: RunContext, step: ReleaseStep, waiting: 
     """
     client = ctx.access(step).client
     definitions = await terminating_crds.definitions_being_deleted(client, step)
-    planned = [item.ref for item in step.expects if not item.hook and item.ref.kind != "CustomResourceDefinition"]
-    cache = waiting.objects.object_cache
-    objects = {ref: cache.get(ref.kind, ref.name) for ref in planned if has_readiness_rule(ref.kind)}
-    if repaired:
-        unwatched = [ref for ref in planned if ref not in objects]
-        objects.update(zip(unwatched, await gather_all(map(client.get, unwatched)), strict=True))
-    others = [ref for ref, obj in objects.items() if KubeObject(obj).is_being_deleted]
+    others = await _list_deleted_objects(client, step, waiting.objects.object_cache, repaired=repaired)
     if not definitions and not others:
         return
     ctx.report_wait(step, *(f"{ref.kind} {ref.name} to be deleted" for ref in (*definitions, *others)))
     await gather_all(
         [terminating_crds.wait_until_deleted(client, definitions), *(until_gone(client, ref) for ref in others)]
     )
+
+
+async def _list_deleted_objects(
+    client: ClusterClient, step: ReleaseStep, cache: ObjectCache, *, repaired: bool
+) -> list[ObjectRef]:
+    planned = [item.ref for item in step.expects if not item.hook and item.ref.kind != "CustomResourceDefinition"]
+    objects = {ref: cache.get(ref.kind, ref.name) for ref in planned if has_readiness_rule(ref.kind)}
+    if repaired:
+        unwatched = [ref for ref in planned if ref not in objects]
+        objects.update(zip(unwatched, await gather_all(map(client.get, unwatched)), strict=True))
+    return [ref for ref, obj in objects.items() if KubeObject(obj).is_being_deleted]

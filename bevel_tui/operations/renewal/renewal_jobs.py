@@ -1,4 +1,7 @@
-"""Sign certificates with keys that stay in their Secrets."""
+"""The Jobs that sign with private keys, so that these stay in their Secrets: certificates, and changes of the ledger's configuration.
+
+Each script ends with a mark, so that a partial log is never trusted.
+"""
 
 from __future__ import annotations
 
@@ -6,18 +9,38 @@ from collections.abc import Sequence
 from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.jobs import name_job
+from bevel_tui.clusters.jobs import JobFailed, name_job, run_job
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network
-from bevel_tui.operations.renewal.job_results import RENEWAL, read_job_result
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
+from bevel_tui.plan.pod_settings import apply_to_job
 from bevel_tui.plan.running.organization_certificates import find_preparing_container, renewal_error
 from bevel_tui.platforms.common.renewal import signing_job
 from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
+from bevel_tui.platforms.common.renewal.renewal_records import CertificateChange
 from bevel_tui.platforms.common.renewal.revocation_lists import RevocationList
 from bevel_tui.records.labels import network_labels
-from bevel_tui.records.objects import MutableObject, Object
+from bevel_tui.records.objects import MutableObject, Object, Workload
+from bevel_tui.records.restricted_job import MARK
 from bevel_tui.records.steps import ObjectRef
+
+#: maximum number of log lines to read
+_LINES = 10_000
+#: the role in the names of these Jobs
+RENEWAL = "renewal"
+
+
+async def read_job_result(access: ConnectedCluster, network: Network, job: MutableObject) -> Sequence[str]:
+    """Run a Job and return its log. Raises BevelError if the Job cannot run, exceeds its deadline, or ends early."""
+    workload = Workload(job)
+    name, deadline = f"{workload.namespace}/{workload.name}", workload.pod_spec["activeDeadlineSeconds"]
+    try:
+        lines = await run_job(access, apply_to_job(network, access.name, job), deadline, tail=_LINES)
+    except JobFailed as failure:
+        raise renewal_error(f"Job {name} cannot run: {failure.problem.cause}") from None
+    if not any(line.strip() == f"{MARK} end" for line in lines):
+        raise renewal_error(f"Job {name} ended early; its last log line was: {lines[-1] if lines else '(none)'}")
+    return lines
 
 
 async def sign_certificates(
@@ -75,3 +98,26 @@ def select_scheduling(spec: Object, *more: str) -> MutableObject:
 async def read_preparing_container(org: OrganizationRenewal) -> tuple[Object, Object]:
     """`find_preparing_container` for the nodes as they are now. Raises BevelError."""
     return await evaluate_in(org.access, partial(find_preparing_container, org))
+
+
+async def change_ledger_configuration(org: OrganizationRenewal, change: CertificateChange) -> tuple[str, ...]:
+    """Make a change in every part of the ledger's configuration that contains the certificate, and return the names
+    of these parts. Parts that already have the change stay as they are. Raises BevelError."""
+    return tuple(org.own.read_ledger(await run_ledger_job(org, change)))
+
+
+async def run_ledger_job(org: OrganizationRenewal, change: CertificateChange) -> Sequence[str]:
+    """Make the change, and return the Job's log. Raises BevelError."""
+    _, pod = await find_job_settings(org)
+    job = org.own.ledger_job(
+        name_job(RENEWAL), org.namespace, network_labels(org.network.name), org.network, org.organization, change, pod
+    )
+    if job is None:
+        return ()
+    lines = await read_job_result(org.access, org.network, job)
+    answers = org.own.read_ledger(lines)
+    problems = [f"{name}: {message}" for name, (is_changed, message) in answers.items() if not is_changed]
+    if problems:
+        subject = "the revocations" if change.kind == "revoke" else "a new certificate"
+        raise renewal_error(f"The ledger did not accept {subject} for {org.organization.name}.", *problems)
+    return lines
