@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
+from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.renewal_instructions import is_unused
 from bevel_tui.records.certificate import Certificate
 from bevel_tui.records.checks import CheckResult
@@ -37,25 +38,14 @@ class Expiry:
         return tuple(certificate for certificate in self.certificates if certificate.left < seconds)
 
 
+@cache_in_snapshot
 def expiry(snapshot: Snapshot) -> Expiry:
     """List all certificates in a snapshot. Pure."""
-    if "expiry" not in snapshot.memo:
-        certificates = [*_in_secrets(snapshot)]
-        fingerprints = {certificate.fingerprint for certificate in certificates}
-        certificates += (
-            certificate for certificate in _served_certificates(snapshot) if certificate.fingerprint not in fingerprints
-        )
-        certificates.sort(
-            key=lambda certificate: (
-                certificate.not_after // 86400,
-                certificate.cluster,
-                certificate.place,
-                certificate.key,
-            )
-        )
-        snapshot.memo["expiry"] = Expiry(tuple(certificates), tuple(_describe_gaps(snapshot)))
-    result: Expiry = snapshot.memo["expiry"]
-    return result
+    certificates = [*_in_secrets(snapshot)]
+    fingerprints = {certificate.fingerprint for certificate in certificates}
+    certificates += (served for served in _served_certificates(snapshot) if served.fingerprint not in fingerprints)
+    certificates.sort(key=lambda listed: (listed.not_after // 86400, listed.cluster, listed.place, listed.key))
+    return Expiry(tuple(certificates), tuple(_describe_gaps(snapshot)))
 
 
 def format_day(moment: float) -> str:
@@ -65,7 +55,6 @@ def format_day(moment: float) -> str:
 
 def _in_secrets(snapshot: Snapshot) -> Iterator[Certificate]:
     places: dict[str, list[tuple[ClusterSnapshot, CertificateFacts]]] = {}
-    owners: dict[tuple[str, str], tuple[str, str, str]] = {}
     for cluster in snapshot.clusters:
         for fact in cluster.certificates:
             certificate_id = fact.fingerprint or f"{cluster.cluster}/{fact.namespace}/{fact.name}/{fact.key}"
@@ -73,16 +62,11 @@ def _in_secrets(snapshot: Snapshot) -> Iterator[Certificate]:
     for several in places.values():
         several.sort(key=lambda one: (one[1].key in _COPIES, one[0].cluster, one[1].namespace, one[1].name, one[1].key))
         cluster, fact = several[0]
-        owner_key = (cluster.cluster, fact.namespace)
-        if owner_key not in owners:
-            owners[owner_key] = _owner_of_namespace(snapshot, *owner_key)
-        network, platform, organization = owners[owner_key]
+        network, platform, organization = _owner_of_namespace(snapshot, cluster.cluster, fact.namespace)
         if any(is_unused(platform, one.key) for _, one in several):
             continue
         home = f"{cluster.cluster}: {fact.namespace}/{fact.name}"
-        copies = dict.fromkeys(
-            f"{copy_cluster.cluster}: {copy.namespace}/{copy.name}" for copy_cluster, copy in several
-        )
+        copies = dict.fromkeys(f"{other.cluster}: {copy.namespace}/{copy.name}" for other, copy in several)
         yield Certificate(
             not_after=fact.not_after,
             left=fact.not_after - cluster.now,
@@ -114,18 +98,14 @@ def _served_certificates(snapshot: Snapshot) -> Iterator[Certificate]:
         except ValueError:
             continue
         known_fingerprints.add(facts["SHA-256"])
-        host = check.target.rpartition(":")[0]
-        endpoint = next(
-            ((net, candidate) for net in snapshot.networks for candidate in net.endpoints if candidate.host == host),
-            (None, None),
-        )
+        network, platform, organization = _owner_of_host(snapshot, check.target.rpartition(":")[0])
         yield Certificate(
             not_after=end,
             left=end - clocks.get(check.cluster, snapshot.taken),
             cluster=check.cluster,
-            network=endpoint[0].name if endpoint[0] else "",
-            platform=endpoint[0].platform if endpoint[0] else "",
-            organization=endpoint[1].organization if endpoint[1] else "",
+            network=network,
+            platform=platform,
+            organization=organization,
             source="handshake",
             place=check.target,
             key="",
@@ -140,6 +120,16 @@ def _read_facts(check: CheckResult) -> dict[str, str]:
     return {match[1]: match[2] for line in check.evidence if (match := _CERTIFICATE_LINE.fullmatch(line))}
 
 
+def _owner_of_host(snapshot: Snapshot, host: str) -> tuple[str, str, str]:
+    """Network, platform and organization of a host. Empty if unknown."""
+    for network in snapshot.networks:
+        for endpoint in network.endpoints:
+            if endpoint.host == host:
+                return network.name, network.platform, endpoint.organization
+    return "", "", ""
+
+
+@cache_in_snapshot
 def _owner_of_namespace(snapshot: Snapshot, cluster: str, namespace: str) -> tuple[str, str, str]:
     """Network, platform and organization of a namespace. Empty if unknown."""
     for network in snapshot.networks:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 import shlex
+from collections.abc import Iterator
 
 from bevel_tui.records.findings import Effect
 
@@ -41,51 +42,42 @@ _DATA = re.compile(
 
 def find_effect(command: str | None) -> Effect:
     """The most severe effect of a shell line from a finding. ``reads`` without a command."""
-    worst_effect: Effect = "reads"
-    for part in re.split(r"&&|\|\||;|\|", command or ""):
-        part_effect = _effect_of_part(part)
-        worst_effect = max(worst_effect, part_effect, key=_ORDER.index)
-    return worst_effect
+    return max(map(_effect_of_part, re.split(r"&&|\|\||;|\|", command or "")), key=_ORDER.index)
 
 
 def _effect_of_part(part: str) -> Effect:
     text = part.strip(" ()")
-    try:
-        tokens = (
-            shlex.split(text) if _QUOTE.search(text) else text.split()
-        )  # mostly there are no quotes, and this is faster
+    try:  # mostly there are no quotes, and `split` is faster
+        tokens = shlex.split(text) if _QUOTE.search(text) else text.split()
     except ValueError:
         return "changes"
     if not tokens or tokens[0] in {"curl", "openssl", "dig"}:
         return "reads"
-    tool, operands = tokens[0], []
-    skip = False
-    for token in tokens[1:]:
-        if not skip and not token.startswith("-"):
-            operands.append(token)
-        skip = not skip and token in _VALUED
-    verb = operands[0] if operands else ""
+    tool = tokens[0]
+    verb, target, *_ = (*_list_operands(tokens[1:]), "", "")
     if tool == "kubectl":
-        return _effect_of_kubectl(verb, operands[1:], tokens)
+        return _effect_of_kubectl(verb, target, is_forced="--force" in tokens)
     if (tool, verb) in {("helm", "uninstall"), ("bevel-tui", "destroy")}:
         return "destroys"
     return "reads" if verb in _READS.get(tool, ()) else "changes"
 
 
-def _effect_of_kubectl(verb: str, operands: list[str], tokens: list[str]) -> Effect:
-    if verb in _READS["kubectl"]:
+def _list_operands(arguments: list[str]) -> Iterator[str]:
+    is_value = False
+    for argument in arguments:
+        if not is_value and not argument.startswith("-"):
+            yield argument
+        is_value = not is_value and argument in _VALUED
+
+
+def _effect_of_kubectl(verb: str, target: str, *, is_forced: bool) -> Effect:
+    if verb in _READS["kubectl"] or (verb == "rollout" and target in {"status", "history"}):
         return "reads"
-    if verb == "rollout":
-        return (
-            "reads"
-            if operands[:1] in (["status"], ["history"])
-            else "restarts"
-            if operands[:1] == ["restart"]
-            else "changes"
-        )
+    if (verb, target) == ("rollout", "restart"):
+        return "restarts"
     if verb != "delete":
         return "changes"
-    kind = (operands[0] if operands else "").partition("/")[0].lower()
-    if "--force" in tokens or _DATA.match(kind):
+    kind = target.partition("/")[0].lower()
+    if is_forced or _DATA.match(kind):
         return "destroys"
     return "restarts" if kind in {"pod", "pods", "po"} else "changes"

@@ -13,14 +13,15 @@ from bevel_tui.diagnosis.causes.root_causes import link_causes, order_findings
 from bevel_tui.diagnosis.causes.server_errors import add_server_errors
 from bevel_tui.diagnosis.causes.shared_causes import find_shared_causes
 from bevel_tui.diagnosis.command_effects import find_effect
-from bevel_tui.diagnosis.finding import mask_finding
+from bevel_tui.diagnosis.finding import Pending, mask_finding
+from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.relations.rollouts import calm_findings, is_passing
 from bevel_tui.diagnosis.remedies.remedies_from_objects import derive_remedies
 from bevel_tui.diagnosis.rules.all_rules import apply_wide_rules, collect_findings, report_unnamed_problems
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph
 from bevel_tui.diagnosis.rules.not_yet_created import find_pending_objects
 from bevel_tui.records.findings import Diagnosis, Finding, insert_context
-from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.text.shell import quoted, use_kubeconfig
 
 _NETWORK_COMMAND = re.compile(r"(^|&& )bevel-tui (?!restore )")
@@ -35,50 +36,49 @@ def diagnose(snapshot: Snapshot, kubeconfig: str | None = None) -> Diagnosis:
     """
     all_findings: list[Finding] = []
     for cluster in snapshot.clusters:
-        waits = find_pending_objects(snapshot, cluster)
-        key = ("findings", waits)
-        if key not in cluster.memo:
-            rule_findings = (*collect_findings(cluster, waits), *report_unnamed_problems(cluster, waits))
-            cluster_findings = add_server_errors(cluster, derive_remedies(cluster, rule_findings))
-            cluster_findings = add_circumstances(cluster, cluster_findings)
-            context = cluster.context or cluster.cluster
-            cluster.memo[key] = tuple(insert_context(finding, context) for finding in cluster_findings)
-        all_findings += cluster.memo[key]
-    contexts = {cluster.cluster: cluster.context or cluster.cluster for cluster in snapshot.clusters}
-    all_findings += (
-        insert_context(finding, contexts.get(finding.cluster, finding.cluster))
-        for finding in apply_wide_rules(snapshot)
-    )
+        all_findings += _diagnose_cluster(cluster, find_pending_objects(snapshot, cluster))
+    all_findings += (_insert_cluster_context(snapshot, finding) for finding in apply_wide_rules(snapshot))
     all_findings = calm_findings(
         f.model_copy(update={"severity": "info"}) if is_passing(snapshot, f) else f for f in all_findings
     )
-    own_kubeconfigs = {cluster.cluster: cluster.kubeconfig for cluster in snapshot.clusters if cluster.kubeconfig}
+    diagnosis = link_causes(snapshot, (_insert_kubeconfig(snapshot, f, kubeconfig) for f in all_findings))
+    findings = _add_shared_causes(snapshot, diagnosis, kubeconfig)
+    return Diagnosis(findings=tuple(map(mask_finding, add_evidence(snapshot, findings))))
 
-    def localize(finding: Finding) -> Finding:
-        """Insert the kubeconfig into the finding's commands."""
-        of_cluster = own_kubeconfigs.get(finding.cluster) or kubeconfig
-        return _insert_kubeconfig(finding, of_cluster, kubeconfig) if of_cluster or kubeconfig else finding
 
-    diagnosis = link_causes(snapshot, map(localize, all_findings))
+@cache_in_snapshot
+def _diagnose_cluster(cluster: ClusterSnapshot, pending: Pending) -> tuple[Finding, ...]:
+    rule_findings = (*collect_findings(cluster, pending), *report_unnamed_problems(cluster, pending))
+    findings = add_circumstances(cluster, add_server_errors(cluster, derive_remedies(cluster, rule_findings)))
+    return tuple(insert_context(finding, cluster.context or cluster.cluster) for finding in findings)
+
+
+def _add_shared_causes(snapshot: Snapshot, diagnosis: Diagnosis, kubeconfig: str | None) -> tuple[Finding, ...]:
     findings_by_id = {finding.id: finding for finding in diagnosis.findings}
     for shared_cause, members in find_shared_causes(snapshot, diagnosis.roots):
         finding = shared_cause
         if finding.kind == "Service":  # a gateway; the others have the remedy and the command of a member
-            finding = localize(insert_context(finding, contexts.get(finding.cluster, finding.cluster)))
+            finding = _insert_kubeconfig(snapshot, _insert_cluster_context(snapshot, finding), kubeconfig)
         findings_by_id[finding.id] = finding.model_copy(update={"effect": find_effect(finding.command)})
         for member in members:
-            findings_by_id[member] = findings_by_id[member].model_copy(update={"caused_by": finding.id})
-    has_shared_causes = len(findings_by_id) > len(diagnosis.findings)
-    findings = (
-        tuple(order_findings(DependencyGraph(snapshot), findings_by_id)) if has_shared_causes else diagnosis.findings
-    )
-    return Diagnosis(findings=tuple(map(mask_finding, add_evidence(snapshot, findings))))
+            findings_by_id[member.id] = findings_by_id[member.id].model_copy(update={"caused_by": finding.id})
+    if len(findings_by_id) == len(diagnosis.findings):
+        return diagnosis.findings
+    return tuple(order_findings(DependencyGraph(snapshot), findings_by_id))
 
 
-def _insert_kubeconfig(finding: Finding, of_cluster: str | None, kubeconfig: str | None) -> Finding:
+def _insert_cluster_context(snapshot: Snapshot, finding: Finding) -> Finding:
+    cluster = snapshot.cluster(finding.cluster)
+    return insert_context(finding, cluster.context if cluster and cluster.context else finding.cluster)
+
+
+def _insert_kubeconfig(snapshot: Snapshot, finding: Finding, kubeconfig: str | None) -> Finding:
     """Insert the kubeconfig into the finding's commands: that of the cluster for kubectl and Helm, and the one of all
     clusters for bevel-tui, which reads the others from the preset."""
-
+    cluster = snapshot.cluster(finding.cluster)
+    of_cluster = cluster.kubeconfig if cluster and cluster.kubeconfig else kubeconfig
+    if not of_cluster:
+        return finding
     command = use_kubeconfig(finding.command, of_cluster) if finding.command else None
     if command and kubeconfig and _NETWORK_COMMAND.search(command):
         command = f"{command} --kubeconfig {quoted(kubeconfig)}"

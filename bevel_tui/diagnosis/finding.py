@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
@@ -10,7 +10,7 @@ from bevel_tui.diagnosis.knowledge.advice import Advice, is_unexplained, list_na
 from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.records.findings import Facts, Finding, Severity
 from bevel_tui.records.masking.redaction import has_hint_of_secret, mask_text
-from bevel_tui.records.objects import Object, get_name, get_namespace
+from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.steps import ObjectRef
 
@@ -52,13 +52,17 @@ def make_finding(
     Each piece of evidence is shortened to one line without control characters. The evidence is the finding's quotation,
     unless `facts` has one.
     """
+    namespace, name = where, about
+    if not isinstance(name, str):
+        obj = KubeObject(name)
+        namespace, name = obj.namespace, obj.name
     finding = Finding(
         code=code,
         severity=severity or BY_CODE[code].severity,
         cluster=snapshot if isinstance(snapshot, str) else snapshot.cluster,
-        namespace=where if isinstance(about, str) else get_namespace(about),
+        namespace=namespace,
         kind=kind,
-        name=about if isinstance(about, str) else get_name(about),
+        name=name,
         cause=cause,
         evidence=tuple(dict.fromkeys(line for line in map(quote, evidence) if line)),
         remedy=remedy,
@@ -86,9 +90,14 @@ def replace_remedy(finding: Finding, remedy: str, command: str | None = None) ->
     return revised.with_facts(replace(finding.facts, advice=list_names(remedy)))
 
 
+def end_sentence(text: str) -> str:
+    """Add a full stop to a sentence that ends with the words of another program, unless these have their own mark."""
+    return text if text.endswith((".", "!", "?")) else f"{text.removesuffix(':')}."
+
+
 def extend_cause(finding: Finding, sentence: str, quotation: str = "") -> Finding:
     """Return the finding with another sentence in its cause. `quotation` has the words of other programs in this sentence."""
-    extended = finding.model_copy(update={"cause": f"{finding.cause.rstrip('.:!')}. {sentence}"})
+    extended = finding.model_copy(update={"cause": f"{end_sentence(finding.cause)} {sentence}"})
     facts = finding.facts
     return extended.with_facts(
         replace(
@@ -116,6 +125,11 @@ def mask_finding(finding: Finding) -> Finding:
         details=tuple(map(mask_text, finding.facts.details)),
     )
     return finding.model_copy(update=texts).with_facts(facts)
+
+
+def abbreviate(names: Sequence[str], most: int) -> str:
+    """The first names of a list, with dots if there are more."""
+    return ", ".join(names[:most]) + (" ..." if len(names) > most else "")
 
 
 def kubectl(where: str | None, words: str) -> str:

@@ -1,155 +1,211 @@
-"""Functions that read observed objects for the rules: ages, owners, events."""
+"""What the rules ask about an object, and what its view cannot answer alone: its age, its workload, its events and its logs."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
-from typing import Any
+from typing import Literal, overload
 
+from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.logs.log_lines import remove_escape_codes, shorten_line
 from bevel_tui.records.objects import (
+    ContainerSpec,
+    ContainerStatus,
+    KubeEvent,
+    KubeObject,
+    KubeService,
     Object,
-    find_owner,
-    get_labels,
-    get_match_labels,
-    get_metadata,
-    get_name,
-    get_namespace,
-    get_spec,
-    get_status,
+    Pod,
+    Workload,
     parse_time,
 )
-from bevel_tui.records.snapshot import ClusterSnapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, object_key
 
 #: maximum length of a quoted message in characters
 _MAX = 600
 
 
-def age(snapshot: ClusterSnapshot, timestamp: object) -> float:
-    """Seconds since `timestamp` on the observer's clock. 0 if it is unknown or in the future."""
-    then = parse_time(timestamp)
+def age(snapshot: ClusterSnapshot, time: object) -> float:
+    """Seconds since `time` on the cluster's clock. 0 if it is unknown or in the future."""
+    then = time if isinstance(time, int | float) else parse_time(time)
     return 0.0 if then is None else max(0.0, snapshot.now - then)
 
 
-def selects(selector: Mapping[str, str], found: Mapping[str, str]) -> bool:
+def identify_object(kind: str, obj: KubeObject) -> str:
+    """The key of an object in findings and plans: ``Kind/namespace/name``."""
+    return object_key(kind, obj.namespace, obj.name)
+
+
+def split_key(key: str) -> tuple[str, str, str]:
+    """The kind, namespace and name in a key. Missing parts are empty."""
+    kind, _, namespace_and_name = key.partition("/")
+    namespace, _, name = namespace_and_name.partition("/")
+    return kind, namespace, name
+
+
+def blame_node(pod: Pod) -> tuple[str, ...]:
+    """The key of a pod's node, if it has one."""
+    return (f"Node//{pod.pod_spec.node_name}",) if pod.pod_spec.node_name else ()
+
+
+def is_missing(snapshot: ClusterSnapshot, kind: str, namespace: str | None, name: str) -> bool:
+    """Whether an object does not exist. False if its kind cannot be read."""
+    return snapshot.knows(kind) and snapshot.find(kind, namespace, name) is None
+
+
+def is_owned_by(obj: KubeObject, kind: str, name: str) -> bool:
+    """Whether the controlling owner of an object has this kind and name."""
+    owner = obj.owner
+    return owner.kind == kind and owner.name == name
+
+
+def list_job_pods(snapshot: ClusterSnapshot, namespace: str | None, job: str) -> list[Pod]:
+    """The pods that a Job has created."""
+    return [pod for pod in snapshot.of("Pod") if pod.namespace == namespace and is_owned_by(pod, "Job", job)]
+
+
+def find_container(pod: Pod, name: str) -> ContainerSpec:
+    """A container or init container in a pod's spec. It is empty if there is none."""
+    return next((container for container in pod.pod_spec.all_containers if container.name == name), ContainerSpec())
+
+
+def read_log(snapshot: ClusterSnapshot, pod: Pod, container: str) -> tuple[str, ...]:
+    """The lines that the snapshot has of a container's log."""
+    return snapshot.logs.get(f"{pod.namespace}/{pod.name}/{container}", ())
+
+
+def selects(selector: Mapping[str, str], labels: Mapping[str, str]) -> bool:
     """Whether labels match a selector."""
-    return all(found.get(key) == value for key, value in selector.items())
+    return selector.items() <= labels.items()
 
 
+@cache_in_snapshot
+def _index_labels(snapshot: ClusterSnapshot, kind: str) -> dict[tuple[str | None, str, str], list[KubeObject]]:
+    index: dict[tuple[str | None, str, str], list[KubeObject]] = {}
+    for obj in snapshot.of(kind):
+        namespace = obj.namespace
+        for label, value in (obj.match_labels if isinstance(obj, Workload) else obj.labels).items():
+            index.setdefault((namespace, label, value), []).append(obj)
+    return index
+
+
+@overload
+def find_selected(
+    snapshot: ClusterSnapshot, kind: Literal["Pod"], where: str | None, selector: Mapping[str, str]
+) -> tuple[Pod, ...]: ...
+@overload
 def find_selected(
     snapshot: ClusterSnapshot, kind: str, where: str | None, selector: Mapping[str, str]
-) -> tuple[Object, ...]:
+) -> tuple[KubeObject, ...]: ...
+def find_selected(
+    snapshot: ClusterSnapshot, kind: str, where: str | None, selector: Mapping[str, str]
+) -> tuple[KubeObject, ...]:
     """The objects of a kind in a namespace whose labels match a selector. None for an empty selector.
 
     Workloads are matched by the labels of their pods.
     """
-    key = ("labels", kind)
-    if key not in snapshot.memo:
-        read_labels = (
-            get_match_labels if kind in {"StatefulSet", "Deployment", "DaemonSet", "ReplicaSet"} else get_labels
-        )
-        index: dict[tuple[str | None, str, str], list[Object]] = {}
-        for obj in snapshot.of(kind):
-            for label, value in read_labels(obj).items():
-                index.setdefault((get_namespace(obj), label, value), []).append(obj)
-        snapshot.memo[key] = index
-    matches = [snapshot.memo[key].get((where, label, value), ()) for label, value in selector.items()]
-    if not matches:
+    if not selector:
         return ()
+    matches = [_index_labels(snapshot, kind).get((where, label, value), ()) for label, value in selector.items()]
     first, *others = sorted(matches, key=len)
     return tuple(obj for obj in first if all(any(obj is other for other in several) for several in others))
 
 
-def find_service_pods(snapshot: ClusterSnapshot, service: Object) -> tuple[Object, ...]:
-    """The pods that a Service selects. Empty if it has no selector."""
-    return find_selected(snapshot, "Pod", get_namespace(service), get_spec(service).get("selector") or {})
+def find_service_pods(snapshot: ClusterSnapshot, service: KubeService | None) -> tuple[Pod, ...]:
+    """The pods that a Service selects. Empty if it is missing or has no selector."""
+    return find_selected(snapshot, "Pod", service.namespace, service.selector) if service else ()
 
 
-def list_mounted_objects(pod: Object) -> Iterator[tuple[str, str]]:
+def find_selecting_service(
+    snapshot: ClusterSnapshot, namespace: str | None, labels: Mapping[str, str]
+) -> KubeService | None:
+    """The first Service that selects the pods with these labels."""
+    services = (service for service in snapshot.of("Service") if service.namespace == namespace)
+    return next((service for service in services if service.selector and selects(service.selector, labels)), None)
+
+
+#: the sources of volumes: their field, the kind of their object, and the field with its name
+_VOLUME_SOURCES = (
+    ("persistentVolumeClaim", "PersistentVolumeClaim", "claimName"),
+    ("secret", "Secret", "secretName"),
+    ("configMap", "ConfigMap", "name"),
+)
+
+
+def list_mounted_objects(pod: Pod) -> Iterator[tuple[str, str]]:
     """(kind, name) of the claims, Secrets and ConfigMaps that a pod mounts and that are not optional."""
-    for volume in get_spec(pod).get("volumes") or ():
-        for field, kind, key in (
-            ("persistentVolumeClaim", "PersistentVolumeClaim", "claimName"),
-            ("secret", "Secret", "secretName"),
-            ("configMap", "ConfigMap", "name"),
-        ):
-            source = volume.get(field)
-            if source and source.get(key) and not source.get("optional"):
-                yield kind, str(source[key])
+    for volume in pod.pod_spec.volumes:
+        for field, kind, name_field in _VOLUME_SOURCES:
+            if (name := volume.text(field, name_field)) and not volume.flag(field, "optional"):
+                yield kind, name
+
+
+def list_claim_names(pod: Pod) -> list[str]:
+    """The names of the claims that a pod mounts."""
+    return [name for kind, name in list_mounted_objects(pod) if kind == "PersistentVolumeClaim"]
+
+
+def list_claims(snapshot: ClusterSnapshot, pod: Pod) -> list[KubeObject]:
+    """The claims that a pod mounts, as far as they exist."""
+    claims = (snapshot.find("PersistentVolumeClaim", pod.namespace, name) for name in list_claim_names(pod))
+    return [claim for claim in claims if claim is not None]
 
 
 #: client-go: tools/record, EventAggregatorByReasonMessageFunc
 _COMBINED = "(combined from similar events): "
 
 
-def _remove_combined_prefix(event: Object) -> Object:
-    message = str(event.get("message") or "")
-    return {**event, "message": message.removeprefix(_COMBINED)} if message.startswith(_COMBINED) else event
+@cache_in_snapshot
+def _index_events(snapshot: ClusterSnapshot) -> dict[tuple[str, str | None, str], list[KubeEvent]]:
+    index: dict[tuple[str, str | None, str], list[KubeEvent]] = {}
+    for event in snapshot.of("Event"):
+        subject, message = event.subject, event.message
+        plain = KubeEvent({**event, "message": message.removeprefix(_COMBINED)}) if _COMBINED in message else event
+        index.setdefault((subject.kind, subject.namespace or None, subject.name), []).append(plain)
+    return index
 
 
-def events_about(snapshot: ClusterSnapshot, obj: Object, kind: str) -> tuple[Object, ...]:
+def events_about(snapshot: ClusterSnapshot, obj: KubeObject, kind: str) -> tuple[KubeEvent, ...]:
     """Kubernetes events about an object, oldest first, without those about a deleted object of the same name."""
-    if "events" not in snapshot.memo:
-        index: dict[tuple[object, object, object], list[Object]] = {}
-        for event in snapshot.of("Event"):
-            involved_object = event.get("involvedObject") or {}
-            key = (involved_object.get("kind"), involved_object.get("namespace") or None, involved_object.get("name"))
-            index.setdefault(key, []).append(_remove_combined_prefix(event))
-        snapshot.memo["events"] = index
-    uid = get_metadata(obj).get("uid")
-    matching_events = [
-        event
-        for place in dict.fromkeys((get_namespace(obj), None))
-        for event in snapshot.memo["events"].get((kind, place, get_name(obj)), ())
-        if not (uid and (event.get("involvedObject") or {}).get("uid"))
-        or (event.get("involvedObject") or {}).get("uid") == uid
-    ]
-    return tuple(sorted(matching_events, key=lambda event: last_seen(event) or 0.0))
+    events: list[KubeEvent] = []
+    for namespace in dict.fromkeys((obj.namespace, None)):
+        events += _index_events(snapshot).get((kind, namespace, obj.name), ())
+    own_events = [event for event in events if not obj.uid or event.subject.uid in {"", obj.uid}]
+    return tuple(sorted(own_events, key=lambda event: event.last_seen_at or 0.0))
 
 
 #: kubelet: "Back-off pulling image", "Error: ImagePullBackOff", "Error syncing pod, skipping: ... CrashLoopBackOff"
 _BACK_OFF = re.compile(r"^back-off |^error: \w+backoff$|^error syncing pod\b.*\w+backoff", re.IGNORECASE | re.DOTALL)
 
 
-def reports_back_off(event: Object) -> bool:
+def reports_back_off(event: KubeEvent) -> bool:
     """Whether an event only repeats that the kubelet waits before its next attempt. Nothing has failed again then."""
-    return event.get("reason") == "BackOff" or bool(_BACK_OFF.search(str(event.get("message") or "").strip()))
+    return event.reason == "BackOff" or bool(_BACK_OFF.search(event.message.strip()))
 
 
 def last_seen(event: Object) -> float | None:
     """The time of an event's last occurrence, in seconds since the epoch."""
-    return parse_time(_event_time(event))
-
-
-def count_occurrences(event: Object) -> int:
-    """The number of times that an event has occurred."""
-    return int((event.get("series") or {}).get("count") or event.get("count") or 1)
-
-
-def _event_time(event: Object) -> object:
-    series = event.get("series") or {}
-    return series.get("lastObservedTime") or event.get("lastTimestamp") or event.get("eventTime")
+    return KubeEvent(event).last_seen_at
 
 
 def has_ready_containers(pod: Object) -> bool:
     """Whether all containers in a pod's status are ready. Also true if the status lists none."""
-    return all(entry.get("ready") for _, entry in containers(pod))
+    return all(container.is_ready for container in Pod(pod).all_statuses)
 
 
-def has_address(obj: Object) -> bool:
+def has_address(obj: KubeObject) -> bool:
     """Whether a controller has written a load balancer's address to the status of a Service or Ingress."""
-    return bool((get_status(obj).get("loadBalancer") or {}).get("ingress"))
+    return obj.status.flag("loadBalancer", "ingress")
 
 
-def has_balancer_address(service: Object) -> bool:
+def has_balancer_address(service: KubeService) -> bool:
     """Whether a Service has a load balancer with an address."""
-    is_balancer = get_spec(service).get("type") == "LoadBalancer"
-    return is_balancer and has_address(service)
+    return service.type == "LoadBalancer" and has_address(service)
 
 
-def is_name_server(deployment: Object) -> bool:
+def is_name_server(deployment: Workload) -> bool:
     """Whether a Deployment runs the cluster's DNS."""
-    return get_namespace(deployment) == "kube-system" and get_labels(deployment).get("k8s-app") == "kube-dns"
+    return deployment.namespace == "kube-system" and deployment.labels.get("k8s-app") == "kube-dns"
 
 
 _RULER = re.compile(r" [-=]{20,}")
@@ -161,27 +217,24 @@ def quote(text: object) -> str:
     return shorten_line(_RULER.sub("", line), _MAX)
 
 
-def containers(pod: Object) -> Iterator[tuple[str, Mapping[str, Any]]]:
+def containers(pod: Object) -> Iterator[tuple[str, ContainerStatus]]:
     """(name, container status) of a pod's init containers, then its containers."""
-    for field in ("initContainerStatuses", "containerStatuses"):
-        for entry in get_status(pod).get(field) or ():
-            yield str(entry.get("name", "")), entry
+    return ((container.name, container) for container in Pod(pod).all_statuses)
 
 
-def has_available_pod(deployment: Object) -> bool:
+def has_available_pod(deployment: KubeObject) -> bool:
     """Whether a Deployment still serves. Its condition Available is already false when one of two pods is lost."""
-    return bool(get_status(deployment).get("availableReplicas"))
+    return deployment.status.flag("availableReplicas")
 
 
-def get_waiting_state(entry: Mapping[str, Any]) -> Mapping[str, Any]:
-    """The waiting state of a container status, or an empty mapping."""
-    value = (entry.get("state") or {}).get("waiting")
-    return value if isinstance(value, dict) else {}
+def count_ready_pods(workload: KubeObject) -> int:
+    """The ready pods of a workload. A DaemonSet has a field of its own for them."""
+    return workload.status.number("readyReplicas") or workload.status.number("numberReady")
 
 
 def has_ended(pod: Object) -> bool:
     """Whether a pod has ended or is being deleted, so that its state is irrelevant."""
-    return get_status(pod).get("phase") in {"Succeeded", "Failed"} or bool(get_metadata(pod).get("deletionTimestamp"))
+    return Pod(pod).has_ended
 
 
 def workload_of(snapshot: ClusterSnapshot, obj: Object, kind: str) -> tuple[str, str]:
@@ -190,28 +243,31 @@ def workload_of(snapshot: ClusterSnapshot, obj: Object, kind: str) -> tuple[str,
     Pods belong to their Job, StatefulSet, DaemonSet or (through the ReplicaSet) Deployment. A claim from a
     volumeClaimTemplate belongs to its StatefulSet. All other objects are returned themselves.
     """
-    current, current_kind = obj, kind
+    current = KubeObject(obj)
     for _ in range(4):
-        above = find_owner(current)
-        if above is None:
+        owner = current.owner
+        if not owner:
             break
-        above_kind, above_name = above
-        parent = snapshot.find(above_kind, get_namespace(current), above_name)
+        parent = snapshot.find(owner.kind, current.namespace, owner.name)
+        if parent is None and owner.kind == "ReplicaSet":  # not watched, but its name is the Deployment's with a hash
+            return "Deployment", owner.name.rpartition("-")[0]
         if parent is None:
-            if above_kind == "ReplicaSet":  # not watched, but its name is the Deployment's with a hash
-                return "Deployment", above_name.rpartition("-")[0]
-            return above
-        current, current_kind = parent, above_kind
-    if current_kind == "PersistentVolumeClaim":
-        for candidate in snapshot.of("StatefulSet"):
-            for template in get_spec(candidate).get("volumeClaimTemplates") or ():
-                prefix = f"{get_metadata(template).get('name')}-{get_name(candidate)}-"
-                if get_name(current).startswith(prefix) and get_name(current)[len(prefix) :].isdigit():
-                    return "StatefulSet", get_name(candidate)
-    return current_kind, get_name(current)
+            return owner.kind, owner.name
+        current, kind = parent, owner.kind
+    if kind == "PersistentVolumeClaim" and (stateful_set := _find_claiming_set(snapshot, current.name)):
+        return "StatefulSet", stateful_set.name
+    return kind, current.name
 
 
-def read_scope_settings(workload: Object) -> dict[str, str]:
+def _find_claiming_set(snapshot: ClusterSnapshot, claim_name: str) -> Workload | None:
+    prefix, _, ordinal = claim_name.rpartition("-")
+    for stateful_set in snapshot.of("StatefulSet"):
+        for template in stateful_set.claim_templates:
+            if prefix == f"{template.name}-{stateful_set.name}" and ordinal.isdigit():
+                return stateful_set
+    return None
+
+
+def read_scope_settings(workload: KubeObject | None) -> Mapping[str, str]:
     """The ids and filters from the settings of a workload's containers (`operations.watch.watched_kinds` keeps them)."""
-    settings: dict[str, str] = get_spec(workload).get("told") or {}
-    return settings
+    return workload.spec.mapping("told") if workload else {}

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Literal
 
-from bevel_tui.diagnosis.object_fields import containers, quote
-from bevel_tui.records.findings import Diagnosis
-from bevel_tui.records.objects import Object, get_name, get_namespace, get_spec, get_status, has_ready_condition
+from bevel_tui.diagnosis.object_fields import count_ready_pods, quote
+from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.objects import KubeObject, KubeService, Pod, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
 #: kinds whose creation, deletion and changes are reported
@@ -39,83 +39,83 @@ def between(before: Snapshot, after: Snapshot, then: Diagnosis, now: Diagnosis) 
         old = old_clusters.get(cluster.cluster)
         if old is not None and old is not cluster:
             moments += _compare_clusters(after.taken, old, cluster)
-    earlier, later = ({f.id: f for f in d.findings if f.severity != "info"} for d in (then, now))
-    for key in later.keys() - earlier.keys():
-        finding = later[key]
-        moments.append(
-            Moment(
-                after.taken,
-                finding.cluster,
-                finding.namespace,
-                finding.kind,
-                finding.name,
-                "problem",
-                f"{finding.code}: {finding.cause}",
-            )
-        )
-    for key in earlier.keys() - later.keys():
-        finding = earlier[key]
-        moments.append(
-            Moment(after.taken, finding.cluster, finding.namespace, finding.kind, finding.name, "solved", finding.code)
-        )
+    earlier, later = _index_problems(then), _index_problems(now)
+    for key in later.keys() ^ earlier.keys():
+        finding = later.get(key) or earlier[key]
+        place = (finding.cluster, finding.namespace, finding.kind, finding.name)
+        if key in later:
+            moments.append(Moment(after.taken, *place, "problem", f"{finding.code}: {finding.cause}"))
+        else:
+            moments.append(Moment(after.taken, *place, "solved", finding.code))
     return tuple(
         sorted(moments, key=lambda m: (m.what == "solved", m.cluster, m.namespace or "", m.kind, m.name, m.text))
     )
+
+
+def _index_problems(diagnosis: Diagnosis) -> dict[str, Finding]:
+    return {finding.id: finding for finding in diagnosis.findings if finding.severity != "info"}
 
 
 def _compare_clusters(time: float, old: ClusterSnapshot, new: ClusterSnapshot) -> Iterator[Moment]:
     here = new.cluster
     if old.access.state != new.access.state:
         yield Moment(time, here, None, "Cluster", here, "changed", f"API: {old.access.state} -> {new.access.state}")
-    if "ok" not in {old.access.state} or new.access.state != "ok":
+    if old.access.state != "ok" or new.access.state != "ok":
         return  # unknown objects have not appeared or disappeared
-    releases = {(r.namespace, r.name): r for r in old.releases}
+    old_states = {(release.namespace, release.name): (release.revision, release.status) for release in old.releases}
     for release in new.releases:
-        was = releases.get((release.namespace, release.name))
-        if was is None or (was.revision, was.status) != (release.revision, release.status):
+        old_state = old_states.get((release.namespace, release.name))
+        if old_state != (release.revision, release.status):
             text = f"revision {release.revision} {release.status}"
             yield Moment(
-                time, here, release.namespace, "Release", release.name, "came" if was is None else "changed", text
+                time, here, release.namespace, "Release", release.name, "changed" if old_state else "came", text
             )
     for kind in _KINDS:
-        if old.of(kind) is new.of(kind) or not (old.knows(kind) and new.knows(kind)):
-            continue
-        first = {(get_namespace(o), get_name(o)): o for o in old.of(kind)}
-        second = {(get_namespace(o), get_name(o)): o for o in new.of(kind)}
-        for key in second.keys() - first.keys():
-            yield Moment(time, here, key[0], kind, key[1], "came", describe_state(kind, second[key]))
-        for key in first.keys() - second.keys():
-            yield Moment(time, here, key[0], kind, key[1], "went", "")
-        for key in second.keys() & first.keys():
-            if first[key] is not second[key]:
-                was_, is_ = describe_state(kind, first[key]), describe_state(kind, second[key])
-                if was_ != is_:
-                    yield Moment(time, here, key[0], kind, key[1], "changed", f"{was_} -> {is_}")
+        yield from _compare_objects(time, old, new, kind)
 
 
-def describe_state(kind: str, obj: Object) -> str:
+def _compare_objects(time: float, old: ClusterSnapshot, new: ClusterSnapshot, kind: str) -> Iterator[Moment]:
+    if not (old.knows(kind) and new.knows(kind)) or old.objects[kind] is new.objects[kind]:
+        return
+    old_objects = {(obj.namespace, obj.name): obj for obj in old.of(kind)}
+    for obj in new.of(kind):
+        old_object = old_objects.pop((obj.namespace, obj.name), None)
+        if old_object is None:
+            yield Moment(time, new.cluster, obj.namespace, kind, obj.name, "came", describe_state(kind, obj))
+        elif old_object.json is not obj.json:
+            before, after = describe_state(kind, old_object), describe_state(kind, obj)
+            if before != after:
+                yield Moment(time, new.cluster, obj.namespace, kind, obj.name, "changed", f"{before} -> {after}")
+    for namespace, name in old_objects:
+        yield Moment(time, new.cluster, namespace, kind, name, "went", "")
+
+
+def describe_state(kind: str, obj: KubeObject) -> str:
     """The state of an object in one or two words, for lists."""
-    if kind == "Pod":
-        for _, entry in containers(obj):
-            reason = ((entry.get("state") or {}).get("waiting") or {}).get("reason")
-            if reason and reason not in {"ContainerCreating", "PodInitializing"}:
-                return quote(reason)
-        is_ready = has_ready_condition(obj)
-        return f"{get_status(obj).get('phase') or 'Pending'}{', ready' if is_ready else ''}"
-    if kind == "Job":
-        ended = [c["type"] for c in get_status(obj).get("conditions") or () if c.get("status") == "True"]
-        return "failed" if "Failed" in ended else "complete" if "Complete" in ended else "running"
-    if kind in {"StatefulSet", "Deployment", "DaemonSet"}:
-        desired_replicas = get_spec(obj).get("replicas")
-        ready = int(get_status(obj).get("readyReplicas") or get_status(obj).get("numberReady") or 0)
-        return (
-            f"{ready} of {1 if desired_replicas is None else desired_replicas} ready"
-            if kind != "DaemonSet"
-            else f"{ready} ready"
-        )
-    if kind == "Service":
-        entries = (get_status(obj).get("loadBalancer") or {}).get("ingress") or ()
-        return " ".join(str(e.get("ip") or e.get("hostname")) for e in entries) or "no address"
+    if isinstance(obj, Pod):
+        return _describe_pod(obj)
+    if isinstance(obj, Workload):
+        return _describe_workload(kind, obj)
+    if isinstance(obj, KubeService):
+        return " ".join(entry.text("ip") or entry.text("hostname") for entry in obj.balancer_entries) or "no address"
     if kind == "Node":
-        return "ready" if has_ready_condition(obj) else "not ready"
-    return str(get_status(obj).get("phase") or "")
+        return "ready" if obj.is_ready else "not ready"
+    return obj.phase
+
+
+def _describe_pod(pod: Pod) -> str:
+    for container in pod.all_statuses:
+        if container.waiting.reason not in {"", "ContainerCreating", "PodInitializing"}:
+            return quote(container.waiting.reason)
+    phase = pod.phase or "Pending"
+    return f"{phase}, ready" if pod.is_ready else phase
+
+
+def _describe_workload(kind: str, workload: Workload) -> str:
+    if kind == "DaemonSet":
+        return f"{count_ready_pods(workload)} ready"
+    if kind != "Job":
+        return f"{workload.ready_replicas} of {workload.replicas} ready"
+    if workload.condition("Failed").is_true:
+        return "failed"
+    return "complete" if workload.condition("Complete").is_true else "running"

@@ -5,6 +5,7 @@ Only this is read whole (`operations.watch.investigation`).
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import NamedTuple
 
 from bevel_tui.diagnosis.causes.involved_pods import find_involved_pods, find_pods_behind
@@ -12,7 +13,7 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, DependencyNode
 from bevel_tui.diagnosis.rules.reachability import find_lagging_nodes
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.objects import Object
+from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import Snapshot
 
 
@@ -22,25 +23,20 @@ class Suspects(NamedTuple):
 
     findings: tuple[Finding, ...] = ()
     namespaces: frozenset[str] = frozenset()
-    pods: tuple[Object, ...] = ()
+    pods: tuple[Pod, ...] = ()
 
 
 def find_suspects(snapshot: Snapshot) -> dict[str, Suspects]:
     """Return the problems of each cluster that has any."""
     findings: dict[str, list[Finding]] = {}
     namespaces: dict[str, set[str]] = {}
-    pods: dict[str, dict[DependencyNode, Object]] = {}
-    endpoints = [endpoint for network in snapshot.networks for endpoint in network.endpoints]
+    pods: dict[str, dict[DependencyNode, Pod]] = {}
     needs = DependencyGraph(snapshot)
     for finding in diagnose(snapshot).findings:
         if finding.code == "EXPOSED":  # nothing has failed
             continue
         findings.setdefault(finding.cluster, []).append(finding)
-        if finding.namespace:
-            namespaces.setdefault(finding.cluster, set()).add(finding.namespace)
-        for endpoint in endpoints:
-            if finding.cluster == endpoint.cluster and finding.name in {endpoint.host, endpoint.release}:
-                namespaces.setdefault(endpoint.cluster, set()).add(endpoint.service_namespace)
+        namespaces.setdefault(finding.cluster, set()).update(_list_namespaces(snapshot, finding))
         for dependency, pod in find_involved_pods(snapshot, needs, finding):
             pods.setdefault(dependency.cluster, {})[dependency] = pod
     for finding in find_lagging_nodes(snapshot):
@@ -54,3 +50,13 @@ def find_suspects(snapshot: Snapshot) -> dict[str, Suspects]:
         )
         for cluster in {*findings, *namespaces, *pods}
     }
+
+
+def _list_namespaces(snapshot: Snapshot, finding: Finding) -> Iterator[str]:
+    """The namespace of a finding's object, or that of the node behind its host."""
+    if finding.namespace:
+        yield finding.namespace
+    for network in snapshot.networks:
+        for endpoint in network.endpoints:
+            if finding.cluster == endpoint.cluster and finding.name in {endpoint.host, endpoint.release}:
+                yield endpoint.service_namespace

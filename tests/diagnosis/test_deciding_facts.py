@@ -8,6 +8,7 @@ from bevel_tui.diagnosis.logs.log_lines import select_complaints
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain
 from bevel_tui.diagnosis.rules.workloads import explain_failed_call
+from bevel_tui.records.objects import Pod
 from tests.diagnosis.recorded_cluster import read_cluster
 from tests.diagnosis.reported import builders
 from tests.diagnosis.reported.checks import NO_TLS
@@ -31,11 +32,11 @@ async def find_roots(objects, logs=None, checks=()):
     ],
 )
 def test_paraphrase_quotes_words_that_it_does_not_explain(subject, message, fact):
-    assert fact in explain(subject, message, builders.pod(), code="EVENT", remedy="").cause
+    assert fact in explain(subject, message, Pod(builders.pod())).cause
 
 
 def test_complete_paraphrase_has_no_quotation():
-    explanation = explain("schedule", "3 Insufficient cpu", builders.pod(), code="EVENT", remedy="")
+    explanation = explain("schedule", "3 Insufficient cpu", Pod(builders.pod()))
     assert explanation.cause == "no node has enough free CPU"
 
 

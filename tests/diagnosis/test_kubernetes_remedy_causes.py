@@ -9,6 +9,7 @@ import pytest
 
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.messages.kubernetes_messages import Subject, explain
+from bevel_tui.records.objects import Pod
 from tests.diagnosis.reported import builders, fault
 from tests.diagnosis.test_similar_causes import describe_cluster, describe_snapshot
 
@@ -237,7 +238,7 @@ _STATEFUL_SET = (
     ],
 )
 def test_the_remedy_covers_the_causes_of_a_message(report: str, subject: Subject, message: str, expected: str) -> None:
-    explanation = explain(subject, message, builders.pod(), code="EVENT", remedy=NO_REMEDY)
+    explanation = explain(subject, message, Pod(builders.pod()), remedy=NO_REMEDY)
     assert expected in explanation.remedy, fault.GITHUB + report
 
 
@@ -250,7 +251,7 @@ def test_the_remedy_covers_the_causes_of_a_message(report: str, subject: Subject
     ],
 )
 def test_the_cause_keeps_the_deciding_fact(report: str, subject: Subject, message: str, expected: str) -> None:
-    explanation = explain(subject, message, builders.pod(), code="EVENT", remedy=NO_REMEDY)
+    explanation = explain(subject, message, Pod(builders.pod()), remedy=NO_REMEDY)
     assert expected in explanation.cause, fault.GITHUB + report
 
 

@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.records.findings import Finding
 from tests.diagnosis.reported import builders, fault, meta, pod
 from tests.diagnosis.test_derived_remedies import SERVICE, derive
 from tests.diagnosis.test_public_messages import describe_crash
@@ -182,8 +183,11 @@ def test_only_a_cluster_ip_must_use_the_service_ports(address: str, cluster_ip: 
 
 
 def test_a_service_is_not_missed_in_the_wrong_namespace() -> None:
-    finding = derive("failed to connect to db.other.svc:5432: timed out", network="net", Service=(SERVICE,))
-    assert "does not exist in namespace org" not in finding.remedy
+    def ask_for(host: str) -> Finding:
+        return derive(f"failed to connect to {host}:5432: timed out", network="net", Service=(SERVICE,))
+
+    assert ask_for("db.org.svc").command.endswith("-n org get services")
+    assert ask_for("db.other.svc").command.endswith("-n other get services")
 
 
 @pytest.mark.parametrize(

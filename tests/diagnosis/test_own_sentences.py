@@ -28,6 +28,8 @@ _PATTERN_METHODS = {"search", "match", "fullmatch", "sub", "findall", "finditer"
 _PREDICATE = re.compile(r"_?(?:is|has|states)_")
 #: modules in which `reason` is a text of another program
 FOREIGN = {"reachability/protocols/streams.py"}
+#: names of views whose `reason` is a code of Kubernetes
+KUBERNETES_VIEWS = ("event", "condition", "waiting", "terminated")
 #: modules that compare a sentence with another text, only so that they do not print the same twice; no wording matters there
 AVOID_REPEATS = {
     "operations/deploy/dns/dns_step.py",
@@ -37,11 +39,13 @@ AVOID_REPEATS = {
 
 
 def _has_sentence(node: ast.AST) -> bool:
-    return any(isinstance(part, ast.Attribute) and part.attr in SENTENCES for part in ast.walk(node))
+    return any(map(_is_sentence, ast.walk(node)))
 
 
 def _is_sentence(node: ast.AST) -> bool:
-    return isinstance(node, ast.Attribute) and node.attr in SENTENCES
+    if not isinstance(node, ast.Attribute) or node.attr not in SENTENCES:
+        return False
+    return node.attr != "reason" or not ast.unparse(node.value).endswith(KUBERNETES_VIEWS)
 
 
 def _is_search(node: ast.AST) -> bool:

@@ -10,6 +10,7 @@ import pytest
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import Subject, explain
+from bevel_tui.records.objects import Pod
 from tests.diagnosis.reported import builders, fault
 from tests.diagnosis.test_similar_causes import describe_snapshot
 
@@ -107,7 +108,7 @@ def test_the_reason_in_a_log_selects_the_remedy(report: str, line: str, expected
     ],
 )
 def test_the_reason_in_an_event_selects_the_remedy(report: str, subject: Subject, message: str, expected: str) -> None:
-    explanation = explain(subject, message, builders.pod(), code="EVENT", remedy=NO_REMEDY)
+    explanation = explain(subject, message, Pod(builders.pod()), remedy=NO_REMEDY)
     assert expected in explanation.remedy, fault.GITHUB + report
 
 

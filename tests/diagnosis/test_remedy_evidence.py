@@ -7,6 +7,7 @@ import pytest
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import Subject, explain, extract_core_message
+from bevel_tui.records.objects import Pod
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import NO_PEERS, failed_check
 from tests.diagnosis.test_derived_remedies import derive
@@ -82,7 +83,7 @@ def test_a_running_node_explains_its_failed_check(log: tuple[str, ...], expected
     ],
 )
 def test_details_of_an_event_decide(subject: Subject, message: str, expected: str) -> None:
-    assert expected in explain(subject, message, build.pod(), code="EVENT", remedy=NO_REMEDY).remedy
+    assert expected in explain(subject, message, Pod(build.pod()), remedy=NO_REMEDY).remedy
 
 
 def test_a_gateway_timeout_does_not_blame_readiness() -> None:

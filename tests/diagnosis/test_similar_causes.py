@@ -12,6 +12,7 @@ from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import Subject, explain, extract_core_message
 from bevel_tui.diagnosis.rules.stalled_containers import select_failing_loop
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import Snapshot
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import NO_PEERS, NO_ROUTE
@@ -124,7 +125,7 @@ def test_familiar_words_alone_earn_no_remedy(message: str) -> None:
     ],
 )
 def test_the_reason_in_an_event_selects_its_remedy(subject: Subject, message: str, expected: str) -> None:
-    assert expected in explain(subject, message, build.pod(), code="EVENT", remedy="").remedy
+    assert expected in explain(subject, message, Pod(build.pod())).remedy
 
 
 @pytest.mark.parametrize(
@@ -350,7 +351,7 @@ def test_cname_at_the_apex_needs_no_prefix():
 
 def test_denied_layer_needs_no_pull_credentials():
     message = "error parsing HTTP 403 response body: <Error><Code>AccessDenied</Code></Error>"
-    assert "credentials do not help" in explain("pull", message, build.pod(), code="", remedy="").remedy
+    assert "credentials do not help" in explain("pull", message, Pod(build.pod())).remedy
 
 
 def test_limit_of_the_whole_cluster_must_be_raised():

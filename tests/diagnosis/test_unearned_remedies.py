@@ -4,6 +4,7 @@ import pytest
 
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain
+from bevel_tui.records.objects import Pod
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import halted
 from tests.diagnosis.test_similar_causes import describe_cluster
@@ -65,7 +66,7 @@ def test_unknown_reason_gets_no_remedy(message):
     ],
 )  # fmt: skip
 def test_whole_message_of_kubernetes_decides(subject, message, expected):
-    assert expected in explain(subject, message, build.pod(), code="EVENT", remedy=NO_REMEDY).remedy
+    assert expected in explain(subject, message, Pod(build.pod()), remedy=NO_REMEDY).remedy
 
 
 @pytest.mark.parametrize(

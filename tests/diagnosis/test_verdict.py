@@ -93,7 +93,7 @@ def fabric_pages(known, active):
             raft = {
                 "is_leader": int(node.release == "orderer1" and count > 0),
                 "active_nodes": count,
-                "cluster_size": 5,
+                "cluster_size": 3,
             }
             numbers |= {f"consensus_etcdraft_{name}": number for name, number in raft.items()}
         else:

@@ -8,17 +8,18 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 
-from bevel_tui.diagnosis.finding import extend_cause, get_advice, lacks_remedy, replace_remedy
+from bevel_tui.diagnosis.finding import end_sentence, extend_cause, get_advice, lacks_remedy, replace_remedy
+from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN_EVENT
 from bevel_tui.diagnosis.messages.failed_connections import find_failed_lookup
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message
-from bevel_tui.diagnosis.object_fields import age, count_occurrences, last_seen, quote, workload_of
+from bevel_tui.diagnosis.object_fields import age, quote, workload_of
 from bevel_tui.diagnosis.relations.rollouts import REVISION
 from bevel_tui.diagnosis.rules.failing_containers import find_unusual_warning, has_killed_container
 from bevel_tui.diagnosis.rules.log_patterns import CONNECTIONS
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.objects import Object, get_labels, get_name, get_spec, get_status
+from bevel_tui.records.objects import KubeEvent, KubeObject, Pod
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ClusterSnapshot
 
@@ -51,44 +52,31 @@ def add_circumstances(snapshot: ClusterSnapshot, findings: Iterable[Finding]) ->
         extended = finding
         for find in _FINDERS.get(finding.kind, ()) if finding.severity != "info" else ():
             if circumstance := find(snapshot, extended):
-                extended = extend_cause(extended, f"{circumstance.cause.rstrip('.')}.")
+                extended = extend_cause(extended, end_sentence(circumstance.cause))
                 if circumstance.remedy:
                     extended = replace_remedy(extended, circumstance.remedy)
         yield extended
 
 
-def _list_recent_events(
-    snapshot: ClusterSnapshot, kind: str, reasons: frozenset[str] | None = None
-) -> tuple[Object, ...]:
+@cache_in_snapshot
+def _list_recent_events(snapshot: ClusterSnapshot, kind: str) -> list[KubeEvent]:
     """The recent events about objects of a kind, oldest first. They include objects that no longer exist."""
-    key = ("recent events", kind, reasons)
-    if key not in snapshot.memo:
-        events = [
-            event
-            for event in snapshot.of("Event")
-            if _subject_of(event).get("kind") == kind
-            and (reasons is None or event.get("reason") in reasons)
-            and snapshot.now - (last_seen(event) or 0.0) < _RECENT
-        ]
-        snapshot.memo[key] = tuple(sorted(events, key=lambda event: last_seen(event) or 0.0))
-    return tuple(snapshot.memo[key])
+    events = (event for event in snapshot.of("Event") if event.subject.kind == kind)
+    recent_events = [event for event in events if snapshot.now - (event.last_seen_at or 0.0) < _RECENT]
+    return sorted(recent_events, key=lambda event: event.last_seen_at or 0.0)
 
 
-def _subject_of(event: Object) -> Object:
-    return event.get("involvedObject") or {}
+def _quote_event(event: KubeEvent) -> str:
+    return quote(f"{event.reason}: {extract_core_message(event.message)}")
 
 
-def _quote_event(event: Object) -> str:
-    return quote(f"{event.get('reason')}: {extract_core_message(event.get('message'))}")
-
-
-def _index_removals(snapshot: ClusterSnapshot) -> dict[tuple[str, str | None, str], list[Object]]:
+@cache_in_snapshot
+def _index_removals(snapshot: ClusterSnapshot) -> dict[tuple[str, str | None, str], list[KubeEvent]]:
     """The events about removed pods, by (kind, namespace, name) of the pod and of the Job that may have created it."""
-    index: dict[tuple[str, str | None, str], list[Object]] | None = snapshot.memo.get("removals")
-    if index is None:
-        index = snapshot.memo["removals"] = {}
-        for event in _list_recent_events(snapshot, "Pod", _REMOVALS):
-            place, pod_name = _subject_of(event).get("namespace"), str(_subject_of(event).get("name"))
+    index: dict[tuple[str, str | None, str], list[KubeEvent]] = {}
+    for event in _list_recent_events(snapshot, "Pod"):
+        if event.reason in _REMOVALS:
+            place, pod_name = event.subject.namespace or None, event.subject.name
             index.setdefault(("Pod", place, pod_name), []).append(event)
             index.setdefault(("Job", place, _GENERATED_SUFFIX.sub("", pod_name)), []).append(event)
     return index
@@ -99,15 +87,15 @@ def _find_removals(snapshot: ClusterSnapshot, finding: Finding) -> Problem | Non
     removals = _index_removals(snapshot).get((finding.kind, finding.namespace, finding.name))
     if not removals or finding.code == "POD-EVICT":
         return None
-    count = sum(map(count_occurrences, removals))
+    count = sum(event.count for event in removals)
     subject = "An earlier pod was" if count == 1 else f"{count} earlier pods were"
     sentence = f"{subject} removed ({_quote_event(removals[-1])})"
-    if removals[-1].get("reason") == "Preempted":
+    if removals[-1].reason == "Preempted":
         advice = "To protect the pod from those with a higher priority, give it a higher PriorityClass."
         return Problem(sentence, get_advice(finding) + f" {advice}")
     if count == 1 or finding.code not in _UNFINISHED:
         return Problem(sentence)
-    if removals[-1].get("type") == "Warning":  # the kubelet's evictions cannot be prevented
+    if removals[-1].type == "Warning":  # the kubelet's evictions cannot be prevented
         return Problem(sentence, "Free up the resource in the message, or raise the pod's request or limit for it.")
     return Problem(
         sentence,
@@ -116,8 +104,8 @@ def _find_removals(snapshot: ClusterSnapshot, finding: Finding) -> Problem | Non
     )
 
 
-def _find_pod(snapshot: ClusterSnapshot, finding: Finding) -> Object:
-    return snapshot.find("Pod", finding.namespace, finding.name) or {}
+def _find_pod(snapshot: ClusterSnapshot, finding: Finding) -> Pod:
+    return snapshot.find("Pod", finding.namespace, finding.name) or Pod()
 
 
 def _find_newer_template(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
@@ -127,14 +115,14 @@ def _find_newer_template(snapshot: ClusterSnapshot, finding: Finding) -> Problem
         return None
     pod = _find_pod(snapshot, finding)
     kind, workload_name = workload_of(snapshot, pod, "Pod")
-    workload = snapshot.find(kind, finding.namespace, workload_name) or {}
-    spec = get_spec(workload)
-    partition = ((spec.get("updateStrategy") or {}).get("rollingUpdate") or {}).get("partition") or 0
-    if spec.get("paused") and not get_status(workload).get("updatedReplicas"):
+    workload = snapshot.find(kind, finding.namespace, workload_name) or KubeObject()
+    spec = workload.spec
+    partition = spec.number("updateStrategy", "rollingUpdate", "partition")
+    if spec.flag("paused") and not workload.status.flag("updatedReplicas"):
         reason, step = ", whose rollout is paused", "resume the rollout (kubectl rollout resume)"
     elif not _has_earlier_revision(pod, workload):
         return None
-    elif int(get_name(pod).rpartition("-")[2]) < partition:
+    elif int(pod.name.rpartition("-")[2]) < partition:
         reason, step = f", whose partition {partition} excludes it", "lower the partition, then delete the pod"
     else:
         reason, step = "", "delete the pod"
@@ -144,9 +132,9 @@ def _find_newer_template(snapshot: ClusterSnapshot, finding: Finding) -> Problem
     )
 
 
-def _has_earlier_revision(pod: Object, stateful_set: Object) -> bool:
-    revisions = {get_labels(pod).get(REVISION), get_status(stateful_set).get("updateRevision")}
-    return len(revisions - {None}) == 2 and get_name(pod).rpartition("-")[2].isdigit()
+def _has_earlier_revision(pod: Pod, stateful_set: KubeObject) -> bool:
+    revisions = {pod.labels.get(REVISION), stateful_set.status.value("updateRevision")}
+    return len(revisions - {None}) == 2 and pod.name.rpartition("-")[2].isdigit()
 
 
 def _find_pod_warning(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
@@ -163,7 +151,7 @@ def _find_node_resolver(snapshot: ClusterSnapshot, finding: Finding) -> Problem 
     lookup = find_failed_lookup(finding)
     if lookup is None or ".svc" not in lookup.host:
         return None
-    if get_spec(_find_pod(snapshot, finding)).get("dnsPolicy") != "Default":
+    if _find_pod(snapshot, finding).spec.text("dnsPolicy") != "Default":
         return None
     return Problem(
         "The pod uses its node's name server (hostNetwork or dnsPolicy), which does not know the names of Services",
@@ -175,11 +163,11 @@ def _find_unresolved_service(snapshot: ClusterSnapshot, finding: Finding) -> Pro
     """A Service with a cluster IP whose full name does not resolve. Its name does not depend on its pods."""
     match = _SERVICE_LOOKUP.search(finding.facts.quotation) if finding.code == "POD-RESOLVE" else None
     service = snapshot.find("Service", match["namespace"], match["service"]) if match else None
-    if match is None or service is None or service["spec"].get("clusterIP") == "None":
+    if match is None or service is None or service.spec.text("clusterIP") == "None":
         return None
-    if service["spec"].get("type") == "ExternalName":  # its target may be missing
+    if service.type == "ExternalName":  # its target may be missing
         return None
-    is_new = age(snapshot, service["metadata"].get("creationTimestamp")) < _LONGEST_BACKOFF
+    is_new = age(snapshot, service.created_at) < _LONGEST_BACKOFF
     if is_new or _find_node_resolver(snapshot, finding):
         return None
     return Problem(
@@ -193,9 +181,9 @@ def _find_memory_shortage(snapshot: ClusterSnapshot, finding: Finding) -> Proble
     pod = _find_pod(snapshot, finding)
     if finding.code not in {"POD-CRASH", "POD-INIT"} or not has_killed_container(pod):
         return None
-    node_name = get_spec(pod).get("nodeName")
-    for event in reversed(_list_recent_events(snapshot, "Node", NODE_MEMORY)):
-        if _subject_of(event).get("name") == node_name:
+    node_name = pod.pod_spec.node_name
+    for event in reversed(_list_recent_events(snapshot, "Node")):
+        if event.reason in NODE_MEMORY and event.subject.name == node_name:
             return Problem(
                 f"Node {node_name} has killed a process for lack of memory ({_quote_event(event)})",
                 "Compare the memory that the node's pods use (kubectl top pods -A) with their requests and limits. Give this pod "
@@ -207,8 +195,8 @@ def _find_memory_shortage(snapshot: ClusterSnapshot, finding: Finding) -> Proble
 def _find_node_warning(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
     """The newest warning about a node with a problem. The kubelet's events do not have the node's uid."""
     for event in reversed(_list_recent_events(snapshot, "Node") if finding.code.startswith("NODE-") else ()):
-        is_unusual = event.get("type") == "Warning" and event.get("reason") not in _USUAL_FOR_NODES
-        if is_unusual and _subject_of(event).get("name") == finding.name:
+        is_unusual = event.type == "Warning" and event.reason not in _USUAL_FOR_NODES
+        if is_unusual and event.subject.name == finding.name:
             return Problem(f"Node {finding.name} also reports {_quote_event(event)}")
     return None
 
@@ -216,9 +204,9 @@ def _find_node_warning(snapshot: ClusterSnapshot, finding: Finding) -> Problem |
 def _find_deactivation(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
     """The ScaledObject that has scaled a workload to zero, and would do so again."""
     for event in _list_recent_events(snapshot, "ScaledObject") if finding.code == "WL-ZERO" else ():
-        target = _DEACTIVATED.search(str(event.get("message")))
+        target = _DEACTIVATED.search(event.message)
         if target and (target["kind"], target["key"]) == (finding.kind, f"{finding.namespace}/{finding.name}"):
-            scaler = f"ScaledObject {_subject_of(event).get('name')}"
+            scaler = f"ScaledObject {event.subject.name}"
             remedy = f"Set minReplicaCount to 1 in {scaler}, or delete it."
             return Problem(f"KEDA has scaled it down for {scaler}", remedy)
     return None

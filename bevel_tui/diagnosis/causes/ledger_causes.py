@@ -6,13 +6,19 @@ running programs complain about is a consequence of it.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import BrokenLink
 from bevel_tui.diagnosis.logs.log_lines import is_error, is_failure
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
-from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, DependencyNode, locate_finding, parse_key
+from bevel_tui.diagnosis.rules.dependencies import (
+    DependencyGraph,
+    DependencyNode,
+    list_blamed_nodes,
+    locate_finding,
+    parse_key,
+)
 from bevel_tui.diagnosis.rules.manual_changes import list_suspects
 from bevel_tui.diagnosis.rules.outages import OUTAGE, PARTITION, ROUNDS, is_unreached_pod
 from bevel_tui.diagnosis.rules.reachability import choose_finding_code
@@ -64,30 +70,41 @@ class LedgerCauses:
     def list_changes(self, finding: Finding) -> Iterator[Finding]:
         """The changes on the broken link that a finding describes. None while a link nearer to the ledger is broken."""
         if finding.code == PARTITION:
-            sources = {source for source, _ in (*self.health.cuts, *self.health.unreached)}
-            senders = [s for s in self.health.nodes if {s.cluster, s.node.organization} & sources]
-            yield from self._list_suspects(senders, self.health.nodes)
+            yield from self._list_suspects(self._list_cut_off_senders(), self.health.nodes)
         elif finding.code == OUTAGE and self.health.stopped and not self.health.culprits:
             yield from self._list_suspects(self.health.nodes, ())
-        for broken in self.health.broken_links:
-            if not _describes(finding, broken) or broken.link == "name":
+        for broken in self._list_described_links(finding):
+            if broken.link == "name":
                 continue
             if broken.check is not None:
                 yield from self._list_suspects((), [broken.state])
             elif broken.link != "blocks" or not self.is_interrupted:
                 yield from self._list_suspects([broken.state, *broken.far_ends], broken.far_ends)
 
+    def _list_described_links(self, finding: Finding) -> list[BrokenLink]:
+        return [broken for broken in self.health.broken_links if _describes(finding, broken)]
+
+    def _list_cut_off_senders(self) -> list[NodeState]:
+        sources = {source for source, _ in (*self.health.cuts, *self.health.unreached)}
+        return [state for state in self.health.nodes if {state.cluster, state.node.organization} & sources]
+
+    def list_errors(self, findings: Iterable[Finding]) -> list[Finding]:
+        """The errors among the findings that belong to this network."""
+        return [finding for finding in findings if finding.severity == "error" and belongs_to(self.network, finding)]
+
     def list_link_problems(self, finding: Finding) -> Iterator[Finding]:
         """The errors of the objects between the two ends of the link that a finding describes."""
-        errors = [f for f in self._findings.values() if f.severity == "error" and belongs_to(self.network, f)]
-        for broken in (one for one in self.health.broken_links if one.far_ends and _describes(finding, one)):
-            ends = (broken.state, *broken.far_ends)
-            steps = [step for step in self.network.steps if step.id in {state.node.id for state in ends}]
-            objects = [
-                parse_key(step.cluster, key) for step in steps for key in step.renders if not key.startswith("Job/")
-            ]
-            yield from (error for error in self._list_blamed(errors, objects) if not is_complaint(error))
-            yield from self._list_obstacles(errors, broken.far_ends)
+        errors = self.list_errors(self._findings.values())
+        for broken in self._list_described_links(finding):
+            if broken.far_ends:
+                objects = self._list_lasting_objects((broken.state, *broken.far_ends))
+                yield from (error for error in self._list_blamed(errors, objects) if not is_complaint(error))
+                yield from self._list_obstacles(errors, broken.far_ends)
+
+    def _list_lasting_objects(self, states: Sequence[NodeState]) -> list[DependencyNode]:
+        node_ids = {state.node.id for state in states}
+        steps = [step for step in self.network.steps if step.id in node_ids]
+        return [parse_key(step.cluster, key) for step in steps for key in step.renders if not key.startswith("Job/")]
 
     def _list_suspects(self, programs: Sequence[NodeState], ways: Sequence[NodeState]) -> list[Finding]:
         ids = []
@@ -109,18 +126,20 @@ class LedgerCauses:
 
     def list_outage_causes(self, outage: Finding, standing: Sequence[Finding]) -> Iterator[Finding]:
         """The possible root causes of a finding about the whole network, among the `standing` ones and the changes."""
-        own = [finding for finding in standing if belongs_to(self.network, finding) and finding.severity == "error"]
+        own = self.list_errors(standing)
         obstacles = [self._find_root(finding) for finding in self._list_obstacles(own, self.health.nodes)]
         if outage.code == PARTITION:
             yield from (root for root in obstacles if not is_complaint(root))
             yield from self.list_changes(outage)
             return
         yield from map(self._find_root, self._list_blamed(standing, [parse_key("", key) for key in outage.blames]))
-        links = (broken for broken in self.health.broken_links if broken.state in self.health.culprits)
-        yield from filter(None, (self.find_link_cause(broken, standing) for broken in links))
+        for broken in self.health.broken_links:
+            if broken.state in self.health.culprits and (cause := self.find_link_cause(broken, standing)):
+                yield cause
         roots = [self._find_root(finding) for finding in own if is_complaint(finding)]
         yield from filter(self._explains_halt, roots)
-        yield from filter(None, [self.find_outage(ROUNDS)])
+        if rounds := self.find_outage(ROUNDS):
+            yield rounds
         yield from (*obstacles, *self.list_changes(outage), *roots)
 
     def _explains_halt(self, root: Finding) -> bool:
@@ -150,8 +169,8 @@ class LedgerCauses:
             )
         by_subject: dict[DependencyNode, Finding] = {}
         for finding in findings:
-            for key in finding.blames if finding.kind == "Node" else ():
-                by_subject.setdefault(parse_key(finding.cluster, key), finding)
+            for node in list_blamed_nodes(finding):
+                by_subject.setdefault(node, finding)
             if finding.code not in {"EXPOSED", "POD-LOG"}:
                 by_subject.setdefault(locate_finding(finding), finding)
         return [

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.finding import extend_cause
+from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.logs.access_logs import FAILED_REQUEST, LOST_BACKEND
 from bevel_tui.diagnosis.logs.log_lines import (
     CALM,
@@ -94,20 +95,20 @@ def add_other_logs(
     needs: DependencyGraph, findings: Sequence[Finding], unreported_logs: Iterable[Finding]
 ) -> Iterator[Finding]:
     """Add the errors in `unreported_logs` (POD-LOG) to the first root cause of their cluster that is a log or a failed check."""
-    logs_by_cluster: dict[str, list[Finding]] = {}
-    for log in sorted(unreported_logs, key=lambda each: (min(map(read_level, each.evidence)), each.id)):
-        logs_by_cluster.setdefault(log.cluster, []).append(log)
+    gravest_first = sorted(unreported_logs, key=lambda log: (min(map(read_level, log.evidence)), log.id))
+    logs_by_cluster = group_pairs((log.cluster, log) for log in gravest_first)
     for finding in findings:
-        is_guess = finding.caused_by is None and (finding.code == "POD-LOG" or finding.kind in {"Host", "Ledger"})
-        if (
-            is_guess
-            and finding.code not in {"NET-PARTITION", "LEDGER-ROUNDS"}
-            and (logs := logs_by_cluster.pop(finding.cluster, None))
-        ):
+        if _has_uncertain_cause(finding) and (logs := logs_by_cluster.pop(finding.cluster, None)):
             problems = [each for each in findings if finding.id in {each.id, each.caused_by}]
             yield _quote_logs(finding, [log for log in logs if _is_worth_quoting(needs, log, problems)])
         else:
             yield finding
+
+
+def _has_uncertain_cause(finding: Finding) -> bool:
+    if finding.caused_by is not None or finding.code in {"NET-PARTITION", "LEDGER-ROUNDS"}:
+        return False
+    return finding.code == "POD-LOG" or finding.kind in {"Host", "Ledger"}
 
 
 def _is_worth_quoting(needs: DependencyGraph, log: Finding, problems: list[Finding]) -> bool:

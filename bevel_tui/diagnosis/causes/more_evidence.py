@@ -12,11 +12,11 @@ from bevel_tui.diagnosis.causes.involved_pods import find_involved_pods
 from bevel_tui.diagnosis.finding import lacks_remedy
 from bevel_tui.diagnosis.logs.log_lines import is_complaint, is_probe, mask_numbers
 from bevel_tui.diagnosis.messages.log_topics import is_about_other_namespace
-from bevel_tui.diagnosis.messages.quoted_message import read_complaint
-from bevel_tui.diagnosis.object_fields import containers, quote, read_scope_settings, workload_of
+from bevel_tui.diagnosis.messages.quoted_message import find_reporting_pod
+from bevel_tui.diagnosis.object_fields import quote, read_log, read_scope_settings, workload_of
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, DependencyNode
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.objects import Object, get_name, get_namespace, get_spec
+from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
 #: maximum numbers of root causes that get more evidence, of their consequences that lead to pods, of pods, and of lines of a log
@@ -58,15 +58,15 @@ def _collect_lines(needs: DependencyGraph, problems: Sequence[Finding]) -> Itera
             return
 
 
-def _list_pods(needs: DependencyGraph, problems: Sequence[Finding]) -> Iterator[tuple[ClusterSnapshot, Object, bool]]:
+def _list_pods(needs: DependencyGraph, problems: Sequence[Finding]) -> Iterator[tuple[ClusterSnapshot, Pod, bool]]:
     """Yield each involved pod once, after its cluster, and with whether it is the pod of a problem itself."""
     visited_pods: set[DependencyNode] = set()
     for problem in problems:
         pods = dict(find_involved_pods(needs.snapshot, needs, problem))
         own_cluster = needs.snapshot.cluster(problem.cluster)
-        own_pod = read_complaint(own_cluster, problem, "").pod if own_cluster else None
-        if own_pod is not None:
-            pods = {DependencyNode(problem.cluster, "Pod", problem.namespace or "", get_name(own_pod)): own_pod, **pods}
+        own_pod = find_reporting_pod(own_cluster, problem) if own_cluster else None
+        if own_pod:
+            pods = {DependencyNode(problem.cluster, "Pod", problem.namespace or "", own_pod.name): own_pod, **pods}
         for dependency, pod in pods.items():
             cluster = needs.snapshot.cluster(dependency.cluster)
             if cluster is not None and dependency not in visited_pods:
@@ -74,10 +74,10 @@ def _list_pods(needs: DependencyGraph, problems: Sequence[Finding]) -> Iterator[
                 yield cluster, pod, pod is own_pod
 
 
-def _select_lines(cluster: ClusterSnapshot, pod: Object, known_lines: set[str], *, is_own: bool) -> Iterator[str]:
+def _select_lines(cluster: ClusterSnapshot, pod: Pod, known_lines: set[str], *, is_own: bool) -> Iterator[str]:
     """Yield the last complaints in each log of a pod that are not known yet. Of a failing pod, any last lines count."""
-    for container, _ in containers(pod):
-        log = cluster.logs.get(f"{get_namespace(pod)}/{get_name(pod)}/{container}", ())
+    for container in pod.all_statuses:
+        log = read_log(cluster, pod, container.name)
         lines = {mask_numbers(line): line for line in map(quote, log) if line and not is_probe(line)}
         new_lines = [
             line
@@ -87,19 +87,18 @@ def _select_lines(cluster: ClusterSnapshot, pod: Object, known_lines: set[str], 
         complaints = list(filter(is_complaint, new_lines))
         for line in (complaints or (new_lines if is_own else []))[-_LINES:]:
             known_lines.add(mask_numbers(line))
-            yield f"{get_name(pod)}/{container}: {line}"
+            yield f"{pod.name}/{container.name}: {line}"
 
 
-def _describe_settings(cluster: ClusterSnapshot, pod: Object) -> Iterator[str]:
+def _describe_settings(cluster: ClusterSnapshot, pod: Pod) -> Iterator[str]:
     """Yield a line with the settings that a snapshot keeps: images, limits, and the ids and filters of controllers."""
     settings = []
-    for container in get_spec(pod).get("containers") or ():
-        limits = (container.get("resources") or {}).get("limits") or {}
-        if container.get("image"):
-            settings.append(f"image {container['image']}")
-        settings += [f"{resource} limit {limit}" for resource, limit in limits.items()]
+    for container in pod.pod_spec.containers:
+        if container.image:
+            settings.append(f"image {container.image}")
+        settings += [f"{resource} limit {limit}" for resource, limit in container.limits.items()]
     kind, workload_name = workload_of(cluster, pod, "Pod")
-    workload = cluster.find(kind, get_namespace(pod), workload_name) or {}
+    workload = cluster.find(kind, pod.namespace, workload_name)
     settings += [f"{key}={value}" for key, value in read_scope_settings(workload).items()]
     if settings:
-        yield quote(f"{get_name(pod)}: {', '.join(settings)}")
+        yield quote(f"{pod.name}: {', '.join(settings)}")

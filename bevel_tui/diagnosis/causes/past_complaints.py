@@ -28,9 +28,14 @@ def is_past_complaint(snapshot: Snapshot, finding: Finding) -> bool:
         return False
     health = judge_health(snapshot, network)
     if finding.code.endswith("-LEADER"):  # a node logs the refusal during an election, but not the end of that election
-        return {figures.has_leader for state in health.nodes for figures in state.figures} - {None} == {True}
+        return _has_leader(health)
     ages = [find_age(line, cluster.now) or 0.0 for line in finding.evidence]
     return finding.code == "POD-CONNECT" and min(ages, default=0.0) > _BEFORE_ANSWERS and _has_working_nodes(health)
+
+
+def _has_leader(health: Health) -> bool:
+    answers = {figures.has_leader for state in health.nodes for figures in state.figures}
+    return True in answers and False not in answers
 
 
 def _has_working_nodes(health: Health) -> bool:

@@ -25,7 +25,14 @@ from bevel_tui.diagnosis.logs.log_lines import split_count
 from bevel_tui.diagnosis.messages.failed_connections import find_failed_lookup
 from bevel_tui.diagnosis.relations.rollouts import WRONG_CERTIFICATE
 from bevel_tui.diagnosis.rules.all_rules import is_possible_cause
-from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, DependencyNode, locate_finding, parse_key
+from bevel_tui.diagnosis.rules.dependencies import (
+    DependencyGraph,
+    DependencyNode,
+    list_blamed_nodes,
+    list_data_sources,
+    locate_finding,
+    parse_key,
+)
 from bevel_tui.diagnosis.rules.fallback_rules import CODES as UNNAMED
 from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, is_unreached_pod
 from bevel_tui.records.findings import Diagnosis, Finding
@@ -59,18 +66,13 @@ def link_causes(snapshot: Snapshot, found: Iterable[Finding]) -> Diagnosis:
     needs = DependencyGraph(snapshot)
     search = _CauseSearch(needs, _select_present(snapshot, found))
     search.choose_causes()
-    reported = {
-        finding.id: finding.model_copy(
-            update={
-                "caused_by": search.find_reported_cause(finding),
-                "effect": find_effect(finding.command) if finding.command else None,
-            }
-        )
-        for finding in search.list_reported()
-    }
-    logs = [
-        f for f in search.findings.values() if (f.code, f.id in reported) == ("POD-LOG", False) and f.severity != "info"
-    ]
+    reported = {}
+    for finding in search.list_reported():
+        effect = find_effect(finding.command) if finding.command else None
+        links = {"caused_by": search.find_reported_cause(finding), "effect": effect}
+        reported[finding.id] = finding.model_copy(update=links)
+    unreported = (finding for finding in search.findings.values() if finding.id not in reported)
+    logs = [finding for finding in unreported if finding.code == "POD-LOG" and finding.severity != "info"]
     ordered_findings = tuple(order_findings(needs, _raise_warnings(_inherit_remedies(reported))))
     return Diagnosis(findings=tuple(add_other_logs(needs, ordered_findings, logs)))
 
@@ -102,9 +104,7 @@ class _CauseSearch:
         self._by_subject: dict[DependencyNode, list[Finding]] = {}
         for finding in self._ranked:
             if finding.code not in _OF_NETWORKS and not is_unreached_pod(finding):
-                # nodes with the same problem share a finding
-                nodes = [parse_key(finding.cluster, key) for key in finding.blames if finding.kind == "Node"]
-                for subject in (locate_finding(finding), *nodes):
+                for subject in (locate_finding(finding), *list_blamed_nodes(finding)):
                     self._by_subject.setdefault(subject, []).append(finding)
         self._redundant: set[str] = set()
 
@@ -115,14 +115,18 @@ class _CauseSearch:
         self._redundant = {f.id for f in self._ranked if f.code in UNNAMED and self._repeats_other_finding(f)}
         standing = [finding for finding in self.list_reported() if finding.code not in _OF_NETWORKS]
         for ledger in self._ledgers:
-            outage = ledger.find_outage(PARTITION, OUTAGE)
-            has_error = any(f.severity == "error" and belongs_to(ledger.network, f) for f in standing)
-            if outage is not None and outage.code == OUTAGE and has_error and not ledger.health.stopped:
-                self._redundant.add(outage.id)  # it only stands in for a broken link that is not reported yet
-                outage = None
-            elif outage is not None:
-                self._choose(outage, ledger.list_outage_causes(outage, standing))
-            self._explain_complaints(ledger, standing, outage)
+            self._explain_complaints(ledger, standing, self._explain_outage(ledger, standing))
+
+    def _explain_outage(self, ledger: LedgerCauses, standing: list[Finding]) -> Finding | None:
+        """Choose the cause of a network's outage or partition, and return that finding if it is to be reported."""
+        outage = ledger.find_outage(PARTITION, OUTAGE)
+        if outage is None:
+            return None
+        if outage.code == OUTAGE and not ledger.health.stopped and ledger.list_errors(standing):
+            self._redundant.add(outage.id)  # it only stands in for a broken link that is not reported yet
+            return None
+        self._choose(outage, ledger.list_outage_causes(outage, standing))
+        return outage
 
     def _explain_complaints(self, ledger: LedgerCauses, standing: list[Finding], outage: Finding | None) -> None:
         """A link that the ledger can do without does not explain a log that has consequences of its own."""
@@ -190,10 +194,10 @@ class _CauseSearch:
         """A gateway that logs the loss of a node which answers is a witness. If it has lost all nodes, it is the suspect."""
         pods = [pod for ledger in self._ledgers if (pod := ledger.find_unreached_pod(finding))]
         pods = [] if has_silent_gateway(self._needs.snapshot, finding) else pods
-        names_server = finding.kind == "Job" and any(key.startswith("Service/") for key in finding.blames)
-        if self._has_last_resort and (finding.kind in _EXPLAINED or finding.code == "NODE-UNINIT" or names_server):
+        if self._has_last_resort and _may_have_last_resort(finding):
             for candidate in self._search(finding, is_last=True):
-                yield from pods if candidate.facts.is_guess or is_about_lost_backend(candidate) else ()
+                if candidate.facts.is_guess or is_about_lost_backend(candidate):
+                    yield from pods
                 yield candidate
         yield from pods
 
@@ -203,16 +207,23 @@ class _CauseSearch:
         for candidate in self._by_subject[here]:
             if (candidate.code in LAST_RESORT) == is_last and _can_explain_own_object(candidate, finding):
                 yield candidate
-        # in an outage, every node lacks the same blocks, and none of them is the cause for another
-        is_in_outage = is_complaint(finding) and any(
-            belongs_to(ledger.network, finding) and ledger.is_interrupted for ledger in self._ledgers
-        )
+        is_in_outage = self._is_outage_complaint(finding)
         for dependency in _walk_dependencies(self._needs, finding):
             for candidate in self._by_subject.get(dependency, ()):
                 if is_in_outage and candidate.kind == "Ledger" and is_complaint(candidate):
                     continue
                 if (candidate.code in LAST_RESORT) == is_last and _can_explain(self._needs, candidate, finding):
                     yield candidate
+
+    def _is_outage_complaint(self, finding: Finding) -> bool:
+        """In an outage, every node lacks the same blocks, and none of them is the cause for another."""
+        interrupted = (ledger.network for ledger in self._ledgers if ledger.is_interrupted)
+        return is_complaint(finding) and any(belongs_to(network, finding) for network in interrupted)
+
+
+def _may_have_last_resort(finding: Finding) -> bool:
+    names_server = finding.kind == "Job" and any(key.startswith("Service/") for key in finding.blames)
+    return finding.kind in _EXPLAINED or finding.code == "NODE-UNINIT" or names_server
 
 
 def _walk_dependencies(needs: DependencyGraph, finding: Finding) -> Iterator[DependencyNode]:
@@ -273,12 +284,8 @@ def _raise_warnings(findings_by_id: dict[str, Finding]) -> dict[str, Finding]:
         while cause in findings_by_id and cause not in grave:
             grave.add(cause)
             cause = findings_by_id[cause].caused_by
-    return {
-        key: finding.model_copy(update={"severity": "error"})
-        if key in grave and finding.severity == "warning"
-        else finding
-        for key, finding in findings_by_id.items()
-    }
+    warnings = (findings_by_id[key] for key in grave if findings_by_id[key].severity == "warning")
+    return findings_by_id | {finding.id: finding.model_copy(update={"severity": "error"}) for finding in warnings}
 
 
 def _rules_out_guesses(snapshot: Snapshot, finding: Finding) -> bool:
@@ -328,7 +335,7 @@ def _possible_causes(finding: Finding, here: DependencyNode, needs: DependencyGr
         yield parse_key(finding.cluster, blamed)
     yield from needs.list_failed_webhooks(finding.cluster, finding.evidence)
     yield from needs.of(here)
-    yield from needs.list_data_sources(finding.cluster, finding.namespace, finding.evidence)
+    yield from list_data_sources(finding.cluster, finding.namespace, finding.evidence)
     if finding.namespace != "kube-system" and find_failed_lookup(finding):  # the DNS server does not need itself
         yield from needs.list_name_servers(finding.cluster)
 
@@ -357,16 +364,18 @@ def order_findings(needs: DependencyGraph, findings_by_id: dict[str, Finding]) -
     def weight(finding: Finding) -> int:
         return 1 + sum(weight(consequence) for consequence in under.get(finding.id, ()))
 
-    def rank(finding: Finding, root: bool) -> tuple[int, bool, bool, int, int, str]:
-        """Sort by severity. Among root causes, inaccessible clusters, broken links of a ledger and those with consequences
-        are first. Among consequences, an outage is."""
-        deep = rank_as_cause(finding.code) if root else -(finding.code in {OUTAGE, PARTITION})
-        alone = root and deep > 0 and weight(finding) == 1
-        is_beside_paths = root and deep > 0 and finding.id not in on_paths
-        return GRAVITY[finding.severity], is_beside_paths, alone, deep, -weight(finding), finding.id
+    def rank_root(finding: Finding) -> tuple[int, bool, bool, int, int, str]:
+        """By severity. Then inaccessible clusters, broken links of a ledger and those with consequences are first."""
+        depth, size = rank_as_cause(finding.code), weight(finding)
+        is_beside_paths, is_alone = depth > 0 and finding.id not in on_paths, depth > 0 and size == 1
+        return GRAVITY[finding.severity], is_beside_paths, is_alone, depth, -size, finding.id
+
+    def rank_consequence(finding: Finding) -> tuple[int, bool, int, str]:
+        """By severity. Then an outage is first."""
+        return GRAVITY[finding.severity], finding.code not in {OUTAGE, PARTITION}, -weight(finding), finding.id
 
     def walk(parent: str | None) -> Iterator[Finding]:
-        for finding in sorted(under.get(parent, ()), key=lambda f: rank(f, parent is None)):
+        for finding in sorted(under.get(parent, ()), key=rank_root if parent is None else rank_consequence):
             yield finding
             yield from walk(finding.id)
 

@@ -6,8 +6,7 @@ A webhook is a server of the API server, and a storage driver is one of the kube
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Iterator, Mapping
-from typing import Any
+from collections.abc import Callable, Iterable, Iterator
 
 from bevel_tui.diagnosis.causes.server_lookup import (
     find_gateways,
@@ -21,7 +20,8 @@ from bevel_tui.diagnosis.causes.server_lookup import (
     list_routed_hosts,
     list_service_pods,
 )
-from bevel_tui.diagnosis.finding import extend_cause, get_advice, kubectl, lacks_remedy, replace_remedy
+from bevel_tui.diagnosis.finding import end_sentence, extend_cause, get_advice, kubectl, lacks_remedy, replace_remedy
+from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, NO_REMEDY, has_advice
 from bevel_tui.diagnosis.logs.access_logs import explain_response_flags
 from bevel_tui.diagnosis.logs.log_lines import (
@@ -39,12 +39,12 @@ from bevel_tui.diagnosis.messages.failed_connections import states_failed_connec
 from bevel_tui.diagnosis.messages.kubernetes_messages import is_bare_timeout
 from bevel_tui.diagnosis.messages.log_topics import is_about_other_namespace
 from bevel_tui.diagnosis.messages.main_error import find_main_error
-from bevel_tui.diagnosis.messages.quoted_message import read_complaint
-from bevel_tui.diagnosis.object_fields import containers, list_mounted_objects, quote
+from bevel_tui.diagnosis.messages.quoted_message import find_reporting_pod
+from bevel_tui.diagnosis.object_fields import identify_object, list_claims, quote, read_log
 from bevel_tui.diagnosis.relations.awaited_controllers import find_program, list_program_lines
 from bevel_tui.diagnosis.rules.cluster_rules import ready_addresses
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.objects import Object, get_name, get_namespace, get_spec, parse_time
+from bevel_tui.records.objects import ContainerStatus, KubeService, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: log lines by ``namespace/pod/container``
@@ -77,13 +77,13 @@ def add_server_errors(snapshot: ClusterSnapshot, findings: Iterable[Finding]) ->
         elif not is_failing_client(finding) and finding.code not in _UNREACHED:
             yield finding
         elif services := _list_blamed_services(snapshot, finding):
-            keys = (f"Service/{get_namespace(service)}/{get_name(service)}" for service in services)
+            keys = (identify_object("Service", service) for service in services)
             yield finding.model_copy(update={"blames": tuple(dict.fromkeys((*finding.blames, *keys)))})
         else:
             yield _add_server_error(snapshot, finding) if is_failing_client(finding) else finding
 
 
-def _list_blamed_services(snapshot: ClusterSnapshot, finding: Finding) -> list[Object]:
+def _list_blamed_services(snapshot: ClusterSnapshot, finding: Finding) -> list[KubeService]:
     if lacks_remedy(finding) and not any(map(is_error, finding.evidence)):
         services = list_named_services(snapshot, finding)
     elif snapshot.knows("EndpointSlice") and any(map(states_failed_connection, finding.evidence)):
@@ -93,45 +93,31 @@ def _list_blamed_services(snapshot: ClusterSnapshot, finding: Finding) -> list[O
     if not services:  # the search for a Job's pod reads all pods
         return []
     # a program also logs its own address, and its Service is down because of the program
-    client = read_complaint(snapshot, finding, "").pod
+    client = find_reporting_pod(snapshot, finding)
     return [service for service in services if not any(pod is client for pod in list_service_pods(snapshot, [service]))]
 
 
-def _is_down(snapshot: ClusterSnapshot, service: Object) -> bool:
+def _is_down(snapshot: ClusterSnapshot, service: KubeService) -> bool:
     """Whether a Service has no ready pod. With publishNotReadyAddresses, as Vault has it, its endpoints do not show this."""
-    if get_spec(service).get("publishNotReadyAddresses"):
+    if service.spec.flag("publishNotReadyAddresses"):
         return not list_ready_pods(snapshot, [service])
-    return not ready_addresses(snapshot, get_namespace(service) or "", get_name(service))
+    return not ready_addresses(snapshot, service.namespace or "", service.name)
 
 
 def _add_server_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
     """Quote an error that a server has logged when the client failed. If the client's message is unknown, an error that the
     server repeats counts too, and one about a name that the client quotes. If the client has only stopped waiting, any counts."""
-    client = read_complaint(snapshot, finding, "").pod or {}
-    end_times = [time for _, entry in containers(client) if (time := _find_end_time(entry))]
     servers = find_servers(snapshot, finding)
+    simultaneous = _select_simultaneous_errors(snapshot, find_reporting_pod(snapshot, finding), servers)
+    if simultaneous or not _lacks_reason(finding):
+        return _add_error(finding, simultaneous, "At the same time, {pod} logged")
+    if refusals := _select_gateway_refusals(snapshot, finding):
+        return _add_error(finding, refusals)
     quoted_names = _QUOTED_NAME.findall(finding.facts.quotation)
-
-    def is_simultaneous(line: str) -> bool:
-        if not any(_is_logged_at(line, time) for time in end_times):
-            return False
-        return is_complaint(line) or _ERROR_FIELD.search(line) is not None
 
     def has_quoted_name(line: str) -> bool:
         return any(quoted_name in line for quoted_name in quoted_names) and is_error(line)
 
-    simultaneous = _select_lines(snapshot, servers, is_simultaneous)
-    if simultaneous or not _lacks_reason(finding):
-        return _add_error(finding, simultaneous, "At the same time, {pod} logged")
-    hosts = list_routed_hosts(snapshot, finding)
-    # a gateway also logs the errors of other routes
-    refusals = _select_lines(
-        snapshot,
-        find_gateways(snapshot, finding),
-        lambda line: is_complaint(line) and any(host in line for host in hosts),
-    )
-    if refusals:
-        return _add_error(finding, refusals)
     choices = [has_quoted_name, _is_repeated_complaint]
     if has_given_up(finding):
         choices.append(is_complaint)
@@ -140,6 +126,23 @@ def _add_server_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
         if explained is not finding:
             return explained
     return finding
+
+
+def _select_simultaneous_errors(snapshot: ClusterSnapshot, client: Pod, servers: list[Pod]) -> LinesByLog:
+    end_times = [time for container in client.all_statuses if (time := _find_end_time(container))]
+
+    def is_simultaneous(line: str) -> bool:
+        if not any(_is_logged_at(line, time) for time in end_times):
+            return False
+        return is_complaint(line) or _ERROR_FIELD.search(line) is not None
+
+    return _select_lines(snapshot, servers, is_simultaneous)
+
+
+def _select_gateway_refusals(snapshot: ClusterSnapshot, finding: Finding) -> LinesByLog:
+    """A gateway also logs the errors of other routes, so a line must name a host of the client."""
+    hosts, gateways = list_routed_hosts(snapshot, finding), find_gateways(snapshot, finding)
+    return _select_lines(snapshot, gateways, lambda line: is_complaint(line) and any(host in line for host in hosts))
 
 
 def _lacks_reason(finding: Finding) -> bool:
@@ -164,7 +167,7 @@ def _add_unsealing_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding
 
 def _add_mentioned_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
     """Quote an error of the server about which a running pod complains."""
-    pod = snapshot.find("Pod", finding.namespace, finding.name) or {}
+    pod = snapshot.find("Pod", finding.namespace, finding.name) or Pod()
     servers = find_mentioned_servers(snapshot, pod, finding.evidence)
     return _add_error(finding, _select_lines(snapshot, servers, _is_lasting_complaint))
 
@@ -173,16 +176,15 @@ def _is_lasting_complaint(line: str) -> bool:
     return is_complaint(line) and not is_single_warning(line)
 
 
-def _select_lines(snapshot: ClusterSnapshot, pods: list[Object], is_wanted: Callable[[str], bool]) -> LinesByLog:
+def _select_lines(snapshot: ClusterSnapshot, pods: list[Pod], is_wanted: Callable[[str], bool]) -> LinesByLog:
     """The wanted lines in the logs of pods. Logs without such lines are left out."""
     lines_by_log: LinesByLog = {}
     for pod in pods:
-        for container, _ in containers(pod):
-            log_key = f"{get_namespace(pod)}/{get_name(pod)}/{container}"
-            lines = [line for line in snapshot.logs.get(log_key, ()) if is_wanted(line) and not is_probe(line)]
+        for container in pod.all_statuses:
+            lines = [line for line in read_log(snapshot, pod, container.name) if is_wanted(line) and not is_probe(line)]
             lines = [line for line in lines if not is_about_other_namespace(snapshot, line)]
             if lines:
-                lines_by_log[log_key] = lines
+                lines_by_log[f"{pod.namespace}/{pod.name}/{container.name}"] = lines
     return lines_by_log
 
 
@@ -194,12 +196,9 @@ def _add_driver_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
         return finding
     if not lacks_remedy(finding) and not any(map(is_bare_timeout, finding.evidence)):
         return finding
-    claims = (snapshot.find(kind, get_namespace(pod), claim) or {} for kind, claim in list_mounted_objects(pod))
-    volumes = [volume for claim in claims if (volume := get_spec(claim).get("volumeName"))]
-    lines_by_log: LinesByLog = {}
-    for log_key, line in list_program_lines(snapshot, program):
-        if any(volume in line for volume in volumes):
-            lines_by_log.setdefault(log_key, []).append(line)
+    volumes = [volume for claim in list_claims(snapshot, pod) if (volume := claim.spec.text("volumeName"))]
+    lines = list_program_lines(snapshot, program)
+    lines_by_log = group_pairs((key, line) for key, line in lines if any(volume in line for volume in volumes))
     # the general advice for a timeout no longer applies if the driver has an error
     unexplained = replace_remedy(finding, NO_REMEDY)
     explained = _add_error(unexplained, lines_by_log)
@@ -225,25 +224,21 @@ def _add_error(
     pod_namespace, pod_name, container = log_key.split("/")
     error = quote(find_main_error(new_lines[log_key]))
     if meaning := explain_response_flags(error):
-        error = f"{error}.{meaning}"
+        error = f"{end_sentence(error)}{meaning}"
     extended = extend_cause(finding, f"{introduction.format(pod=pod_name)}: {error}", error)
     has_connected = states_failed_connection(finding.facts.quotation) and states_protocol_error(error)
     if not has_connected and not has_advice(get_advice(finding), NO_REMEDY, INSTRUCTION):
-        if (
-            finding.code == "VLT-DENY"
-        ):  # Vault gives the same answer to all that it denies, so its own error is more specific
+        # Vault gives the same answer to all that it denies, so its own error is more specific
+        if finding.code == "VLT-DENY":
             return replace_remedy(extended, f"Check the error in the log of {pod_name} first. " + get_advice(finding))
         return extended
     remedy = NO_REMEDY + f" Check the lines around this error in the log of {pod_name}."
     return replace_remedy(extended, remedy, kubectl(pod_namespace, f"logs {pod_name} -c {container} --tail=100"))
 
 
-def _find_end_time(container_status: Mapping[str, Any]) -> float | None:
+def _find_end_time(container: ContainerStatus) -> float | None:
     """The time at which a container has last failed, in seconds since the epoch."""
-    for state in (container_status.get("state") or {}, container_status.get("lastState") or {}):
-        if (state.get("terminated") or {}).get("exitCode"):
-            return parse_time(state["terminated"].get("finishedAt"))
-    return None
+    return next((end.finished_at for end in (container.terminated, container.last_terminated) if end.exit_code), None)
 
 
 def _is_logged_at(line: str, time: float) -> bool:

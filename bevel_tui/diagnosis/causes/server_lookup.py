@@ -7,14 +7,15 @@ from collections.abc import Iterable, Iterator
 from functools import lru_cache
 
 from bevel_tui.diagnosis.finding import lacks_remedy
+from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.logs.log_lines import is_complaint, without_usage
-from bevel_tui.diagnosis.messages.quoted_message import read_complaint
-from bevel_tui.diagnosis.object_fields import containers, find_service_pods, has_balancer_address
+from bevel_tui.diagnosis.messages.quoted_message import find_reporting_pod
+from bevel_tui.diagnosis.object_fields import find_service_pods, has_balancer_address, read_log
 from bevel_tui.diagnosis.remedies.connection_remedies import NO_HOST, find_service
 from bevel_tui.diagnosis.rules.dependencies import list_backend_services, list_route_hosts
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
-from bevel_tui.records.objects import Object, find_owner, get_name, get_namespace, has_ready_condition
+from bevel_tui.records.objects import KubeService, Object, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: codes of findings whose evidence is the end of a client's log
@@ -49,7 +50,7 @@ def is_failed_webhook_call(finding: Finding) -> bool:
 
 
 def _list_named_hosts(snapshot: ClusterSnapshot, finding: Finding) -> tuple[str, ...]:
-    lines = (*finding.evidence, *_list_log_lines(snapshot, read_complaint(snapshot, finding, "").pod or {}))
+    lines = (*finding.evidence, *_list_log_lines(snapshot, find_reporting_pod(snapshot, finding)))
     return _extract_hosts(lines)
 
 
@@ -60,35 +61,37 @@ def _extract_hosts(lines: tuple[str, ...]) -> tuple[str, ...]:
     return tuple(host for host in hosts if not NO_HOST.search(host))
 
 
-def list_named_services(snapshot: ClusterSnapshot, finding: Finding) -> list[Object]:
+def list_named_services(snapshot: ClusterSnapshot, finding: Finding) -> list[KubeService]:
     """The Services whose names or addresses are in the log of a failing client."""
     hosts = _list_named_hosts(snapshot, finding)
     return [service for host in hosts if (service := find_service(snapshot, host, finding.namespace))]
 
 
-def _list_routed_services(snapshot: ClusterSnapshot, hosts: Iterable[str]) -> list[Object]:
-    """The Services to which the cluster's gateway forwards these hosts."""
-    if "services by host" not in snapshot.memo:
-        index: dict[str, list[Object]] = {}
-        for kind in ROUTE_KINDS:
-            for route in snapshot.of(kind):
-                services = [snapshot.find("Service", *key.split("/", 1)) for key in list_backend_services(route, kind)]
-                for host in list_route_hosts(route, kind):
-                    index.setdefault(host, []).extend(filter(None, services))
-        snapshot.memo["services by host"] = index
-    return [service for host in hosts for service in snapshot.memo["services by host"].get(host, ())]
+def _list_routed_services(snapshot: ClusterSnapshot, hosts: Iterable[str]) -> list[KubeService]:
+    return [service for host in hosts for service in _index_routed_services(snapshot).get(host, ())]
 
 
-def find_servers(snapshot: ClusterSnapshot, finding: Finding) -> list[Object]:
+@cache_in_snapshot
+def _index_routed_services(snapshot: ClusterSnapshot) -> dict[str, list[KubeService]]:
+    index: dict[str, list[KubeService]] = {}
+    for kind in ROUTE_KINDS:
+        for route in snapshot.of(kind):
+            services = [snapshot.find("Service", *key.split("/", 1)) for key in list_backend_services(route, kind)]
+            for host in list_route_hosts(route, kind):
+                index.setdefault(host, []).extend(service for service in services if service)
+    return index
+
+
+def find_servers(snapshot: ClusterSnapshot, finding: Finding) -> list[Pod]:
     """The ready pods that a failing client names, by their address, their Service or their program. A Job works with the other pods
     in its namespace if it names no host, or has waited in vain and names none of this cluster."""
     hosts = _list_named_hosts(snapshot, finding)
     services = list_named_services(snapshot, finding) + _list_routed_services(snapshot, hosts)
     if services:
         return list_ready_pods(snapshot, services)
-    if _is_job(snapshot, finding):
+    client = find_reporting_pod(snapshot, finding)
+    if "Job" in {finding.kind, client.owner.kind}:
         return _list_serving_pods(snapshot, finding.namespace) if not hosts or has_given_up(finding) else []
-    client = read_complaint(snapshot, finding, "").pod or {}
     is_server_unknown = lacks_remedy(finding) and not hosts
     servers = find_mentioned_servers(snapshot, client, finding.evidence) if is_server_unknown else []
     return servers or _find_databases(snapshot, client)
@@ -99,68 +102,51 @@ def list_routed_hosts(snapshot: ClusterSnapshot, finding: Finding) -> list[str]:
     return [host for host in _list_named_hosts(snapshot, finding) if _list_routed_services(snapshot, [host])]
 
 
-def find_gateways(snapshot: ClusterSnapshot, finding: Finding) -> list[Object]:
+def find_gateways(snapshot: ClusterSnapshot, finding: Finding) -> list[Pod]:
     """The ready pods of the load balancers, if a failing client names a host with a route."""
     if not list_routed_hosts(snapshot, finding):
         return []
     return list_ready_pods(snapshot, filter(has_balancer_address, snapshot.of("Service")))
 
 
-def list_other_programs(snapshot: ClusterSnapshot, pod: Object) -> list[Object]:
+def list_other_programs(snapshot: ClusterSnapshot, pod: Pod) -> list[Pod]:
     """The ready pods in a pod's namespace that have none of its images, such as its database or its clients."""
-    images = {entry.get("image") for _, entry in containers(pod)}
-    neighbours = _list_serving_pods(snapshot, get_namespace(pod))
-    return [each for each in neighbours if images.isdisjoint(entry.get("image") for _, entry in containers(each))]
+    images = {entry.image for entry in pod.all_statuses}
+    neighbours = _list_serving_pods(snapshot, pod.namespace)
+    return [each for each in neighbours if images.isdisjoint(entry.image for entry in each.all_statuses)]
 
 
-def _find_databases(snapshot: ClusterSnapshot, client: Object) -> list[Object]:
+def _find_databases(snapshot: ClusterSnapshot, client: Pod) -> list[Pod]:
     """The ready databases in a client's namespace whose drivers are in its log. Their errors rarely have an address."""
     products = set(_DATABASE.findall(" ".join(_list_log_lines(snapshot, client)).lower()))
-    servers = _list_serving_pods(snapshot, get_namespace(client)) if products else []
-    images = ((pod, " ".join(str(entry.get("image")) for _, entry in containers(pod))) for pod in servers)
+    servers = _list_serving_pods(snapshot, client.namespace) if products else []
+    images = ((pod, " ".join(entry.image for entry in pod.all_statuses)) for pod in servers)
     return [pod for pod, image in images if any(product in image for product in products)]
 
 
-def find_mentioned_servers(snapshot: ClusterSnapshot, pod: Object, lines: Iterable[str]) -> list[Object]:
+def find_mentioned_servers(snapshot: ClusterSnapshot, client: Object, lines: Iterable[str]) -> list[Pod]:
     """The other ready pods behind the Services that a pod mentions in its complaints, by their address or name."""
-    text = " ".join(filter(is_complaint, lines))
+    pod, text = Pod(client), " ".join(filter(is_complaint, lines))
     names = dict.fromkeys((*_SERVER.findall(text), *_WORD.findall(text.lower())))
-    services = [service for each in names if (service := find_service(snapshot, each, get_namespace(pod)))]
-    return [server for server in list_ready_pods(snapshot, services) if server is not pod]
+    services = [service for each in names if (service := find_service(snapshot, each, pod.namespace))]
+    return [server for server in list_ready_pods(snapshot, services) if server.json is not pod.json]
 
 
-def list_ready_pods(snapshot: ClusterSnapshot, services: Iterable[Object]) -> list[Object]:
-    return list(filter(has_ready_condition, list_service_pods(snapshot, services)))
+def list_ready_pods(snapshot: ClusterSnapshot, services: Iterable[KubeService]) -> list[Pod]:
+    return [pod for pod in list_service_pods(snapshot, services) if pod.is_ready]
 
 
-def list_service_pods(snapshot: ClusterSnapshot, services: Iterable[Object]) -> list[Object]:
-    pods: dict[tuple[str | None, str], Object] = {}
-    for service in services:
-        for pod in find_service_pods(snapshot, service):
-            pods[get_namespace(pod), get_name(pod)] = pod
+def list_service_pods(snapshot: ClusterSnapshot, services: Iterable[KubeService]) -> list[Pod]:
+    pods = {(pod.namespace, pod.name): pod for service in services for pod in find_service_pods(snapshot, service)}
     return list(pods.values())
 
 
-def _list_log_lines(snapshot: ClusterSnapshot, pod: Object) -> Iterator[str]:
-    for container, _ in containers(pod):
-        yield from snapshot.logs.get(f"{get_namespace(pod)}/{get_name(pod)}/{container}", ())
+def _list_log_lines(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[str]:
+    for container in pod.all_statuses:
+        yield from read_log(snapshot, pod, container.name)
 
 
-def _is_job(snapshot: ClusterSnapshot, finding: Finding) -> bool:
-    pod = snapshot.find("Pod", finding.namespace, finding.name) if finding.kind == "Pod" else None
-    return finding.kind == "Job" or _belongs_to_job(pod or {})
-
-
-def _belongs_to_job(pod: Object) -> bool:
-    owner = find_owner(pod)
-    return owner is not None and owner[0] == "Job"
-
-
-def _list_serving_pods(snapshot: ClusterSnapshot, pod_namespace: str | None) -> list[Object]:
-    if "serving pods" not in snapshot.memo:  # a search for each failing Job would take quadratic time
-        index: dict[str | None, list[Object]] = {}
-        for pod in snapshot.of("Pod"):
-            if has_ready_condition(pod) and not _belongs_to_job(pod):
-                index.setdefault(get_namespace(pod), []).append(pod)
-        snapshot.memo["serving pods"] = index
-    return list(snapshot.memo["serving pods"].get(pod_namespace, ()))
+@cache_in_snapshot
+def _list_serving_pods(snapshot: ClusterSnapshot, namespace: str | None) -> list[Pod]:
+    pods = (pod for pod in snapshot.of("Pod") if pod.namespace == namespace)
+    return [pod for pod in pods if pod.is_ready and pod.owner.kind != "Job"]

@@ -13,8 +13,8 @@ from bevel_tui.diagnosis.object_fields import (
     find_selected,
     has_address,
     has_balancer_address,
-    has_ended,
-    list_mounted_objects,
+    identify_object,
+    list_claims,
 )
 from bevel_tui.diagnosis.relations.autoscaling import ANSWERING, waits_for_node
 from bevel_tui.diagnosis.relations.awaited_controllers import (
@@ -26,31 +26,20 @@ from bevel_tui.diagnosis.relations.awaited_controllers import (
     has_stopped_serving,
 )
 from bevel_tui.diagnosis.rules.flux import lacks_reason
+from bevel_tui.diagnosis.rules.scheduling import find_special_scheduler
+from bevel_tui.diagnosis.rules.storage import AWAITED_DRIVER
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.gateways.external_dns_annotations import announced
-from bevel_tui.records.objects import (
-    Object,
-    find_condition,
-    find_owner,
-    get_match_labels,
-    get_metadata,
-    get_name,
-    get_namespace,
-    get_spec,
-    get_status,
-    has_ready_condition,
-)
+from bevel_tui.records.objects import KubeObject, KubeService, Object, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, object_key
 
 #: seconds for which these objects may wait
 _PATIENCE = 60.0
 #: seconds after which a node that an autoscaler has requested should have started
 _NODE_START = 180.0
-_DEFAULT_SCHEDULER = (None, "", "default-scheduler")
+
 #: programs that serve these routes [emissary: python/ambassador]
 _MAPPINGS, _MAPPING_PROGRAMS = ("Mapping", "TCPMapping"), "ambassador emissary edge stack"
-#: message of the volume controller while it waits for a driver [kubernetes: pkg/controller/volume/persistentvolume]
-_EXTERNAL = re.compile(r"external provisioner ['\"](?P<driver>[^'\"]+)['\"]")
 #: lookups that the name server does not answer [Go: net/dnsclient]
 _SERVER_FAILURE = re.compile(r"server misbehaving|(?:read|write) udp ")
 #: connections whose packets are lost, and the codes of findings that quote them
@@ -80,38 +69,17 @@ _NETWORKS = frozenset({"POD-SANDBOX", "NODE-NETWORK", "NODE-NOTREADY"})
 def find_waits(snapshot: ClusterSnapshot, findings: Iterable[Finding]) -> Iterator[Wait]:
     """Yield the waiting objects of a cluster with the programs that should act, according to the objects and to the findings
     about them."""
+    findings = tuple(findings)
     for pod in snapshot.of("Pod"):
-        spec = get_spec(pod)
-        if has_ended(pod) or spec.get("nodeName") or not _is_old(snapshot, pod):
-            continue
-        refusal = find_condition(pod, "PodScheduled") or {}
-        refused_for = age(snapshot, refusal.get("lastTransitionTime"))
-        if waits_for_node(snapshot, pod):
-            if refused_for >= _NODE_START:
-                yield Wait(_key("Pod", pod), "autoscaler")
-        elif refusal.get("reason") == "Unschedulable" and refused_for >= ANSWERING and not _is_held(spec):
-            yield Wait(_key("Pod", pod), "autoscaler")  # its log may say why it adds no node
-        for gate in spec.get("schedulingGates") or ():
-            yield Wait(_key("Pod", pod), "gate", str(gate.get("name")))
-        if spec.get("schedulerName") not in _DEFAULT_SCHEDULER:
-            yield Wait(_key("Pod", pod), "scheduler", str(spec["schedulerName"]))
-        elif not refusal:
-            yield from _wait_for_leader(_key("Pod", pod), "kube-scheduler")
-    for claim in snapshot.of("PersistentVolumeClaim"):
-        if get_status(claim).get("phase") == "Pending" and _is_old(snapshot, claim):
-            for event in reversed(events_about(snapshot, claim, "PersistentVolumeClaim")):
-                if match := _EXTERNAL.search(str(event.get("message"))):
-                    yield Wait(_key("PersistentVolumeClaim", claim), "driver", match["driver"])
-                    break
-    for service in snapshot.of("Service"):
-        spec = get_spec(service)
-        if spec.get("type") == "LoadBalancer" and not has_address(service) and _is_old(snapshot, service):
-            yield Wait(_key("Service", service), "balancer", str(spec.get("loadBalancerClass") or ""))
-    for kind in ("StatefulSet", "Deployment"):
-        for workload in snapshot.of(kind):
-            if _has_no_pods(snapshot, workload):
-                yield from _wait_for_leader(_key(kind, workload), "kube-controller-manager")
-    yield from _find_waits_behind(snapshot, tuple(findings))
+        if not pod.pod_spec.node_name and not pod.has_ended and _is_old(snapshot, pod):
+            yield from _find_scheduling_waits(snapshot, pod)
+    yield from _find_provider_waits(snapshot)
+    yield from _find_waits_for_pods(snapshot)
+    yield from _find_route_waits(snapshot, findings)
+    for finding in findings:
+        yield from _find_waits_for_agents(snapshot, finding)
+        yield from _find_controller_waits(finding)
+    yield from _find_address_waits(snapshot, findings)
     yield from _find_unserved_objects(snapshot)
 
 
@@ -120,87 +88,124 @@ def _wait_for_leader(key: str, component: str) -> Iterator[Wait]:
     yield from (Wait(key, CONTROL_PLANE, component, subject) for subject in (_NO_UPDATES, _NO_LEASE))
 
 
-def _has_no_pods(snapshot: ClusterSnapshot, workload: Object) -> bool:
-    """Whether a workload of a network should have pods by now, and has none."""
-    if get_spec(workload).get("replicas") == 0 or not snapshot.covers(get_namespace(workload)):
-        return False
-    pods = find_selected(snapshot, "Pod", get_namespace(workload), get_match_labels(workload))
-    return not pods and _is_old(snapshot, workload)
+def _find_scheduling_waits(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[Wait]:
+    key, refusal = identify_object("Pod", pod), pod.condition("PodScheduled")
+    refused_for = age(snapshot, refusal.changed_at)
+    gates, scheduler = pod.spec.parts("schedulingGates"), find_special_scheduler(pod)
+    if waits_for_node(snapshot, pod):
+        if refused_for >= _NODE_START:
+            yield Wait(key, "autoscaler")
+    elif refusal.reason == "Unschedulable" and refused_for >= ANSWERING and not (gates or scheduler):
+        yield Wait(key, "autoscaler")  # its log may say why it adds no node
+    for gate in gates:
+        yield Wait(key, "gate", gate.text("name"))
+    if scheduler:
+        yield Wait(key, "scheduler", scheduler)
+    elif not refusal:
+        yield from _wait_for_leader(key, "kube-scheduler")
 
 
-def _is_held(pod_spec: Object) -> bool:
-    """Whether a pod waits for a scheduler or controller of its own."""
-    return bool(pod_spec.get("schedulingGates")) or pod_spec.get("schedulerName") not in _DEFAULT_SCHEDULER
+def _find_provider_waits(snapshot: ClusterSnapshot) -> Iterator[Wait]:
+    """Yield the claims without a volume, and the load balancers without an address."""
+    for claim in snapshot.of("PersistentVolumeClaim"):
+        if claim.phase == "Pending" and _is_old(snapshot, claim):
+            for event in reversed(events_about(snapshot, claim, "PersistentVolumeClaim")):
+                if match := AWAITED_DRIVER.search(event.message):
+                    yield Wait(identify_object("PersistentVolumeClaim", claim), "driver", match["driver"])
+                    break
+    for service in snapshot.of("Service"):
+        if service.type == "LoadBalancer" and not has_address(service) and _is_old(snapshot, service):
+            yield _wait_for_balancer(service)
+
+
+def _wait_for_balancer(service: KubeService) -> Wait:
+    return Wait(identify_object("Service", service), "balancer", service.spec.text("loadBalancerClass"))
+
+
+def _find_waits_for_pods(snapshot: ClusterSnapshot) -> Iterator[Wait]:
+    """Yield the workloads of networks that should have pods by now, and have none."""
+    for workload_kind in ("StatefulSet", "Deployment"):
+        for workload in snapshot.of(workload_kind):
+            if workload.replicas == 0 or not snapshot.covers(workload.namespace) or not _is_old(snapshot, workload):
+                continue
+            if not find_selected(snapshot, "Pod", workload.namespace, workload.match_labels):
+                yield from _wait_for_leader(identify_object(workload_kind, workload), "kube-controller-manager")
 
 
 def _find_unserved_objects(snapshot: ClusterSnapshot) -> Iterator[Wait]:
     """Yield the routes and Services of networks if a program with the role that they need has no ready pod."""
-    stopped_programs = [
-        workload for kind in PROGRAMS for workload in snapshot.of(kind) if has_stopped_serving(workload)
-    ]
-    words = [describe_workload(workload) for workload in stopped_programs]
-    if any(ROLES["records"].pattern.search(text) for text in words):
-        yield from (
-            Wait(_key("Service", service), "records") for service in snapshot.of("Service") if announced(service)
-        )
-    if any(ROLES["ingress"].pattern.search(text) for text in words):
-        for route, controller in _list_routes(snapshot):
-            yield Wait(route, "ingress", controller)
+    workloads = (workload for kind in PROGRAMS for workload in snapshot.of(kind))
+    stopped = [describe_workload(workload) for workload in workloads if has_stopped_serving(workload)]
+    if any(map(ROLES["records"].pattern.search, stopped)):
+        yield from _list_record_waits(snapshot)
+    if any(map(ROLES["ingress"].pattern.search, stopped)):
+        for kind, route, controller in _list_routes(snapshot):
+            if snapshot.covers(route.namespace):
+                yield Wait(identify_object(kind, route), "ingress", controller)
 
 
-def _list_routes(snapshot: ClusterSnapshot) -> Iterator[tuple[str, str]]:
-    """Yield the keys of the networks' routes with the names of their controllers."""
-    classes = {get_name(entry): str(get_spec(entry).get("controller")) for entry in snapshot.of("IngressClass")}
-    for kind in ("Ingress", *_MAPPINGS):
-        for route in snapshot.of(kind):
-            controller = classes.get(str(get_spec(route).get("ingressClassName")), "")
-            if kind in _MAPPINGS:
-                controller = _MAPPING_PROGRAMS
-            if controller and snapshot.covers(get_namespace(route)):
-                yield _key(kind, route), controller
+def _list_record_waits(snapshot: ClusterSnapshot) -> list[Wait]:
+    services = filter(announced, snapshot.of("Service"))
+    return [Wait(identify_object("Service", service), "records") for service in services]
 
 
-def _find_waits_behind(snapshot: ClusterSnapshot, findings: tuple[Finding, ...]) -> Iterator[Wait]:
-    """Yield the waits that only findings show: for routes, certificates, DNS records and networks."""
-    hosts = {finding.name.partition(":")[0] for finding in findings if finding.kind == "Host"}
-    classes = {get_name(entry): str(get_spec(entry).get("controller")) for entry in snapshot.of("IngressClass")}
+def _list_routes(snapshot: ClusterSnapshot) -> Iterator[tuple[str, KubeObject, str]]:
+    """Yield the routes whose controller is known, each between its kind and the name of this controller."""
+    controllers = {entry.name: entry.spec.text("controller") for entry in snapshot.of("IngressClass")}
     for route in snapshot.of("Ingress"):
-        controller = classes.get(str(get_spec(route).get("ingressClassName")))
-        if controller and hosts & {str(rule.get("host")) for rule in get_spec(route).get("rules") or ()}:
-            yield Wait(_key("Ingress", route), "ingress", controller)
-    for finding in findings:
-        yield from _find_waits_for_agents(snapshot, finding)
-        if finding.code == "TLS-MISSING":
-            yield Wait(_finding_key(finding), "issuer")
-        elif any(map(_UNTRUSTED_WEBHOOK.search, finding.evidence)):
-            yield Wait(_finding_key(finding), "issuer", "cainjector")
-        elif finding.code == "POD-RESOLVE" and any(map(_SERVER_FAILURE.search, finding.evidence)):
-            yield Wait(_finding_key(finding), "names")
-        elif finding.code == "POD-RESOLVE":
-            names = (key.removeprefix("Host//") for key in finding.blames if key.startswith("Host//"))
-            yield from (Wait(_finding_key(finding), "names", subject=host) for host in names)
-        elif finding.code == "LEDGER-PEERS" and (address := _DOMAIN.match(finding.facts.check_target)):
-            yield Wait(_finding_key(finding), "names", subject=address["domain"])  # a node may not log failed lookups
-        elif (lookup := find_failed_lookup(finding)) and lookup.host:
-            yield Wait(_finding_key(finding), "names", subject=lookup.host)
-        elif lacks_reason(finding):
-            yield Wait(
-                _finding_key(finding), "releases", subject=f'"name":"{finding.name}","namespace":"{finding.namespace}"'
-            )
-        elif finding.code == "NODE-UNINIT" and "cloudprovider" in finding.facts.quotation:
-            yield Wait(_finding_key(finding), "cloud")
-        elif finding.code in _NETWORKS:
-            yield Wait(_finding_key(finding), "network")
+        if controller := controllers.get(route.spec.text("ingressClassName")):
+            yield "Ingress", route, controller
+    for kind in _MAPPINGS:
+        yield from ((kind, route, _MAPPING_PROGRAMS) for route in snapshot.of(kind))
+
+
+def _find_route_waits(snapshot: ClusterSnapshot, findings: Sequence[Finding]) -> Iterator[Wait]:
+    """Yield the Ingresses of the hosts that fail."""
+    hosts = {finding.name.partition(":")[0] for finding in findings if finding.kind == "Host"}
+    for kind, route, controller in _list_routes(snapshot):
+        if kind == "Ingress" and any(rule.text("host") in hosts for rule in route.spec.parts("rules")):
+            yield Wait(identify_object(kind, route), "ingress", controller)
+
+
+def _find_controller_waits(finding: Finding) -> Iterator[Wait]:
+    """Yield the wait that only a finding shows: for a certificate, a name, a release or a network."""
+    key = _finding_key(finding)
+    if finding.code == "TLS-MISSING":
+        yield Wait(key, "issuer")
+    elif any(map(_UNTRUSTED_WEBHOOK.search, finding.evidence)):
+        yield Wait(key, "issuer", "cainjector")
+    elif (names := _list_unresolved_names(finding)) is not None:
+        yield from (Wait(key, "names", subject=name) for name in names)
+    elif lacks_reason(finding):
+        yield Wait(key, "releases", subject=f'"name":"{finding.name}","namespace":"{finding.namespace}"')
+    elif finding.code == "NODE-UNINIT" and "cloudprovider" in finding.facts.quotation:
+        yield Wait(key, "cloud")
+    elif finding.code in _NETWORKS:
+        yield Wait(key, "network")
+
+
+def _list_unresolved_names(finding: Finding) -> list[str] | None:
+    """The names to look for in the name server's log. An empty name means any line. None if no lookup is involved."""
+    if finding.code == "POD-RESOLVE":
+        if any(map(_SERVER_FAILURE.search, finding.evidence)):
+            return [""]
+        return [key.removeprefix("Host//") for key in finding.blames if key.startswith("Host//")]
+    if finding.code == "LEDGER-PEERS" and (address := _DOMAIN.match(finding.facts.check_target)):
+        return [address["domain"]]  # a node may not log failed lookups
+    lookup = find_failed_lookup(finding)
+    return [lookup.host] if lookup and lookup.host else None
+
+
+def _find_address_waits(snapshot: ClusterSnapshot, findings: Sequence[Finding]) -> Iterator[Wait]:
+    """Yield the waits for load balancers if an address is not reached, and for external-dns if a name is wrong."""
     if any(map(is_unreached_address, findings)):
-        for service in snapshot.of("Service"):
-            if has_balancer_address(service) and snapshot.covers(get_namespace(service)):
-                yield Wait(_key("Service", service), "balancer", str(service["spec"].get("loadBalancerClass") or ""))
+        for service in filter(has_balancer_address, snapshot.of("Service")):
+            if snapshot.covers(service.namespace):
+                yield _wait_for_balancer(service)
     if any(finding.code in _NAMES for finding in findings):
-        services = [service for service in snapshot.of("Service") if announced(service)]
-        yield from (Wait(_key("Service", service), "records") for service in services)
-        if not services:  # external-dns also reads the hosts of routes
-            domains = (finding for finding in findings if finding.kind == "Domain")
-            yield from (Wait(_finding_key(domain), "records") for domain in domains)
+        # without an annotated Service, external-dns reads the hosts of routes
+        domain_waits = (Wait(_finding_key(finding), "records") for finding in findings if finding.kind == "Domain")
+        yield from _list_record_waits(snapshot) or domain_waits
 
 
 def find_certificate_waits(findings: Iterable[Finding], related: Mapping[str, Sequence[Object]]) -> Iterator[Wait]:
@@ -208,29 +213,26 @@ def find_certificate_waits(findings: Iterable[Finding], related: Mapping[str, Se
 
     `related` has the objects of cert-manager by kind.
     """
+    certificates = map(KubeObject, related.get("Certificate", ()))
     certificates_by_secret = {
-        f"Secret/{get_namespace(certificate)}/{get_spec(certificate).get('secretName')}": certificate
-        for certificate in related.get("Certificate", ())
+        object_key("Secret", obj.namespace, obj.spec.text("secretName")): obj for obj in certificates
     }
-    signed = {
-        (get_namespace(request), find_owner(request))
-        for request in related.get("CertificateRequest", ())
-        if has_ready_condition(request)
-    }
+    requests = [request for request in map(KubeObject, related.get("CertificateRequest", ())) if request.is_ready]
+    signed = {object_key(request.owner.kind, request.namespace, request.owner.name) for request in requests}
     for finding in findings:
         for key in finding.blames if finding.kind == "Pod" else ():
             certificate = certificates_by_secret.get(key)
             if certificate is None:
                 continue
-            yield Wait(_finding_key(finding), "issuer", subject=get_name(certificate))
-            if (get_namespace(certificate), ("Certificate", get_name(certificate))) in signed:
-                yield Wait(_key("Certificate", certificate), "issuer", subject=_STORING_ERROR)
+            yield Wait(_finding_key(finding), "issuer", subject=certificate.name)
+            if identify_object("Certificate", certificate) in signed:
+                yield Wait(identify_object("Certificate", certificate), "issuer", subject=_STORING_ERROR)
 
 
 def find_traffic_waits(findings: Iterable[Finding], suspects: Iterable[Object]) -> Iterator[Wait]:
     """Yield the waits of the pods behind addresses and ledgers for the agents on their nodes, if traffic does not arrive."""
     if any(map(_lacks_traffic, findings)):
-        for pod in suspects:
+        for pod in map(Pod, suspects):
             yield from _wait_for_traffic(pod)
 
 
@@ -238,8 +240,8 @@ def _lacks_traffic(finding: Finding) -> bool:
     return finding.code == "LEDGER-PEERS" or is_unreached_address(finding) or is_unreached_backend(finding)
 
 
-def _wait_for_traffic(pod: Object) -> Iterator[Wait]:
-    yield from (Wait(_key("Pod", pod), "traffic", subject=subject) for subject in (*_STALE_RULES, _NO_LEASE))
+def _wait_for_traffic(pod: Pod) -> Iterator[Wait]:
+    yield from (Wait(identify_object("Pod", pod), "traffic", subject=subject) for subject in (*_STALE_RULES, _NO_LEASE))
 
 
 def _find_waits_for_agents(snapshot: ClusterSnapshot, finding: Finding) -> Iterator[Wait]:
@@ -247,31 +249,31 @@ def _find_waits_for_agents(snapshot: ClusterSnapshot, finding: Finding) -> Itera
     pod = snapshot.find("Pod", finding.namespace, finding.name) if finding.kind == "Pod" else None
     if pod is None or finding.severity == "info":
         return
-    is_unanswered = finding.code in _CONNECTIONS and any(map(_NO_ANSWER.search, finding.evidence))
-    lookup = find_failed_lookup(finding)
-    if (
-        is_unanswered
-        or (lookup and (lookup.is_unanswered or not lookup.host))
-        or _NOT_CONNECTED.search(finding.facts.quotation)
-    ):
+    if _has_lost_packets(finding):
         yield from _wait_for_traffic(pod)
     if finding.code == "MOUNT-FAIL" and _UNSYNCED.search(finding.facts.quotation):
-        yield Wait(_key("Pod", pod), CONTROL_PLANE, "kube-apiserver", _NO_UPDATES)
+        yield Wait(_finding_key(finding), CONTROL_PLANE, "kube-apiserver", _NO_UPDATES)
     if finding.code in {"MOUNT-FAIL", "POD-ATTACH"} and any(map(_DRIVER_CALL.search, finding.evidence)):
-        for kind, mounted_name in list_mounted_objects(pod):
-            claim_spec = get_spec(snapshot.find(kind, get_namespace(pod), mounted_name) or {})
-            storage_class = snapshot.find("StorageClass", None, claim_spec.get("storageClassName") or "")
-            if storage_class is not None:
-                volume = str(claim_spec.get("volumeName") or "")
-                yield Wait(_key("Pod", pod), "mounts", str(storage_class.get("provisioner")), subject=volume)
+        yield from _find_mount_waits(snapshot, pod)
 
 
-def _is_old(snapshot: ClusterSnapshot, obj: Object) -> bool:
-    return age(snapshot, get_metadata(obj).get("creationTimestamp")) >= _PATIENCE
+def _find_mount_waits(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[Wait]:
+    for claim in list_claims(snapshot, pod):
+        if storage_class := snapshot.find("StorageClass", None, claim.spec.text("storageClassName")):
+            driver = storage_class.text("provisioner")
+            yield Wait(identify_object("Pod", pod), "mounts", driver, subject=claim.spec.text("volumeName"))
 
 
-def _key(kind: str, obj: Object) -> str:
-    return object_key(kind, get_namespace(obj), get_name(obj))
+def _has_lost_packets(finding: Finding) -> bool:
+    if finding.code in _CONNECTIONS and any(map(_NO_ANSWER.search, finding.evidence)):
+        return True
+    if (lookup := find_failed_lookup(finding)) and (lookup.is_unanswered or not lookup.host):
+        return True
+    return _NOT_CONNECTED.search(finding.facts.quotation) is not None
+
+
+def _is_old(snapshot: ClusterSnapshot, obj: KubeObject) -> bool:
+    return age(snapshot, obj.created_at) >= _PATIENCE
 
 
 def _finding_key(finding: Finding) -> str:

@@ -7,7 +7,7 @@ import json
 import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import lru_cache
-from itertools import takewhile
+from itertools import filterfalse, takewhile
 
 from bevel_tui.diagnosis.logs.access_logs import FAILED_REQUEST
 from bevel_tui.records.masking.redaction import PRIVATE_KEY
@@ -133,18 +133,24 @@ def without_usage(lines: Iterable[str]) -> list[str]:
     Details that an error announces are indented. A defect gets the name of the function in which it occurred.
     """
     kept_lines: list[str] = []
-    usage = False
-    for line in (shorten_line(_VERBOSE.sub("", remove_escape_codes(line))) for line in _without_source_code(lines)):
-        if _USAGE.match(line):
-            usage = True
-        elif line.strip() and usage and not line[0].isspace() and not _HEADING.match(line):
-            usage = False
-        if line.strip() and not usage and not _FRAME.match(line) and not _DECORATION.match(line):
+    is_usage = False
+    for raw_line in _without_source_code(lines):
+        line = shorten_line(_VERBOSE.sub("", remove_escape_codes(raw_line)))
+        is_usage = bool(_USAGE.match(line)) or (is_usage and _continues_usage(line))
+        if not is_usage and _has_message(line):
             indentation = " " if kept_lines and _is_announced(line, kept_lines[-1]) else ""
             kept_lines.append(indentation + _DETAIL.sub(" ", line.rstrip()))
         elif kept_lines and _DEFECT.search(kept_lines[-1]) and (frame := _FUNCTION.match(line)):
             kept_lines[-1] = f"{kept_lines[-1].rstrip('.')} in {frame['function']}"
     return kept_lines
+
+
+def _continues_usage(line: str) -> bool:
+    return not line or line[0].isspace() or _HEADING.match(line) is not None
+
+
+def _has_message(line: str) -> bool:
+    return bool(line.strip()) and not _FRAME.match(line) and not _DECORATION.match(line)
 
 
 def _without_source_code(lines: Iterable[str]) -> Iterator[str]:
@@ -347,20 +353,34 @@ def _join_entry_lines(lines: Iterable[str]) -> list[str]:
     entries: list[str] = []
     room = 0
     for line in lines:
-        is_new = has_header(line) or _CAUSED.match(line) or (_ANOTHER.match(line.strip()) and not _FIELD.match(line))
         if line.startswith(_GRPC_ERROR) and (start := _find_open_entry(entries)) is not None:
             entries[start:] = [entries[start].removesuffix(" to {") + line.removeprefix("}. Err")]
-        elif is_new or not room:
+        elif not room or _begins_entry(line):
             entries.append(line)
             room = _CONTINUED if _can_continue(line) else 0
-        elif line.startswith(_TRACEBACK):
-            continue
-        elif not is_wrapper(line) and line[-_REPEATED_ENDING:] not in entries[-1] and _MARGIN.sub("", line):
+        elif _adds_to_entry(line, entries[-1]):
             text = extract_message(_MARGIN.sub("", line))
-            separator = " " if entries[-1].endswith((":", ".", "}", "=")) else ": " if _PYTHON.match(text) else "; "
-            entries[-1] += separator + (text if len(text) < _LONG_LINE else f"{text[:_LONG_LINE]} …")
-            room -= not text.endswith(("=", ":"))  # an announcement says nothing
+            entries[-1] = _continue_entry(entries[-1], text)
+            if not text.endswith(("=", ":")):  # an announcement says nothing
+                room -= 1
     return entries
+
+
+def _begins_entry(line: str) -> bool:
+    return bool(has_header(line) or _CAUSED.match(line) or (_ANOTHER.match(line.strip()) and not _FIELD.match(line)))
+
+
+def _adds_to_entry(line: str, entry: str) -> bool:
+    if line.startswith(_TRACEBACK) or is_wrapper(line):
+        return False
+    return line[-_REPEATED_ENDING:] not in entry and bool(_MARGIN.sub("", line))
+
+
+def _continue_entry(entry: str, text: str) -> str:
+    shortened = text if len(text) < _LONG_LINE else f"{text[:_LONG_LINE]} …"
+    if entry.endswith((":", ".", "}", "=")):
+        return f"{entry} {shortened}"
+    return f"{entry}: {shortened}" if _PYTHON.match(text) else f"{entry}; {shortened}"
 
 
 #: HAProxy ends its complaints about a backend
@@ -375,30 +395,42 @@ def select_complaints(
     The keys are the lines without times and numbers. `ignored` has the keys of complaints that programs without a problem
     have too. With `mentions`, a complaint must contain one of them. The last line of an error is followed by its innermost cause.
     """
+    complaints = []
+    for key, (text, count) in _count_complaints(_join_entry_lines(without_usage(lines))).items():
+        if key in ignored or (mentions and not any(mention in text for mention in mentions)):
+            continue
+        if is_complaint(counted := _add_count(text, count)):
+            complaints.append((key, counted))
+    return dict(complaints[-COMPLAINTS:])
+
+
+def _count_complaints(entries: list[str]) -> dict[str, tuple[str, int]]:
+    """The last line and the count of each complaint, in the order of these lines."""
     complaints: dict[str, tuple[str, int]] = {}
     key = ""
-    for line in _join_entry_lines(without_usage(lines)):
+    for line in entries:
+        text, count = complaints.get(key, ("", 0))
         if recovery := _RECOVERY.search(line):
-            complaints = {each: entry for each, entry in complaints.items() if recovery["backend"] not in entry[0]}
+            complaints = {shape: entry for shape, entry in complaints.items() if recovery["backend"] not in entry[0]}
             key = ""
-        elif _CAUSED.match(line) and key:
-            text, count = complaints[key]
+        elif key and _CAUSED.match(line):
             complaints[key] = f"{text.partition(' Caused by: ')[0]} {line.strip()}", count
-        elif key and is_continuation(line) and complaints[key][0].endswith(":"):
-            text, count = complaints[key]
+        elif text.endswith(":") and is_continuation(line):
             complaints[key] = f"{text} {line.strip()}", count
-        elif (is_complaint(line) or is_failure(line)) and not is_probe(line) and not _NO_ERROR.search(line):
+        elif _reports_problem(line):
             key = mask_numbers(line)
             complaints[key] = line, complaints.pop(key, ("", 0))[1] + 1
         elif _ANOTHER.match(line.strip()):
             key = ""
-    counted_complaints = {
-        key: text if count == 1 else f"{text} ({count} times)"
-        for key, (text, count) in complaints.items()
-        if key not in ignored and (not mentions or any(each in text for each in mentions))
-    }
-    kept_keys = [key for key, text in counted_complaints.items() if is_complaint(text)][-COMPLAINTS:]
-    return {key: counted_complaints[key] for key in kept_keys}
+    return complaints
+
+
+def _reports_problem(line: str) -> bool:
+    return (is_complaint(line) or is_failure(line)) and not is_probe(line) and not _NO_ERROR.search(line)
+
+
+def _add_count(line: str, count: int) -> str:
+    return line if count == 1 else f"{line} ({count} times)"
 
 
 def select_last_events(lines: Iterable[str], limit: int = QUOTED) -> tuple[str, ...]:
@@ -407,7 +439,7 @@ def select_last_events(lines: Iterable[str], limit: int = QUOTED) -> tuple[str, 
     for line in without_usage(lines):
         key = mask_numbers(line)
         events[key] = line, events.pop(key, ("", 0))[1] + 1
-    return tuple(line if count == 1 else f"{line} ({count} times)" for line, count in events.values())[-limit:]
+    return tuple(_add_count(line, count) for line, count in events.values())[-limit:]
 
 
 def select_harmless_events(lines: Iterable[str]) -> tuple[str, ...]:
@@ -473,11 +505,11 @@ def without_survived_problems(lines: Sequence[str]) -> list[str]:
     A fatal error displaces earlier errors and warnings. A last line without a level only displaces warnings.
     """
     start = next((number for number in range(len(lines), 0, -1) if is_calm(lines[number - 1])), 0)
-    read_job_errors = list(filter(_has_own_reason, lines[start:])) if start else []
-    if any(read_level(line) == 0 for line in read_job_errors):
+    last_reasons = list(filter(_has_own_reason, lines[start:])) if start else []
+    if any(read_level(line) == 0 for line in last_reasons):
         # an earlier fatal error has ended another command of a script
         return [line for line in lines[:start] if is_calm(line) or read_level(line) == 0] + list(lines[start:])
-    if read_job_errors and read_job_errors[-1] == lines[-1] and not has_header(lines[-1]):
+    if last_reasons and last_reasons[-1] == lines[-1] and not has_header(lines[-1]):
         return [line for line in lines[:start] if read_level(line) != WARNING] + list(lines[start:])
     return list(lines)
 
@@ -504,22 +536,16 @@ def select_error_lines(lines: Iterable[str], limit: int = QUOTED) -> tuple[str, 
     errors = _find_errors(log)
     specific_errors = [line for line in errors if not _ENDED.search(line)]
     if not specific_errors:
-        # lines about the shutdown may follow the failure
-        failures = [line for line in log if is_failure(line) and not is_calm(line)]
-        last_lines = tuple(dict.fromkeys(errors or log))[-limit:]
-        if failures and failures[-1] not in last_lines:
-            return (failures[-1], *last_lines[1 - limit :])
-        return last_lines
+        return _select_last_lines(log, errors, limit)
     end = len(log) - log[::-1].index(specific_errors[-1])
     start = end - 1
     while start > 0 and log[start - 1] in specific_errors:
         start -= 1
     introduction = _find_introduction(log[: log.index(specific_errors[0])], specific_errors)
-    last_failure = [line for line in log[end:] if is_failure(line) and not has_header(line)][-1:]
-    if not last_failure and len(log) - end > 1 and log[-2].endswith(":") and not has_header(log[-1]):
-        last_failure = log[-1:]  # a server's response, below its heading
     chosen_lines = tuple(
-        dict.fromkeys((*introduction, *specific_errors, *_continuation_lines(log[end:]), *last_failure))
+        dict.fromkeys(
+            (*introduction, *specific_errors, *_continuation_lines(log[end:]), *_find_last_failure(log[end:]))
+        )
     )
     if log[start] in chosen_lines[-limit:]:
         return chosen_lines[-limit:]
@@ -527,16 +553,40 @@ def select_error_lines(lines: Iterable[str], limit: int = QUOTED) -> tuple[str, 
     return (log[start], *chosen_lines[-limit:][1:])
 
 
+def _select_last_lines(log: list[str], errors: list[str], limit: int) -> tuple[str, ...]:
+    """The end of a log without a specific error. Its last failure is kept, because lines about the shutdown may follow it."""
+    failures = [line for line in log if is_failure(line) and not is_calm(line)]
+    last_lines = tuple(dict.fromkeys(errors or log))[-limit:]
+    if failures and failures[-1] not in last_lines:
+        return (failures[-1], *last_lines[1 - limit :])
+    return last_lines
+
+
+def _find_last_failure(below: list[str]) -> list[str]:
+    """The last failure below the errors, or else a server's response below its heading."""
+    failures = [line for line in below if is_failure(line) and not has_header(line)]
+    if not failures and len(below) > 1 and below[-2].endswith(":") and not has_header(below[-1]):
+        return below[-1:]
+    return failures[-1:]
+
+
 def _find_introduction(above: list[str], errors: list[str]) -> list[str]:
     """The lines above the first error that may have its cause."""
     if all(map(is_wrapper, errors)):
-        candidates = [line for line in above if not is_calm(line) and not is_wrapper(line)]
-        warnings = [line for line in candidates if read_level(line) < CALM]
-        nearby_lines = [line for line in above[-2:] if not is_calm(line) and not is_continuation(line)]
-        return warnings[-2:] or [line for line in nearby_lines if line in candidates][-1:] or nearby_lines[-1:]
+        return _find_wrapped_cause(above)
+    if not above or is_calm(line := above[-1]):
+        return []
     ending = errors[0][-_REPEATED_ENDING // 2 :]  # a library may log the same error with the name of the request
-    nearby_lines = [line for line in above[-1:] if not is_calm(line)]
-    return [line for line in nearby_lines if is_failure(line) or read_level(line) == WARNING or line.endswith(ending)]
+    return [line] if is_failure(line) or read_level(line) == WARNING or line.endswith(ending) else []
+
+
+def _find_wrapped_cause(above: list[str]) -> list[str]:
+    """The last warnings above errors that name no cause, or else the closest line."""
+    troubled_lines = [line for line in above if not is_calm(line) and not is_wrapper(line)]
+    if warnings := [line for line in troubled_lines if read_level(line) < CALM]:
+        return warnings[-2:]
+    nearby_lines = [line for line in above[-2:] if not is_calm(line) and not is_continuation(line)]
+    return (list(filterfalse(is_wrapper, nearby_lines)) or nearby_lines)[-1:]
 
 
 def is_continuation(line: str) -> bool:
@@ -642,15 +692,20 @@ def extract_message(line: str) -> str:
     line = line[header.end() :] if header and header.end() < len(line) else line
     if structured := _STRUCTURED.match(line):
         return _unescape_value(f"{structured['message']}: {structured['error']}")
-    start = line.find("{")
-    if start < 0 or not line.rstrip().endswith("}"):
-        return line
+    prefix, brace, fields = line.partition("{")
+    messages = _list_json_messages(brace + fields) if fields.rstrip().endswith("}") else []
+    return prefix + ": ".join(dict.fromkeys(messages)) if messages else line
+
+
+def _list_json_messages(text: str) -> list[str]:
+    """The messages in a JSON entry and in its objects. Empty if the text is no JSON."""
     try:
-        entry = json.loads(line[start:])
+        entry = json.loads(text)
     except ValueError:
-        return line
-    parts = []
+        return []
+    messages = []
     for fields in (entry, *(value for value in entry.values() if isinstance(value, dict))):
-        texts = [fields[key] for key in _MESSAGES if isinstance(fields.get(key), str) and fields[key]]
-        parts += [" ".join(without_usage(text.strip().splitlines())) for text in texts]
-    return f"{line[:start]}{': '.join(dict.fromkeys(parts))}" if parts else line
+        for key in _MESSAGES:
+            if isinstance(message := fields.get(key), str) and message:
+                messages.append(" ".join(without_usage(message.strip().splitlines())))
+    return messages

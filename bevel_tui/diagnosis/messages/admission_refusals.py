@@ -142,17 +142,19 @@ def _choose_remedy(code: str, parts: dict[str, str], reason: str) -> str:
     if code == "POD-SECURITY":
         label = f"The strictest level that admits them is {parts['level']}. Label the namespace: pod-security.kubernetes.io/enforce={parts['level']}."
         return f"{label} {parts['hint']}"
-    if code != "WH-DENIED":
-        return _ADVICE[code].format(**parts) if code in _ADVICE else UNKNOWN_EVENT
+    if code == "WH-DENIED":
+        return _advise_on_denial(parts, reason)
+    return _ADVICE[code].format(**parts) if code in _ADVICE else UNKNOWN_EVENT
+
+
+def _advise_on_denial(parts: dict[str, str], reason: str) -> str:
     if _BROKEN_POLICY.match(parts["words"]):
         return NO_REMEDY + " The policy or webhook reports an error of its own, so check its configuration and its log."
     rule = f"policy {parts['policy']}" if "policy" in parts else f"webhook {parts['webhook']}"
     about = reason.removeprefix("blocked due to the following policies").rpartition("denied the request")[2]
     fields = [advice for words, advice in _FIELDS if re.search(words, about)]
     change = " ".join(fields) or "Change the pods with `pods` in the preset, or else with `pods.roles.ROLE.values`."
-    return (
-        f"The pods must comply with {rule}. {change} Otherwise, ask its owner to exclude namespace {namespace} from it."
-    )
+    return f"The pods must comply with {rule}. {change} Otherwise, ask its owner to exclude namespace {parts['ns']} from it."
 
 
 #: plugin/pkg/admission/resourcequota: "exceeded quota: Q, requested: pods=1, used: pods=4, limited: pods=4"
@@ -167,21 +169,21 @@ def _quota_arguments(message: str) -> str:
     """Arguments for kubectl that raise a quota to twice the required amount. Empty if the message does not contain
     it."""
     match = _EXCEEDED.search(message)
-    requested, used = (
-        (
-            {k: number(v) for k, _, v in (pair.partition("=") for pair in match[part].split(","))}
-            for part in ("requested", "used")
-        )
-        if match
-        else ({}, {})
-    )
-    if match is None or not requested or None in (*requested.values(), *used.values()):
+    if match is None:
+        return ""
+    requested, used = _parse_amounts(match["requested"]), _parse_amounts(match["used"])
+    if None in (*requested.values(), *used.values()):
         return ""
     hard = {
         key: format_quantity(max(2 * ((value or 0) + (used.get(key) or 0)), _PODS if key == "pods" else 0))
         for key, value in requested.items()
     }
     return f"patch resourcequota {match['quota']} -p '{json.dumps({'spec': {'hard': hard}}, separators=(',', ':'))}'"
+
+
+def _parse_amounts(text: str) -> dict[str, float | None]:
+    pairs = (pair.partition("=") for pair in text.split(","))
+    return {resource: number(amount) for resource, _, amount in pairs}
 
 
 def format_quantity(number: float) -> str:
@@ -204,12 +206,11 @@ def advise_limit_range(message: str, namespace: str | None) -> Remedy | None:
     resources = {each["resource"] for each in _RESOURCE.finditer(match[0])} if match else set()
     if match is None or not resources or not resources <= _DEFAULTS.keys():
         return None
-    requests = ",".join(f'"{each}":"{_DEFAULTS[each][0]}"' for each in sorted(resources))
-    limits = ",".join(f'"{each}":"{_DEFAULTS[each][1]}"' for each in sorted(resources))
-    document = (
-        '{"apiVersion":"v1","kind":"LimitRange","metadata":{"name":"container-defaults"},"spec":{"limits":[{"type":"Container",'
-        f'"defaultRequest":{{{requests}}},"default":{{{limits}}}}}]}}}}'
-    )
+    requests = {resource: _DEFAULTS[resource][0] for resource in sorted(resources)}
+    limits = {resource: _DEFAULTS[resource][1] for resource in sorted(resources)}
+    container = {"type": "Container", "defaultRequest": requests, "default": limits}
+    limit_range = {"apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "container-defaults"}}
+    document = json.dumps({**limit_range, "spec": {"limits": [container]}}, separators=(",", ":"))
     quota = f"ResourceQuota {match['quota']}" if match["quota"] else "A ResourceQuota in the namespace"
     return Remedy(
         f"{quota} requires {', '.join(sorted({each[0] for each in _RESOURCE.finditer(match[0])}))} for every container. Create a LimitRange "

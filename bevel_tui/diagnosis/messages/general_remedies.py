@@ -118,21 +118,30 @@ def find_remedy(message: str) -> Advice:
     first_error = next(known_errors, None)
     if first_error is not None and "right" in first_error[1]:  # more exact than an instruction
         return first_error[0].remedy.fill(**first_error[1])
-    for match in _INSTRUCTION.finditer(_ASIDE.sub("", text)):
-        instruction = match["said"].strip(" \"'")
-        is_clause = ": " in instruction or match.string[: match.start("said")].rstrip().endswith(":")
-        if _ATTEMPT.match(instruction) and (is_clause or not _OBJECT.match(instruction)):
-            continue
-        if _CONDITION.search(match.string[: match.start("said")]):
-            continue
-        if not _HARMFUL.search(text) and not any(each.search(instruction) for each in (_ELSEWHERE, _REPORT, _ANEW)):
-            return INSTRUCTION + f" {_close_bracket(instruction, match)}."
+    if instruction := _find_instruction(text):
+        return INSTRUCTION + f" {instruction}."
     for error_kind, parts in chain((first_error,) if first_error else (), known_errors):
         if error_kind.remedy is not CONNECT:
             return error_kind.remedy.fill(**parts)
         if _is_about_connection(text):
             return CONNECT_LOCALLY if LOCAL_ADDRESS.search(text) else CONNECT
     return Advice()
+
+
+def _find_instruction(text: str) -> str:
+    """The first instruction in a message that a reader can safely follow. Empty if there is none."""
+    for match in _INSTRUCTION.finditer(_ASIDE.sub("", text)):
+        instruction, before = match["said"].strip(" \"'"), match.string[: match.start("said")]
+        if _is_attempt(instruction, before) or _CONDITION.search(before) or _HARMFUL.search(text):
+            continue
+        if not any(pattern.search(instruction) for pattern in (_ELSEWHERE, _REPORT, _ANEW)):
+            return _close_bracket(instruction, match)
+    return ""
+
+
+def _is_attempt(instruction: str, before: str) -> bool:
+    is_clause = ": " in instruction or before.rstrip().endswith(":")
+    return bool(_ATTEMPT.match(instruction)) and (is_clause or not _OBJECT.match(instruction))
 
 
 def _close_bracket(instruction: str, match: re.Match[str]) -> str:

@@ -7,15 +7,25 @@ The texts of events and statuses differ between versions, so each pattern in kno
 from __future__ import annotations
 
 import re
-from typing import Literal
+from collections.abc import Sequence
+from typing import Literal, NamedTuple
 
-from bevel_tui.diagnosis.finding import kubectl
-from bevel_tui.diagnosis.knowledge.advice import CONNECT, CONNECT_LOCALLY, UNKNOWN_NODE, Advice
+from bevel_tui.diagnosis.finding import kubectl, make_finding
+from bevel_tui.diagnosis.knowledge.advice import (
+    CONNECT,
+    CONNECT_LOCALLY,
+    UNKNOWN_DRIVER,
+    UNKNOWN_EVENT,
+    UNKNOWN_NODE,
+    Advice,
+)
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table, match_entries
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.match_error_phrases import has_inner_cause, has_unexplained_words
-from bevel_tui.records.objects import Object, get_name, get_namespace, get_spec
+from bevel_tui.records.findings import Finding
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.problem import Problem
+from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.text.shell import quoted
 
 #: subjects of messages: scheduling, pulling an image, creating or starting a container, mounting, attaching, a pod's
@@ -44,6 +54,40 @@ Subject = Literal[
 ]
 
 
+class _Unknown(NamedTuple):
+    """The kind of object that a subject's messages are about, and the code, remedy and kubectl arguments for an unknown one."""
+
+    kind: str
+    code: str
+    remedy: str
+    command: str = "-n {ns} describe pod {pod}"
+
+
+_DESCRIBE_NODE, _DESCRIBE_CLAIM = "describe node {node}", "-n {ns} describe pvc {name}"
+_UNKNOWN: dict[Subject, _Unknown] = {
+    "schedule": _Unknown("Pod", "POD-SCHED", UNKNOWN_EVENT, "describe nodes"),
+    "pull": _Unknown("Pod", "POD-IMG-TIMEOUT", UNKNOWN_NODE),
+    "create": _Unknown("Pod", "POD-CFG", UNKNOWN_NODE),
+    "start": _Unknown("Pod", "POD-START", UNKNOWN_EVENT),
+    "mount": _Unknown("Pod", "MOUNT-FAIL", UNKNOWN_DRIVER),
+    "attach": _Unknown("Pod", "POD-ATTACH", UNKNOWN_DRIVER, "get volumeattachments"),
+    "network": _Unknown("Pod", "POD-SANDBOX", UNKNOWN_NODE, _DESCRIBE_NODE),
+    "provision": _Unknown("PersistentVolumeClaim", "PVC-PROV", UNKNOWN_DRIVER, _DESCRIBE_CLAIM),
+    "resize": _Unknown("PersistentVolumeClaim", "PVC-RESIZE", UNKNOWN_DRIVER, _DESCRIBE_CLAIM),
+    "balancer": _Unknown("Service", "SVC-LBPEND", UNKNOWN_EVENT, "-n {ns} describe service {name}"),
+    "evict": _Unknown(
+        "Pod",
+        "POD-EVICT",
+        "Free up the resource that the node is low on, then delete the pod.",
+        "-n {ns} delete pod {pod}",
+    ),
+    "reject": _Unknown("Pod", "POD-STATE", UNKNOWN_NODE),
+    "node": _Unknown("Node", "NODE-NOTREADY", UNKNOWN_NODE, _DESCRIBE_NODE),
+    "ready": _Unknown("Pod", "POD-STATE", UNKNOWN_EVENT),
+    "release": _Unknown("Release", "HELM-FAILED", UNKNOWN_EVENT, ""),
+    "inspect": _Unknown("Pod", "POD-START", UNKNOWN_NODE, _DESCRIBE_NODE),
+    "flux": _Unknown("HelmRelease", "FLUX-NOTREADY", UNKNOWN_EVENT, ""),
+}
 #: stands for a registry whose URL is not in the message
 _UNNAMED_REGISTRY = "REGISTRY"
 #: a plugin does not reach its agent, or lacks a file that the agent writes
@@ -118,37 +162,31 @@ def extract_core_message(message: object) -> str:
 def explain(
     subject: Subject,
     message: str,
-    about: Object,
+    about: KubeObject,
     *,
-    code: str,
-    remedy: str,
-    command: str = "",
-    node: str = "",
+    remedy: str = "",
     registry: str = _UNNAMED_REGISTRY,
     retry: str = "deploy again",
     quotes: bool = True,
 ) -> Problem:
-    """Explain a message about an object. For an unknown message, the result contains its own text, with `code` and
-    `remedy`. `node` is the affected node, if it is not the pod's. `registry` counts if the message names none.
+    """Explain a message about an object. For an unknown message, the result contains its own text, with `remedy`
+    or else that of the subject. `registry` counts if the message names none.
     `retry` is the step that tries a release again. `quotes`: the cause includes the words that no entry explains.
 
     The cause completes a sentence, and the command has only the arguments for kubectl."""
-    spec = get_spec(about)
     message = _ERRNO.sub("", message)
     names = {
-        "ns": get_namespace(about) or "default",
-        "pod": get_name(about),
-        "name": get_name(about),
-        "node": node or spec.get("nodeName") or "NODE",
+        "ns": about.namespace or "default",
+        "pod": about.name,
+        "name": about.name,
+        "node": about.name if subject == "node" else about.spec.text("nodeName") or "NODE",
     }
     meaning_and_parts = find_meaning(subject, message)
     if meaning_and_parts is None:
-        return Problem(
-            extract_core_message(message),
-            find_remedy(message) or remedy,
-            code=code,
-            command=_fill_command(command, {k: quoted(v) for k, v in names.items()}),
-        )
+        unknown = _UNKNOWN[subject]
+        remedy = find_remedy(message) or remedy or unknown.remedy
+        command = _fill_command(unknown.command, names)
+        return Problem(extract_core_message(message), remedy, code=unknown.code, command=command)
     known_meaning, parts = meaning_and_parts
     placeholders = {**names, "registry": registry, "retry": retry, **parts, "message": extract_core_message(message)}
     known_remedy = known_meaning.remedy.fill(**placeholders)
@@ -159,8 +197,34 @@ def explain(
         _add_unexplained_words(known_meaning, paraphrase, message) if quotes else paraphrase,
         known_remedy,
         code=known_meaning.code,
-        command=_fill_command(known_meaning.command, {key: quoted(value) for key, value in placeholders.items()}),
+        command=_fill_command(known_meaning.command, placeholders),
         is_final=known_meaning.is_final,
+    )
+
+
+def report_message(
+    subject: Subject,
+    snapshot: ClusterSnapshot,
+    about: KubeObject,
+    message: str,
+    effect: str,
+    *,
+    evidence: Sequence[str] = (),
+    blames: Sequence[str] = (),
+) -> Finding:
+    """Create the finding for a message. Its cause is the clause `effect` and the meaning. The default evidence is the message."""
+    problem = explain(subject, message, about)
+    cause = f"{effect}: {problem.cause}." if problem.cause else f"{effect}."
+    return make_finding(
+        problem.code,
+        snapshot,
+        _UNKNOWN[subject].kind,
+        about,
+        cause,
+        problem.remedy,
+        command=problem.command,
+        evidence=evidence or (message,),
+        blames=blames,
     )
 
 
@@ -186,4 +250,4 @@ def _add_unexplained_words(meaning: Entry, cause: str, message: str) -> str:
 
 
 def _fill_command(arguments: str, names: dict[str, str]) -> str:
-    return kubectl(None, arguments.format(**names)) if arguments else ""
+    return kubectl(None, arguments.format(**{key: quoted(value) for key, value in names.items()})) if arguments else ""

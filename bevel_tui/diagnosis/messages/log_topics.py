@@ -6,13 +6,13 @@ A controller, driver or name server also logs errors about other objects, which 
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from bevel_tui.diagnosis.logs.log_lines import select_complaints, select_harmless_events
-from bevel_tui.diagnosis.object_fields import has_ready_containers
-from bevel_tui.diagnosis.relations.awaited_controllers import ACTOR, NODE_AGENTS, PROGRAMS, Wait, is_pod_of
-from bevel_tui.records.objects import Object, get_name, get_namespace
+from bevel_tui.diagnosis.object_fields import has_ready_containers, identify_object
+from bevel_tui.diagnosis.relations.awaited_controllers import ACTOR, NODE_AGENTS, PROGRAMS, Actor, Wait, is_pod_of
+from bevel_tui.records.objects import Object, Pod, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 _ROUTE_OR_SERVICE = re.compile(r"\b(?:[Ii]ngress|[Ss]ervice)[:=]? ?\\?['\"]?(?P<namespace>[a-z][a-z0-9-]*)/[a-z]")
@@ -27,21 +27,20 @@ class Topic(NamedTuple):
 
 def find_topics(waits: Sequence[Wait], programs: Mapping[str, Sequence[Object]]) -> dict[str, Topic]:
     """The topic for each ready pod (``namespace/name``) in the objects of programs, which are by kind."""
-    workloads = {
-        f"{kind}/{get_namespace(obj)}/{get_name(obj)}": obj
-        for kind in (*PROGRAMS, "Pod")
-        for obj in programs.get(kind, ())
-    }
     waits_by_pod: dict[str, list[Wait]] = {}
-    for actor in programs.get(ACTOR, ()):
-        own_waits = [
-            wait for wait in waits if (wait.role, wait.program) == (actor["spec"]["role"], actor["spec"]["program"])
-        ]
-        for workload in (workloads[key] for key in actor["status"]["workloads"]):
-            for pod in programs["Pod"]:
-                if is_pod_of(pod, workload) and has_ready_containers(pod):
-                    waits_by_pod.setdefault(f"{get_namespace(pod)}/{get_name(pod)}", []).extend(own_waits)
+    for actor in map(Actor, programs.get(ACTOR, ())):
+        own_waits = [wait for wait in waits if (wait.role, wait.program) == (actor.role, actor.program)]
+        for pod in _list_ready_pods(actor, programs):
+            waits_by_pod.setdefault(f"{pod.namespace}/{pod.name}", []).extend(own_waits)
     return {key: _build_topic(pod_waits) for key, pod_waits in waits_by_pod.items()}
+
+
+def _list_ready_pods(actor: Actor, programs: Mapping[str, Sequence[Object]]) -> Iterator[Pod]:
+    for kind in (*PROGRAMS, "Pod"):
+        for workload in map(Workload, programs.get(kind, ())):
+            if identify_object(kind, workload) in actor.workloads:
+                pods = map(Pod, programs["Pod"])
+                yield from (pod for pod in pods if is_pod_of(pod, workload) and has_ready_containers(pod))
 
 
 def _build_topic(waits: list[Wait]) -> Topic:

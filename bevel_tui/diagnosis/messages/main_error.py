@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from itertools import takewhile
 
 from bevel_tui.diagnosis.logs.log_lines import (
@@ -41,7 +41,7 @@ _LONG_NAME = re.compile(r"[a-z][\w-]+(?:[./_][\w-]+?){2,}\b")
 _DETAILS = 45
 #: number of characters below which the innermost cause of an exception needs the exception around it
 _SHORT_CAUSE = 80
-LOG_SHOWS = " Its log shows: "
+
 #: a sentence that continues on the next line
 _WRAPPED = re.compile(r"[A-Z][^:\n]{40,}[a-z,]\n[a-z]+ ")
 #: the class of an exception, which does not identify an object
@@ -56,11 +56,7 @@ def find_main_error(lines: Sequence[str]) -> str:
     """The message that explains a failure: the innermost cause of an exception, otherwise the main error with the lines
     that it needs. Empty without lines."""
     if cause := find_innermost_cause(lines):
-        # a cause such as "Connection refused" does not say what was attempted
-        outer_errors = [line for line in lines if cause not in line and is_error(line) and not is_wrapper(line)]
-        if outer_errors and (_is_vague(cause) or len(cause) < _SHORT_CAUSE):
-            return f"{extract_message(find_innermost_cause(outer_errors) or outer_errors[-1]).rstrip('.:')}; {cause}"
-        return cause
+        return _add_outer_error(cause, lines)
     entries = _join_continued_lines(lines)
     if not entries:
         return ""
@@ -71,13 +67,25 @@ def find_main_error(lines: Sequence[str]) -> str:
     if known_error is None:
         parts.update(_list_other_causes(entries, candidates))
     elif read_level(known_error) == 0:  # the error that has led to a panic may have more details
-        errors = [line for line in entries[: entries.index(known_error)] if read_level(line) == 1]
-        parts.update(line for line in errors[-1:] if not is_wrapper(line))
+        parts.update(_find_error_before(entries, known_error))
     # later errors mostly follow from the first one, but it must not displace a known error
     is_short_error = is_error(candidates[0]) and len(candidates[0] + main_error) < _ROOM
     if is_short_error or (known_error is None and _is_troubled(candidates[0])):
         parts.add(candidates[0])
     return _join_messages([extract_message(line) for line in entries if line in parts])
+
+
+def _add_outer_error(cause: str, lines: Sequence[str]) -> str:
+    """A cause such as "Connection refused" does not say what was attempted."""
+    outer_errors = [line for line in lines if cause not in line and is_error(line) and not is_wrapper(line)]
+    if outer_errors and (_is_vague(cause) or len(cause) < _SHORT_CAUSE):
+        return f"{extract_message(find_innermost_cause(outer_errors) or outer_errors[-1]).rstrip('.:')}; {cause}"
+    return cause
+
+
+def _find_error_before(entries: list[str], panic: str) -> list[str]:
+    errors = [line for line in entries[: entries.index(panic)] if read_level(line) == 1]
+    return errors[-1:] if errors and not is_wrapper(errors[-1]) else []
 
 
 def describe_other_errors(lines: Sequence[str], message: str) -> str:
@@ -104,38 +112,47 @@ def describe_single_warnings(lines: Sequence[str], message: str) -> str:
 
 def _list_context(entries: list[str], error: str) -> list[str]:
     """The problem above an error, if the error is vague or both mention the same path or name."""
-    above = entries[: entries.index(error)][-1:]
-    message = extract_message(error)
-    if above and len(message) < _DETAILS and above[0].endswith(f": {message.partition(': ')[2]}"):
-        return above  # it has the name of the request
-    if not above or not _is_troubled(above[0]) or _is_deprecation(above[0]):
+    position = entries.index(error)
+    if position == 0:
         return []
-    warning = extract_message(above[0])
-    is_related = read_level(above[0]) == WARNING and (
-        any(name in message for name in _LONG_NAME.findall(warning))
-        or any(name in warning for name in _LONG_NAME.findall(message))
-    )
-    return above if is_related or _is_vague(message) else []
+    above, message = entries[position - 1], extract_message(error)
+    if len(message) < _DETAILS and above.endswith(f": {message.partition(': ')[2]}"):
+        return [above]  # it has the name of the request
+    if not _is_troubled(above) or _is_deprecation(above):
+        return []
+    is_related = read_level(above) == WARNING and _has_common_name(extract_message(above), message)
+    return [above] if is_related or _is_vague(message) else []
+
+
+def _has_common_name(first: str, second: str) -> bool:
+    pairs = ((first, second), (second, first))
+    return any(name in other for text, other in pairs for name in _LONG_NAME.findall(text))
 
 
 def _list_other_causes(entries: list[str], candidates: list[str]) -> list[str]:
     """The entries that may have the cause if the last candidate is an unknown message."""
     error = candidates[-1]
-    position = entries.index(error)
-    causes = []
-    if read_level(error) == CALM and not is_wrapper(error):  # nothing marks the line with the cause
-        causes += [line for line in candidates if is_failure(line) and not is_calm(line)][-1:]
+    position, level = entries.index(error), read_level(error)
+    above, below = entries[:position], entries[position + 1 :]
+    if level == CALM and not is_wrapper(error):  # nothing marks the line with the cause
+        causes = _find_last(candidates, lambda line: is_failure(line) and not is_calm(line))
         causes += takewhile(lambda line: not has_header(line), reversed(candidates[-_PARAGRAPH:]))
     else:  # a fatal error may only announce the exit
-        causes += [line for line in entries[:position] if read_level(error) < read_level(line) < WARNING][-1:]
-        causes += [line for line in entries[position + 1 :] if _LEADING_CLASS.match(line)][-1:]
-    if read_level(error) == WARNING:  # the warning may be unrelated to the exception that has ended the program
-        causes += [line for line in entries[position + 1 :] if _LEADING_ERROR.match(line)][-1:]
+        causes = _find_last(above, lambda line: level < read_level(line) < WARNING)
+        causes += _find_last(below, _LEADING_CLASS.match)
+    if level == WARNING:  # the warning may be unrelated to the exception that has ended the program
+        causes += _find_last(below, _LEADING_ERROR.match)
     if _is_troubled(error):
-        causes += [
-            line for line in entries[position + 1 : position + 2] if read_level(line) == CALM and not is_calm(line)
-        ]
+        causes += filter(_has_no_level, below[:1])
     return causes
+
+
+def _find_last(lines: list[str], is_wanted: Callable[[str], object]) -> list[str]:
+    return list(filter(is_wanted, lines))[-1:]
+
+
+def _has_no_level(line: str) -> bool:
+    return read_level(line) == CALM and not is_calm(line)
 
 
 def _join_messages(messages: list[str]) -> str:
@@ -167,18 +184,18 @@ def quote_details(match: re.Match[str], other_lines: Iterable[str]) -> str:
 
 def _list_candidates(entries: list[str]) -> list[str]:
     """The entries of the highest severity, and the failures without a level that follow them."""
-    errors = [line for line in entries if read_level(line) < CALM and not is_wrapper(line) and not _DUMP.search(line)]
+    errors = list(filter(_is_specific_error, entries))
     if not errors:
         troubled_entries = [line for line in entries if not is_calm(line)] or entries
         return _list_lines_below_wrapper(troubled_entries) or troubled_entries
     level = min(map(read_level, errors))
     gravest = [line for line in errors if read_level(line) == level]
-    later_entries = entries[entries.index(gravest[-1]) + 1 :]
-    return gravest + [
-        line
-        for line in later_entries
-        if read_level(line) == CALM and not is_calm(line) and (_is_troubled(line) or is_known_error(line))
-    ]
+    later_entries = filter(_has_no_level, entries[entries.index(gravest[-1]) + 1 :])
+    return gravest + [line for line in later_entries if _is_troubled(line) or is_known_error(line)]
+
+
+def _is_specific_error(line: str) -> bool:
+    return read_level(line) < CALM and not is_wrapper(line) and not _DUMP.search(line)
 
 
 def _is_deprecation(line: str) -> bool:

@@ -14,8 +14,7 @@ from typing import Literal, NamedTuple
 from bevel_tui.diagnosis.finding import kubectl
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table
 from bevel_tui.diagnosis.messages.quoted_message import Complaint, Remedy
-from bevel_tui.diagnosis.object_fields import list_mounted_objects
-from bevel_tui.records.objects import get_spec
+from bevel_tui.diagnosis.object_fields import list_claim_names
 from bevel_tui.records.text.shell import quoted
 
 
@@ -32,7 +31,7 @@ class Reporter(NamedTuple):
 def find_reporter(complaint: Complaint) -> Reporter:
     """Return who reports a message, according to the finding's code."""
     finding = complaint.finding
-    node = f"node {get_spec(complaint.pod or {}).get('nodeName') or ''}".strip()
+    node = f"node {complaint.pod.pod_spec.node_name}".strip()
     if finding.code == "SVC-LBPEND":
         settings = f"The value comes from the spec or the annotations on Service {finding.name}, or from the cloud controller manager's settings."
         command = kubectl(finding.namespace, f"get service {quoted(finding.name)} -o yaml")
@@ -66,11 +65,10 @@ def _find_storage_class(complaint: Complaint) -> str:
     """The StorageClass of the finding's claim, or of the first claim of its pod."""
     finding = complaint.finding
     claims = [finding.name] if finding.kind == "PersistentVolumeClaim" else []
-    claims += [name for kind, name in list_mounted_objects(complaint.pod or {}) if kind == "PersistentVolumeClaim"]
-    for claim_name in claims:
-        claim = complaint.cluster.find("PersistentVolumeClaim", finding.namespace, claim_name) or {}
-        if storage_class := get_spec(claim).get("storageClassName"):
-            return str(storage_class)
+    for claim_name in (*claims, *list_claim_names(complaint.pod)):
+        claim = complaint.cluster.find("PersistentVolumeClaim", finding.namespace, claim_name)
+        if claim and (storage_class := claim.spec.text("storageClassName")):
+            return storage_class
     return ""
 
 
@@ -98,11 +96,11 @@ _CLAUSES = re.compile(r"(?<=[^:\d]): |; | - | -- |\. (?=[A-Z])|, (?:but|because|
 
 def derive_option(complaint: Complaint) -> Remedy | None:
     """Return where to remove an option that the program does not know, or to correct its value."""
-    settings = complaint.settings
+    if "tcp://" in complaint.text:  # a Service's variable
+        return None
     for statement in load_table("options"):
-        if (
-            what := _find_subject(statement, complaint.text)
-        ) and "tcp://" not in complaint.text:  # a Service's variable
+        if what := _find_subject(statement, complaint.text):
+            settings = complaint.settings
             return Remedy(statement.remedies["other"].fill(what=what, settings=settings.text), settings.command)
     return None
 

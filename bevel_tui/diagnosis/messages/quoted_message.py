@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from bevel_tui.diagnosis.finding import bevel_tui_command, kubectl
-from bevel_tui.diagnosis.object_fields import workload_of
+from bevel_tui.diagnosis.object_fields import list_job_pods, workload_of
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.objects import Object, find_owner, get_name, get_namespace
+from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.text.shell import quoted
 
@@ -20,17 +20,17 @@ class Remedy(NamedTuple):
 
 
 class Complaint(NamedTuple):
-    """A quoted message. `pod` is the pod that reports it, None if the message is about another object."""
+    """A quoted message. `pod` is the pod that reports it. It is empty if the message is about another object."""
 
     cluster: ClusterSnapshot
     finding: Finding
     text: str
-    pod: Object | None
+    pod: Pod
 
     @property
     def workload(self) -> tuple[str, str]:
         """(kind, name) of the object whose settings lead to the message."""
-        if self.pod is None:
+        if not self.pod:
             return self.finding.kind, self.finding.name
         return workload_of(self.cluster, self.pod, "Pod")
 
@@ -60,13 +60,15 @@ class Complaint(NamedTuple):
 
 
 def read_complaint(cluster: ClusterSnapshot, finding: Finding, text: str) -> Complaint:
-    """Combine a quoted message with the pod that reports it: the finding's pod, or the newest one of its Job."""
-    pod = cluster.find("Pod", finding.namespace, finding.name) if finding.kind == "Pod" else None
-    if finding.kind == "Job":
-        pods = [
-            candidate
-            for candidate in cluster.of("Pod")
-            if get_namespace(candidate) == finding.namespace and find_owner(candidate) == ("Job", finding.name)
-        ]
-        pod = max(pods, key=lambda one: (str(one["metadata"].get("creationTimestamp")), get_name(one)), default=None)
-    return Complaint(cluster, finding, text, pod)
+    """Combine a quoted message with the pod that reports it."""
+    return Complaint(cluster, finding, text, find_reporting_pod(cluster, finding))
+
+
+def find_reporting_pod(cluster: ClusterSnapshot, finding: Finding) -> Pod:
+    """The finding's pod, or the newest one of its Job. It is empty if there is none."""
+    if finding.kind == "Pod":
+        return cluster.find("Pod", finding.namespace, finding.name) or Pod()
+    if finding.kind != "Job":
+        return Pod()
+    pods = list_job_pods(cluster, finding.namespace, finding.name)
+    return max(pods, key=lambda pod: (pod.created_at or 0.0, pod.name), default=Pod())

@@ -8,7 +8,7 @@ from bevel_tui.diagnosis.knowledge.entries import Entry
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.platforms.registry import log_patterns
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.objects import Object, get_name, get_namespace
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ClusterSnapshot
 
@@ -25,13 +25,13 @@ def select_rejections(lines: Iterable[str]) -> tuple[str, ...]:
     return tuple(line for line in lines if any(reason.pattern.search(line) for reason in reasons))
 
 
-def find_rejection(snapshot: ClusterSnapshot, client: Object, client_error: Entry) -> Problem | None:
+def find_rejection(snapshot: ClusterSnapshot, client: KubeObject, client_error: Entry) -> Problem | None:
     """The reason for the error of the pod `client`, from the log of another pod in its namespace (`places`)."""
     if not client_error.reasons:
         return None
     for key, lines in snapshot.logs.items():
         pod_namespace, pod_name, _ = key.split("/")
-        if pod_namespace != get_namespace(client) or pod_name == get_name(client):
+        if pod_namespace != client.namespace or pod_name == client.name:
             continue
         for line in reversed(lines):  # a failing client repeats its request, so its rejection is among the last ones
             for reason in client_error.reasons:

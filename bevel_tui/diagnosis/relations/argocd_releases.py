@@ -19,9 +19,7 @@ def argocd_releases(cluster: ClusterSnapshot, steps: Iterable[SnapshotStep]) -> 
         if not step.release or step.cluster != cluster.cluster or place in helms:
             continue
         for key in step.renders:
-            kind, namespace, name = key.split("/", 2)
-            application = application_of(cluster.find(kind, namespace or None, name))
-            if application:
+            if application := application_of(cluster.find(*key.split("/", 2))):
                 applications[place] = application
                 break
     return applications

@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterable
 from typing import Literal, NamedTuple
 
-from bevel_tui.diagnosis.object_fields import events_about, last_seen
-from bevel_tui.records.objects import Object, find_condition, get_spec
+from bevel_tui.diagnosis.object_fields import events_about
+from bevel_tui.records.objects import KubeEvent, Object, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: seconds within which an autoscaler answers [kubernetes/autoscaler: FAQ, service level objectives: 30 s, 60 s in
@@ -42,11 +42,11 @@ class AutoscalerAnswer(NamedTuple):
 def find_newest_answer(events: Iterable[Object]) -> AutoscalerAnswer:
     """Return the newest answer among a pod's events, which are ordered from old to new."""
     newest = AutoscalerAnswer("none")
-    for event in events:
-        message, time = str(event.get("message") or ""), last_seen(event) or 0.0
-        if event.get("reason") in _ADDS or (event.get("reason") in _REFUSES and _RETRIES in message):
+    for event in map(KubeEvent, events):
+        message, time = event.message, event.last_seen_at or 0.0
+        if event.reason in _ADDS or (event.reason in _REFUSES and _RETRIES in message):
             newest = AutoscalerAnswer("adds", message, time)
-        elif event.get("reason") in _REFUSES or (event.get("reason") == "FailedScheduling" and _by_karpenter(event)):
+        elif event.reason in _REFUSES or (event.reason == "FailedScheduling" and _by_karpenter(event)):
             newest = AutoscalerAnswer("refuses", message, time)
     return newest
 
@@ -60,24 +60,23 @@ def compute_remaining_wait(found: AutoscalerAnswer, waited: float, now: float) -
     return ANSWERING - waited
 
 
-def waits_for_node(snapshot: ClusterSnapshot, pod: Object) -> bool:
+def waits_for_node(snapshot: ClusterSnapshot, pod: Pod) -> bool:
     """Whether an autoscaler is adding a node for a pod."""
-    if (find_condition(pod, "PodScheduled") or {}).get("status") != "False":
+    if not pod.condition("PodScheduled").is_false:
         return False
     newest_answer = find_newest_answer(events_about(snapshot, pod, "Pod"))
     return newest_answer.kind == "adds" and compute_remaining_wait(newest_answer, 0.0, snapshot.now) > 0
 
 
-def is_ignored_by_autoscaler(snapshot: ClusterSnapshot, pod: Object) -> bool:
+def is_ignored_by_autoscaler(snapshot: ClusterSnapshot, pod: Pod) -> bool:
     """Whether a pod lacks room on the nodes or selects those of Karpenter, and has no answer from an autoscaler."""
-    refusal = find_condition(pod, "PodScheduled") or {}
-    node_selector = get_spec(pod).get("nodeSelector") or {}
+    refusal = pod.condition("PodScheduled")
+    node_selector = pod.pod_spec.node_selector
     selects_pool = any(label.startswith("karpenter.") for label in node_selector)
-    if refusal.get("status") != "False" or not (selects_pool or _NO_ROOM.search(str(refusal.get("message")))):
+    if not refusal.is_false or not (selects_pool or _NO_ROOM.search(refusal.message)):
         return False
     return find_newest_answer(events_about(snapshot, pod, "Pod")).kind == "none"
 
 
-def _by_karpenter(event: Object) -> bool:
-    source = (event.get("source") or {}).get("component") or event.get("reportingComponent")
-    return source == "karpenter"
+def _by_karpenter(event: KubeEvent) -> bool:
+    return (event.text("source", "component") or event.text("reportingComponent")) == "karpenter"

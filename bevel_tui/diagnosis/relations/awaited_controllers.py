@@ -9,22 +9,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
-from bevel_tui.diagnosis.object_fields import find_selected, selects
-from bevel_tui.records.objects import (
-    Object,
-    find_condition,
-    get_labels,
-    get_match_labels,
-    get_name,
-    get_namespace,
-    get_pod_spec,
-    get_spec,
-    get_status,
-    has_ready_condition,
-)
-from bevel_tui.records.snapshot import ClusterSnapshot, object_key
+from bevel_tui.diagnosis.indexes import cache_in_snapshot, group_pairs
+from bevel_tui.diagnosis.object_fields import count_ready_pods, find_selected, identify_object, selects
+from bevel_tui.records.objects import JsonField, JsonView, KubeObject, MutableObject, Object, Pod, Workload
+from bevel_tui.records.snapshot import ClusterSnapshot
 
 ACTOR = "Actor"
 #: kinds of workloads that programs run in
@@ -92,82 +82,111 @@ class Wait(NamedTuple):
     subject: str = ""
 
 
-def choose_programs(workloads: Mapping[str, Object], wait: Wait) -> tuple[str, ...]:
+def choose_programs(objects: Mapping[str, Object], wait: Wait) -> tuple[str, ...]:
     """Return the keys of the workloads that can act, from whole objects by key. They have the role, and most of the parts of the
     requested name."""
+    workloads = {key: Workload(obj) for key, obj in objects.items()}
     if wait.role == CONTROL_PLANE:
         pod_keys = (key for key in workloads if key.startswith("Pod/"))
-        return tuple(key for key in pod_keys if get_labels(workloads[key]).get("component") == wait.program)
-    parts = {part for part in re.split(r"[^a-z0-9]+", wait.program.lower()) if part and not _GENERIC.fullmatch(part)}
-    scores: dict[str, int] = {}
+        return tuple(key for key in pod_keys if workloads[key].labels.get("component") == wait.program)
+    parts = _split_name(wait.program)
+    scores = _score_programs(workloads, wait, parts)
+    best = max(scores.values(), default=0)
+    programs = tuple(key for key, score in scores.items() if score == best)
+    if parts and not best and wait.role not in _ONLY:  # all of them have another name
+        programs = ()
+    return _add_storage_programs(programs, workloads, parts) if wait.role == "driver" else programs
+
+
+def _split_name(program: str) -> set[str]:
+    return {part for part in re.split(r"[^a-z0-9]+", program.lower()) if part and not _GENERIC.fullmatch(part)}
+
+
+def _score_programs(workloads: Mapping[str, Workload], wait: Wait, name_parts: set[str]) -> dict[str, int]:
+    """How well each workload with the role fits the requested name. The whole name is better than all of its parts."""
+    scores = {}
     for key, workload in workloads.items():
         if key.startswith("Pod/") or (wait.role in NODE_AGENTS and not key.startswith("DaemonSet/")):
             continue
         text = describe_workload(workload)
         if wait.program and wait.program.lower() in text:
-            scores[key] = len(parts) + 1
+            scores[key] = len(name_parts) + 1
         elif ROLES[wait.role].pattern.search(text):
-            scores[key] = sum(part in text for part in parts)
-    best = max(scores.values(), default=0)
-    if wait.role == "driver" and parts and not best:
+            scores[key] = sum(part in text for part in name_parts)
+    return scores
+
+
+def _add_storage_programs(
+    drivers: tuple[str, ...], workloads: Mapping[str, Workload], name_parts: set[str]
+) -> tuple[str, ...]:
+    if name_parts and not drivers:
         # products such as Longhorn and Rook install their drivers themselves, once their manager runs
-        return tuple(key for key, workload in workloads.items() if parts <= set(get_name(workload).split("-")))
-    programs = [key for key, score in scores.items() if score == best and (best or not parts or wait.role in _ONLY)]
-    if wait.role == "driver":  # storage systems such as LINSTOR have an agent on each node besides their driver
-        programs += [
-            key for key, workload in workloads.items() if key not in programs and _is_failing_agent(workload, parts)
-        ]
-    return tuple(programs)
+        return tuple(key for key, workload in workloads.items() if name_parts <= set(workload.name.split("-")))
+    # storage systems such as LINSTOR have an agent on each node besides their driver
+    agents = (key for key, workload in workloads.items() if _is_failing_agent(workload, name_parts))
+    return tuple(dict.fromkeys((*drivers, *agents)))
 
 
-def _is_failing_agent(workload: Object, name_parts: set[str]) -> bool:
+def _is_failing_agent(workload: Workload, name_parts: set[str]) -> bool:
     """Whether a DaemonSet has one of these parts in its name, and pods that are not ready."""
-    is_incomplete = (get_status(workload).get("numberReady") or 0) < (
-        get_status(workload).get("desiredNumberScheduled") or 0
-    )
-    return is_incomplete and not name_parts.isdisjoint(get_name(workload).split("-"))
+    is_incomplete = workload.status.number("numberReady") < workload.status.number("desiredNumberScheduled")
+    return is_incomplete and not name_parts.isdisjoint(workload.name.split("-"))
 
 
-def describe_workload(workload: Object) -> str:
+def describe_workload(workload: KubeObject) -> str:
     """The words that identify a program: its names, images and arguments."""
-    pod = get_pod_spec(workload)
-    words = [get_name(workload), get_namespace(workload) or "", *map(str, get_labels(workload).values())]
-    for container in pod.get("containers") or ():
-        words += [str(container.get("image") or ""), *map(str, container.get("args") or ())]
+    words = [workload.name, workload.namespace or "", *map(str, workload.labels.values())]
+    for container in Workload(workload).pod_spec.containers:
+        words += [container.image, *container.texts("args")]
     return " ".join(words).lower()
 
 
-def has_stopped_serving(workload: Object) -> bool:
+def has_stopped_serving(obj: Object) -> bool:
     """Whether a workload may serve the routes or DNS records of networks, and none of its pods is ready."""
-    workload_status = get_status(workload)
-    is_stopped = not (workload_status.get("readyReplicas") or workload_status.get("numberReady"))
-    text = describe_workload(workload)
-    return is_stopped and any(ROLES[role].pattern.search(text) for role in _SERVING)
+    workload = Workload(obj)
+    if count_ready_pods(workload):
+        return False
+    return any(ROLES[role].pattern.search(describe_workload(workload)) for role in _SERVING)
 
 
 def find_stopped_component(snapshot: ClusterSnapshot, component: str) -> tuple[str, ...]:
     """The keys of the static pods of a control plane component. Empty if one of them is ready."""
     pods = find_selected(snapshot, "Pod", "kube-system", {"component": component})
-    if any(has_ready_condition(pod) for pod in pods):
+    if any(pod.is_ready for pod in pods):
         return ()
-    return tuple(object_key("Pod", get_namespace(pod), get_name(pod)) for pod in pods)
+    return tuple(identify_object("Pod", pod) for pod in pods)
 
 
 def is_pod_of(pod: Object, workload: Object) -> bool:
     """Whether a pod runs a program. A static pod is its own workload."""
-    if get_namespace(pod) != get_namespace(workload):
+    pod, workload = Pod(pod), Workload(workload)
+    if pod.namespace != workload.namespace:
         return False
-    selector = get_match_labels(workload)
-    return selects(selector, get_labels(pod)) if selector else get_name(pod) == get_name(workload)
+    selector = workload.match_labels
+    return selects(selector, pod.labels) if selector else pod.name == workload.name
 
 
-def build_actor(role: str, program: str, waiting: Iterable[str], workloads: Iterable[str]) -> dict[str, Any]:
+def build_actor(role: str, program: str, waiting: Iterable[str], workloads: Iterable[str]) -> MutableObject:
     """Return the object that stores which workloads can act for the waiting objects. All are keys (``Kind/namespace/name``)."""
     return {
         "metadata": {"name": f"{role} {program}".strip()},
         "spec": {"role": role, "program": program, "waiting": sorted(waiting)},
         "status": {"workloads": sorted(workloads)},
     }
+
+
+class Actor(KubeObject):
+    """An object from `build_actor`."""
+
+    role = JsonField(JsonView.text, "spec", "role")
+    program = JsonField(JsonView.text, "spec", "program")
+    waiting = JsonField(JsonView.texts, "spec", "waiting")
+    workloads = JsonField(JsonView.texts, "status", "workloads")
+
+
+def list_actors(snapshot: ClusterSnapshot) -> list[Actor]:
+    """The results of all searches for programs."""
+    return list(map(Actor, snapshot.of(ACTOR)))
 
 
 class AwaitedProgram(NamedTuple):
@@ -194,23 +213,21 @@ def find_program(snapshot: ClusterSnapshot, key: str, role: str | None = None) -
 
 def list_programs(snapshot: ClusterSnapshot, key: str) -> Iterator[AwaitedProgram]:
     """Yield all programs for which an object (``Kind/namespace/name``) waits."""
-    if "actors" not in snapshot.memo:
-        index: dict[str, list[Object]] = {}
-        for actor in snapshot.of(ACTOR):
-            for waiting in actor["spec"]["waiting"]:
-                index.setdefault(waiting, []).append(actor)
-        snapshot.memo["actors"] = index
-    for actor in snapshot.memo["actors"].get(key, ()):
-        workloads = tuple(actor["status"]["workloads"])
-        role = actor["spec"]["role"]
-        title = ROLES[role].title.format(program=actor["spec"]["program"])
-        yield AwaitedProgram(role, title, workloads, any(_is_ready(snapshot, workload) for workload in workloads))
+    for actor in _index_actors(snapshot).get(key, ()):
+        title = ROLES[actor.role].title.format(program=actor.program)
+        is_ready = any(_is_ready(snapshot, workload) for workload in actor.workloads)
+        yield AwaitedProgram(actor.role, title, actor.workloads, is_ready)
+
+
+@cache_in_snapshot
+def _index_actors(snapshot: ClusterSnapshot) -> dict[str, list[Actor]]:
+    return group_pairs((key, actor) for actor in list_actors(snapshot) for key in actor.waiting)
 
 
 def list_filters(snapshot: ClusterSnapshot, program: AwaitedProgram) -> list[str]:
     """The arguments with which a program ignores objects (`operations.watch.watched_kinds` keeps them)."""
-    workloads = (snapshot.find(*key.split("/")) or {} for key in program.workloads)
-    return [argument for workload in workloads for argument in get_spec(workload).get("filters") or ()]
+    workloads = (snapshot.find(*key.split("/")) or KubeObject() for key in program.workloads)
+    return [argument for workload in workloads for argument in workload.spec.texts("filters")]
 
 
 def list_program_lines(snapshot: ClusterSnapshot, program: AwaitedProgram) -> Iterator[tuple[str, str]]:
@@ -221,17 +238,13 @@ def list_program_lines(snapshot: ClusterSnapshot, program: AwaitedProgram) -> It
             yield from ((source, line) for line in lines)
 
 
-def list_mentions(snapshot: ClusterSnapshot, program: AwaitedProgram, obj: Object) -> list[str]:
+def list_mentions(snapshot: ClusterSnapshot, program: AwaitedProgram, obj: KubeObject) -> list[str]:
     """The lines of a program's log that name an object (``namespace/name``), the newest first."""
-    key = f"{get_namespace(obj)}/{get_name(obj)}"
+    key = f"{obj.namespace}/{obj.name}"
     lines = [line for _, line in list_program_lines(snapshot, program) if key in line]
     return [line for line in reversed(lines) if re.search(rf"\b{re.escape(key)}(?![\w.-])", line)]
 
 
 def _is_ready(snapshot: ClusterSnapshot, key: str) -> bool:
-    kind, _, namespace_and_name = key.partition("/")
-    workload_namespace, _, workload_name = namespace_and_name.partition("/")
-    workload = snapshot.find(kind, workload_namespace, workload_name) or {}
-    available = find_condition(workload, "Available") or {}
-    ready = get_status(workload).get("readyReplicas") or get_status(workload).get("numberReady")
-    return bool(ready) or has_ready_condition(workload) or available.get("status") == "True"
+    workload = snapshot.find(*key.split("/")) or KubeObject()
+    return count_ready_pods(workload) > 0 or workload.is_ready or workload.condition("Available").is_true

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Container
+from collections.abc import Container, Iterable
 
 from bevel_tui.diagnosis.relations.awaited_controllers import PROGRAMS
 from bevel_tui.records.network_record import HOME, founding_name, inventory_name
-from bevel_tui.records.objects import get_metadata, get_spec, parse_time
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot, SnapshotStep
 
 #: seconds after its last renewal for which a Lease is valid (clusters/state/lease.py)
@@ -17,10 +16,10 @@ def at_work(snapshot: Snapshot, network: str) -> bool:
     """Whether a run holds the network's Lease in any cluster."""
     for cluster in snapshot.clusters:
         for lease in cluster.of("Lease"):
-            spec = get_spec(lease)
-            if get_metadata(lease).get("name") != f"bevel-tui-{network}" or not spec.get("holderIdentity"):
+            spec = lease.spec
+            if lease.name != f"bevel-tui-{network}" or not spec.flag("holderIdentity"):
                 continue
-            renewed = parse_time(spec.get("renewTime"))
+            renewed = spec.time("renewTime")
             if renewed is not None and cluster.now - renewed < _LEASE:
                 return True
     return False
@@ -29,23 +28,32 @@ def at_work(snapshot: Snapshot, network: str) -> bool:
 def has_releases(snapshot: Snapshot, network: NetworkFacts) -> bool:
     """Whether Helm has installed releases of a network. Also True if the releases cannot be read. A gateway of
     another network does not count."""
-    clusters = {cluster.cluster: cluster for cluster in snapshot.clusters}
     homes = {step.cluster for step in network.steps if step.release and step.managed}
-    planned = {(step.cluster, step.namespace, step.release) for step in network.steps}
-    for name in homes:
-        cluster = clusters.get(name)
-        if cluster is None or cluster.access.state != "ok" or not cluster.knows("Secret"):
+    for cluster in map(snapshot.cluster, homes):
+        if cluster is None or not shows_releases(cluster) or _has_release(cluster, network.name, network.steps):
             return True
-        for release in cluster.releases:
-            may_belong = release.network in {None, network.name}
-            if may_belong and (name, release.namespace, release.name) in planned:
-                return True
     return not homes
+
+
+def shows_releases(cluster: ClusterSnapshot) -> bool:
+    """Whether the releases of a cluster were read. Helm keeps them in Secrets."""
+    return cluster.access.state == "ok" and cluster.knows("Secret")
+
+
+def _has_release(cluster: ClusterSnapshot, network: str, steps: Iterable[SnapshotStep]) -> bool:
+    planned = {(step.namespace, step.release) for step in steps if step.cluster == cluster.cluster}
+    releases = (release for release in cluster.releases if release.network in {None, network})
+    return any((release.namespace, release.name) in planned for release in releases)
 
 
 def is_installed(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
     """Whether Helm has a record of the step's release."""
     return any((release.namespace, release.name) == (step.namespace, step.release) for release in cluster.releases)
+
+
+def list_planned_releases(network: NetworkFacts, cluster: ClusterSnapshot) -> list[SnapshotStep]:
+    """The steps that install a release of this operator in a cluster."""
+    return [step for step in network.steps if step.release and step.managed and step.cluster == cluster.cluster]
 
 
 def has_inventory(snapshot: Snapshot, network: str) -> bool:
@@ -59,12 +67,10 @@ def is_stopped(snapshot: Snapshot, network: NetworkFacts) -> bool:
     has_founding = any(cluster.find("ConfigMap", HOME, record) is not None for cluster in snapshot.clusters)
     if not has_founding or has_inventory(snapshot, network.name) or at_work(snapshot, network.name):
         return False
-    planned = {(step.cluster, step.namespace, step.release) for step in network.steps if step.organization}
-    return not _has_workloads(snapshot, network, PROGRAMS) and not any(
-        release.network in {None, network.name} and (cluster.cluster, release.namespace, release.name) in planned
-        for cluster in snapshot.clusters
-        for release in cluster.releases
-    )
+    steps = [step for step in network.steps if step.organization]
+    if any(_has_release(cluster, network.name, steps) for cluster in snapshot.clusters):
+        return False
+    return not _has_workloads(snapshot, network, PROGRAMS)
 
 
 def may_be_deployed(snapshot: Snapshot, network: NetworkFacts) -> bool:
@@ -80,13 +86,12 @@ def may_be_deployed(snapshot: Snapshot, network: NetworkFacts) -> bool:
 
 
 def _has_workloads(snapshot: Snapshot, network: NetworkFacts, kinds: Container[str]) -> bool:
-    """Whether workloads of an organization exist. Argo CD installs them without Helm's releases."""
-    clusters = {cluster.cluster: cluster for cluster in snapshot.clusters}
-    return any(
-        step.organization
-        and step.cluster in clusters
-        and clusters[step.cluster].find(kind, object_namespace or None, object_name) is not None
-        for step in network.steps
-        for kind, object_namespace, object_name in (key.split("/", 2) for key in step.renders)
-        if kind in kinds
-    )
+    for step in network.steps:
+        if step.organization and (cluster := snapshot.cluster(step.cluster)) and has_rendered(cluster, step, kinds):
+            return True
+    return False
+
+
+def has_rendered(cluster: ClusterSnapshot, step: SnapshotStep, kinds: Container[str] = PROGRAMS) -> bool:
+    """Whether a step's workloads exist. Argo CD and Flux install them without a record of Helm in their namespace."""
+    return any(cluster.find(*key.split("/", 2)) for key in step.renders if key.partition("/")[0] in kinds)

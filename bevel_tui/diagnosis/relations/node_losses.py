@@ -8,7 +8,6 @@ from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.network import stop_rule
 from bevel_tui.network.fatal_losses import FatalLoss, Host, list_fatal_losses
-from bevel_tui.records.objects import get_namespace, get_spec, has_ready_condition
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
 
@@ -36,10 +35,10 @@ def _list_hosts(snapshot: Snapshot, state: NodeState) -> set[Host]:
         return set()
     hosts = set()
     for pod in cluster.of("Pod"):
-        if get_namespace(pod) == state.node.namespace and has_ready_condition(pod) and get_spec(pod).get("nodeName"):
+        if pod.namespace == state.node.namespace and pod.is_ready and pod.pod_spec.node_name:
             kind, name = workload_of(cluster, pod, "Pod")
             if f"{kind}/{state.node.namespace}/{name}" == state.workloads[0]:
-                hosts.add(Host(state.cluster, get_spec(pod)["nodeName"]))
+                hosts.add(Host(state.cluster, pod.pod_spec.node_name))
     return hosts
 
 

@@ -4,19 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from bevel_tui.diagnosis.object_fields import age, find_selected, find_service_pods, workload_of
+from bevel_tui.diagnosis.object_fields import (
+    age,
+    count_ready_pods,
+    find_selected,
+    find_service_pods,
+    split_key,
+    workload_of,
+)
 from bevel_tui.diagnosis.relations.autoscaling import waits_for_node
 from bevel_tui.platforms.registry import log_patterns
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.objects import (
-    Object,
-    find_condition,
-    get_metadata,
-    get_namespace,
-    get_spec,
-    get_status,
-    has_ready_condition,
-)
+from bevel_tui.records.objects import KubeService, Pod, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
 #: label of a StatefulSet's pod with the revision of its template
@@ -37,57 +36,49 @@ ANSWERS = frozenset({"GW-ROUTE", "NET-ANSWER", "NET-CLOSED", "SVC-NOEP", "TLS-SE
 WRONG_CERTIFICATE = frozenset({"tls-wrong-name", "tls-other-ca", "tls-expired"})
 
 
-def is_ending(snapshot: ClusterSnapshot, pod: Object) -> bool:
+def is_ending(snapshot: ClusterSnapshot, pod: Pod) -> bool:
     """Whether a pod is being deleted and still within its timeout. `deletionTimestamp` is the end of its grace
     period."""
-    deleted = get_metadata(pod).get("deletionTimestamp")
-    return bool(deleted) and age(snapshot, deleted) < ENDING
+    return pod.is_being_deleted and age(snapshot, pod.meta.time("deletionTimestamp")) < ENDING
 
 
-def is_starting(snapshot: ClusterSnapshot, pod: Object) -> bool:
+def is_starting(snapshot: ClusterSnapshot, pod: Pod) -> bool:
     """Whether a pod is new and not ready yet. This excludes pods that were ready before."""
-    if has_ready_condition(pod):
+    if pod.is_ready:
         return False
-    scheduled = find_condition(pod, "PodScheduled") or {}
-    began = scheduled.get("lastTransitionTime") if scheduled.get("status") == "True" else None
-    began = began or get_metadata(pod).get("creationTimestamp")
-    return age(snapshot, began) < STARTING or waits_for_node(snapshot, pod)
+    scheduled = pod.condition("PodScheduled")
+    scheduled_at = scheduled.changed_at if scheduled.is_true else None
+    return age(snapshot, scheduled_at or pod.created_at) < STARTING or waits_for_node(snapshot, pod)
 
 
-def is_replaced(snapshot: ClusterSnapshot, pod: Object) -> bool:
+def is_replaced(snapshot: ClusterSnapshot, pod: Pod) -> bool:
     """Whether the controller of an ended pod lacks no pod. Kubernetes keeps such leftovers until there are 12,500
     [kubernetes: --terminated-pod-gc-threshold]."""
     kind, workload_name = workload_of(snapshot, pod, "Pod")
-    above = snapshot.find(kind, get_namespace(pod), workload_name)
-    if kind == "Pod" or above is None:
+    workload = Workload(snapshot.find(kind, pod.namespace, workload_name))
+    if kind == "Pod" or not workload:
         return False
-    workload_status = get_status(above)
     if kind == "Job":
-        return bool(workload_status.get("succeeded") or workload_status.get("ready"))
-    if kind == "DaemonSet":
-        return int(workload_status.get("numberReady") or 0) >= int(workload_status.get("desiredNumberScheduled") or 0)
-    desired_replicas = get_spec(above).get("replicas")
-    return int(workload_status.get("readyReplicas") or 0) >= (1 if desired_replicas is None else int(desired_replicas))
+        return workload.status.flag("succeeded") or workload.status.flag("ready")
+    desired = workload.status.number("desiredNumberScheduled") if kind == "DaemonSet" else workload.replicas
+    return count_ready_pods(workload) >= desired
 
 
-def is_newly_ready(snapshot: ClusterSnapshot, pod: Object, within: float = SETTLED) -> bool:
+def is_newly_ready(snapshot: ClusterSnapshot, pod: Pod, within: float = SETTLED) -> bool:
     """Whether a pod became ready in the last `within` seconds. Failed connections may be from the time before."""
-    ready = find_condition(pod, "Ready") or {}
-    return ready.get("status") == "True" and age(snapshot, ready.get("lastTransitionTime")) < within
+    ready = pod.condition("Ready")
+    return ready.is_true and age(snapshot, ready.changed_at) < within
 
 
 def is_rolling_out(snapshot: ClusterSnapshot, where: str, service: str) -> bool:
     """Whether a pod behind a Service is being replaced or is new. If there is no pod at the moment, the StatefulSet's
     revisions show the rollout."""
-    obj = snapshot.find("Service", where, service)
-    selector = get_spec(obj or {}).get("selector")
-    if not selector:
-        return False
+    selector = (snapshot.find("Service", where, service) or KubeService()).selector
     pods = find_selected(snapshot, "Pod", where, selector)
     if pods:
         return any(is_ending(snapshot, p) or is_starting(snapshot, p) or is_newly_ready(snapshot, p) for p in pods)
     return any(
-        get_status(stateful_set).get("updateRevision") != get_status(stateful_set).get("currentRevision")
+        stateful_set.status.value("updateRevision") != stateful_set.status.value("currentRevision")
         for stateful_set in find_selected(snapshot, "StatefulSet", where, selector)
     )
 
@@ -103,8 +94,8 @@ def is_passing(snapshot: Snapshot, finding: Finding) -> bool:
 
 
 def _has_only_ready_pods(snapshot: ClusterSnapshot, where: str, service: str) -> bool:
-    pods = find_service_pods(snapshot, snapshot.find("Service", where, service) or {})
-    return bool(pods) and all(has_ready_condition(pod) and not is_ending(snapshot, pod) for pod in pods)
+    pods = find_service_pods(snapshot, snapshot.find("Service", where, service))
+    return bool(pods) and all(pod.is_ready and not is_ending(snapshot, pod) for pod in pods)
 
 
 def list_blamed_services(
@@ -113,8 +104,7 @@ def list_blamed_services(
     """Yield the cluster, namespace and name of each Service that is blamed, or that serves a blamed host in any cluster."""
     clusters = {cluster.cluster: cluster for cluster in snapshot.clusters}
     for blamed in blames:
-        kind, _, namespace_and_name = blamed.partition("/")
-        blamed_namespace, _, blamed_name = namespace_and_name.partition("/")
+        kind, blamed_namespace, blamed_name = split_key(blamed)
         if kind == "Service" and cluster_name in clusters:
             yield clusters[cluster_name], blamed_namespace, blamed_name
         elif kind == "Host":
@@ -125,7 +115,7 @@ def list_blamed_services(
 
 def has_newly_settled_pod(snapshot: ClusterSnapshot, where: str, service: str, *, within: float) -> bool:
     """Whether a pod behind a Service became ready in the last `within` seconds, and at least `SETTLED` seconds ago."""
-    pods = find_service_pods(snapshot, snapshot.find("Service", where, service) or {})
+    pods = find_service_pods(snapshot, snapshot.find("Service", where, service))
     return any(is_newly_ready(snapshot, pod, within + _AGE_ERROR) and not is_newly_ready(snapshot, pod) for pod in pods)
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bevel_tui.records.objects import Object, get_name, get_namespace, get_spec
+from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.snapshot import object_key
 from bevel_tui.records.steps import ObjectRef
 
@@ -19,16 +19,17 @@ SECRET_STORES = ("SecretStore", "ClusterSecretStore")
 
 def identify_secret(definition: Object) -> str:
     """The key (``Secret/namespace/name``) of the Secret that an operator creates from a definition."""
-    spec = get_spec(definition)
-    target = spec.get("target") or spec.get("destination") or {}
-    return object_key("Secret", get_namespace(definition), target.get("name") or get_name(definition))
+    definition = KubeObject(definition)
+    target = definition.spec.part("target") or definition.spec.part("destination")
+    return object_key("Secret", definition.namespace, target.text("name") or definition.name)
 
 
 def find_store(definition: Object) -> ObjectRef | None:
     """The store of an ExternalSecret. None for other definitions."""
-    store = get_spec(definition).get("secretStoreRef")
+    definition = KubeObject(definition)
+    store = definition.spec.part("secretStoreRef")
     if not store:
         return None
-    kind = store.get("kind") or "SecretStore"
-    place = get_namespace(definition) if kind == "SecretStore" else None
-    return ObjectRef(_EXTERNAL_SECRETS, kind, str(store.get("name")), place)
+    kind = store.text("kind") or "SecretStore"
+    place = definition.namespace if kind == "SecretStore" else None
+    return ObjectRef(_EXTERNAL_SECRETS, kind, store.text("name"), place)

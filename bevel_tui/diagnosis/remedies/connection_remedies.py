@@ -6,11 +6,12 @@ import re
 from difflib import get_close_matches
 
 from bevel_tui.diagnosis.finding import kubectl
+from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.knowledge.advice import CONNECT_LOCALLY
 from bevel_tui.diagnosis.messages.failed_connections import states_failed_connection
 from bevel_tui.diagnosis.messages.quoted_message import Complaint, Remedy
 from bevel_tui.diagnosis.rules.cluster_rules import ready_addresses
-from bevel_tui.records.objects import Object, get_labels, get_name, get_namespace, get_spec, get_status
+from bevel_tui.records.objects import KubeService
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: host and port, as in `10.0.0.1:80`, `orderer:7050`, `('10.0.0.1', 9000)`, `db/10.0.0.1:5432`, `/10.0.0.1:5432`, `node port 443`
@@ -35,13 +36,12 @@ _API = re.compile(
 
 def derive_mesh(complaint: Complaint) -> Remedy | None:
     """The proxy of a service mesh, which receives the traffic of init containers before it has started."""
-    pod = complaint.pod or {}
-    if get_status(pod).get("phase") != "Pending" or not states_failed_connection(complaint.text):
+    if complaint.pod.phase != "Pending" or not states_failed_connection(complaint.text):
         return None
-    for container in get_spec(pod).get("containers") or ():
-        if container.get("name") in _MESH_PROXIES:
+    for container in complaint.pod.pod_spec.containers:
+        if container.name in _MESH_PROXIES:
             return Remedy(
-                f"The service mesh sends the pod's traffic to {container['name']}, which only starts after the init containers. Run the "
+                f"The service mesh sends the pod's traffic to {container.name}, which only starts after the init containers. Run the "
                 "proxy as a native sidecar, exclude this port from the mesh, or disable sidecar injection for the pod."
             )
     return None
@@ -58,15 +58,14 @@ def derive_api_server(complaint: Complaint) -> Remedy | None:
             "and that this is its address. If so, check kube-proxy on the pod's node (or the network plugin that replaces it).",
             kubectl(None, "get pods -n kube-system -o wide"),
         )
-    node = str(get_spec(complaint.pod or {}).get("nodeName") or "")
-    where = f"node {node}" if node else "the node"
+    node = complaint.pod.pod_spec.node_name
+    where, arguments = "the node", "get pods -n kube-system -o wide"
+    if node:
+        where, arguments = f"node {node}", f"get pods -A -o wide --field-selector spec.nodeName={node}"
     return Remedy(
         f"The API server at {match['server']} is not responding to requests from {where}. Check that this is still its address. If so, check "
         "kube-proxy on that node (or the network plugin that replaces it), and firewalls between the node and the control plane.",
-        kubectl(
-            None,
-            f"get pods -A -o wide --field-selector spec.nodeName={node}" if node else "get pods -n kube-system -o wide",
-        ),
+        kubectl(None, arguments),
     )
 
 
@@ -90,8 +89,7 @@ def derive_target(complaint: Complaint) -> Remedy | None:
 
 def _describe_neighbour(complaint: Complaint, port: int) -> Remedy:
     """A program of the same pod."""
-    containers = get_spec(complaint.pod or {}).get("containers") or ()
-    if complaint.finding.code == "POD-SANDBOX" or len(containers) < 2:
+    if complaint.finding.code == "POD-SANDBOX" or len(complaint.pod.pod_spec.containers) < 2:
         return Remedy(CONNECT_LOCALLY)
     return Remedy(
         f"Another container in the same pod should be listening on port {port}. Check its state and log. "
@@ -100,25 +98,25 @@ def _describe_neighbour(complaint: Complaint, port: int) -> Remedy:
     )
 
 
-def _index_services(cluster: ClusterSnapshot) -> dict[str, Object | None]:
-    """The Services by their IP addresses and those of their pods. A search for each failing pod would take quadratic time."""
-    services: dict[str, Object | None] | None = cluster.memo.get("services by address")
-    if services is None:
-        services = cluster.memo["services by address"] = {}
-        for service in cluster.of("Service"):
-            spec = get_spec(service)
-            services |= dict.fromkeys((str(spec.get("clusterIP")), *(spec.get("clusterIPs") or ())), service)
-        for piece in cluster.of("EndpointSlice"):
-            owner = cluster.find(
-                "Service", get_namespace(piece), get_labels(piece).get("kubernetes.io/service-name", "")
-            )
-            for endpoint in piece.get("endpoints") or ():
-                for address in endpoint.get("addresses") or ():
-                    services.setdefault(address, owner)
+def _list_cluster_ips(service: KubeService) -> tuple[str, ...]:
+    return service.spec.text("clusterIP"), *service.spec.texts("clusterIPs")
+
+
+@cache_in_snapshot
+def _index_services(cluster: ClusterSnapshot) -> dict[str, KubeService | None]:
+    """The Services by their IP addresses and those of their pods."""
+    services: dict[str, KubeService | None] = {}
+    for service in cluster.of("Service"):
+        services |= dict.fromkeys(_list_cluster_ips(service), service)
+    for piece in cluster.of("EndpointSlice"):
+        owner = cluster.find("Service", piece.namespace, piece.labels.get("kubernetes.io/service-name", ""))
+        for endpoint in piece.parts("endpoints"):
+            for address in endpoint.texts("addresses"):
+                services.setdefault(address, owner)
     return services
 
 
-def find_service(cluster: ClusterSnapshot, host: str, place: str | None) -> Object | None:
+def find_service(cluster: ClusterSnapshot, host: str, place: str | None) -> KubeService | None:
     """The Service with this DNS name, address or pod."""
     if host[0].isdigit():
         return _index_services(cluster).get(host)
@@ -137,17 +135,16 @@ def _is_external(host: str) -> bool:
     return not host[0].isdigit() and host.count(".") > 2 and "svc" not in host.split(".")
 
 
-def _uses_service_ports(service: Object, host: str) -> bool:
+def _uses_service_ports(service: KubeService, host: str) -> bool:
     """Whether an address leads to a Service's ports. Gateways and pods have their own ports."""
-    spec = get_spec(service)
     if host[0].isdigit():
-        return host in (spec.get("clusterIP"), *(spec.get("clusterIPs") or ()))
-    return spec.get("clusterIP") != "None" and not _is_external(host)
+        return host in _list_cluster_ips(service)
+    return service.spec.text("clusterIP") != "None" and not _is_external(host)
 
 
-def _describe_service(complaint: Complaint, service: Object, host: str, port: int) -> Remedy:
-    place, service_name = get_namespace(service) or "", get_name(service)
-    ports = [int(each.get("port") or 0) for each in get_spec(service).get("ports") or ()]
+def _describe_service(complaint: Complaint, service: KubeService, host: str, port: int) -> Remedy:
+    place, service_name = service.namespace or "", service.name
+    ports = [each.number("port") for each in service.ports]
     if ports and port not in ports and _uses_service_ports(service, host):
         return Remedy(
             f"Service {place}/{service_name} has port {', '.join(map(str, ports))}, not {port}. Correct the port. {complaint.settings.text}",
@@ -179,7 +176,7 @@ def _describe_unknown_host(complaint: Complaint, host: str, port: int) -> Remedy
     if is_inside:
         if not complaint.cluster.covers(place):
             return None
-        names = [get_name(service) for service in complaint.cluster.of("Service") if get_namespace(service) == place]
+        names = [service.name for service in complaint.cluster.of("Service") if service.namespace == place]
         similar = get_close_matches(host.partition(".")[0], names, n=1)
         return Remedy(
             f"Service {host} does not exist in namespace {place}. Install the release that creates it, or correct the name."

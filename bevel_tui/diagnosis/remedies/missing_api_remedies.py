@@ -11,7 +11,7 @@ from bevel_tui.diagnosis.knowledge.entries import compile_pattern
 from bevel_tui.diagnosis.messages.admission_refusals import advise_limit_range
 from bevel_tui.diagnosis.messages.failed_connections import states_failed_connection
 from bevel_tui.diagnosis.messages.quoted_message import Complaint, Remedy
-from bevel_tui.records.objects import get_name, get_namespace, get_spec
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.text.shell import quoted
 
 # ---------------------------------------------------------------- rights
@@ -39,11 +39,12 @@ def derive_right(complaint: Complaint) -> Remedy | None:
             "The cloud provider forbids this request, so a role does not help. Configure the program to use its own namespace "
             "(cert-manager: global.leaderElection.namespace)."
         )
-    account, place = f"{match['namespace']}/{match['account']}", match["place"]
-    resource = match["resource"] + (f".{match['group']}" if match["group"] else "")
-    where, prefix = (f"in namespace {place}", "") if place else ("in all namespaces", "cluster")
-    kinds = "Role and a RoleBinding" if place else "ClusterRole and a ClusterRoleBinding"
-    text = f"ServiceAccount {account} needs a {kinds} to {match['verb']} {resource} {where}."
+    place = match["place"]
+    resource = f"{match['resource']}.{match['group']}" if match["group"] else match["resource"]
+    kinds, where = "ClusterRole and a ClusterRoleBinding", "all namespaces"
+    if place:
+        kinds, where = "Role and a RoleBinding", f"namespace {place}"
+    text = f"ServiceAccount {match['namespace']}/{match['account']} needs a {kinds} to {match['verb']} {resource} in {where}."
     if complaint.finding.kind == "Challenge" and not place:
         return Remedy(
             f"Compare groupName in the issuer's solver ({match['group']}) with the group of the DNS webhook's APIService. If they "
@@ -61,11 +62,16 @@ def derive_right(complaint: Complaint) -> Remedy | None:
     check = "If the program was installed with a chart, check that the chart's binding refers to this account."
     if match["account"] == "default":
         check = "If the program has a ServiceAccount of its own, set serviceAccountName in its pod template instead."
+    return Remedy(f"{text} {check}", _build_grant_command(match, resource))
+
+
+def _build_grant_command(match: re.Match[str], resource: str) -> str:
+    prefix = "" if match["place"] else "cluster"
     role = quoted(f"{match['account']}-{match['resource'].replace('/', '-')}")
     verbs = "get,create,update" if match["resource"] == "leases" else _VERBS.get(match["verb"], match["verb"])
     create = f"create {prefix}role {role} --verb={verbs} --resource={quoted(resource)}"
     bind = f"create {prefix}rolebinding {role} --{prefix}role={role} --serviceaccount={match['namespace']}:{match['account']}"
-    return Remedy(f"{text} {check}", f"{kubectl(place, create)} && {kubectl(place, bind)}")
+    return f"{kubectl(match['place'], create)} && {kubectl(match['place'], bind)}"
 
 
 # ---------------------------------------------------------------- definitions
@@ -125,35 +131,40 @@ def derive_definition(complaint: Complaint) -> Remedy | None:
     if match is None or compile_pattern("<<stored-manifest>>").search(complaint.text):
         return None
     wanted = match["kind"] or match["other"] or match["resource"] or match["definition"]
-    group, _, version = (match["api"] or "").partition("/")
+    api = match["api"] or ""
+    group, _, version = api.partition("/")
     for definition in complaint.cluster.of("CustomResourceDefinition"):
-        spec = get_spec(definition)
-        names = spec.get("names") or {}
-        if wanted not in {names.get("kind"), names.get("plural"), get_name(definition)} or group not in {
-            "",
-            spec.get("group"),
-        }:
-            continue
-        served = [str(each.get("name")) for each in spec.get("versions") or () if each.get("served")]
-        if version and version not in served:
-            return Remedy(
-                f"The cluster's definition of {wanted} serves {', '.join(served) or 'no version'}, but {version} is needed. Install "
-                f"the definitions that match the software's version.",
-                kubectl(None, f"get crd {quoted(get_name(definition))}"),
-            )
+        names = {definition.spec.text("names", "kind"), definition.spec.text("names", "plural"), definition.name}
+        if wanted in names and group in {"", definition.spec.text("group")}:
+            return _advise_on_version(definition, wanted, version)
+    return _advise_on_missing_kind(wanted, api)
+
+
+def _advise_on_version(definition: KubeObject, wanted: str, version: str) -> Remedy | None:
+    served = [entry.text("name") for entry in definition.spec.parts("versions") if entry.flag("served")]
+    if not version or version in served:
         return None
+    return Remedy(
+        f"The cluster's definition of {wanted} serves {', '.join(served) or 'no version'}, but {version} is needed. Install "
+        "the definitions that match the software's version.",
+        kubectl(None, f"get crd {quoted(definition.name)}"),
+    )
+
+
+def _advise_on_missing_kind(wanted: str, api: str) -> Remedy:
+    group, _, version = api.partition("/")
     group = group or wanted.partition(".")[2]
     if group in _BUILT_IN:
         # an upgrade does not bring back a beta version that Kubernetes has removed
         other = "disable the option that needs this kind" if "beta" in version else "upgrade the cluster"
         return Remedy(
-            f"This Kubernetes version does not serve {wanted} in {match['api'] or group}. "
+            f"This Kubernetes version does not serve {wanted} in {api or group}. "
             f"Use a chart or program that supports the cluster's version, or {other}.",
             kubectl(None, f"api-resources --api-group={group}"),
         )
-    if match["api"] and "." not in group:  # the group of a custom resource definition always contains a dot
+    if api and "." not in group:  # the group of a custom resource definition always contains a dot
         return Remedy(
-            f"{match['api']} is not a valid apiVersion for {wanted}. Correct it to the one that kubectl api-resources shows.",
+            f"{api} is not a valid apiVersion for {wanted}. Correct it to the one that kubectl api-resources shows.",
             kubectl(None, "api-resources"),
         )
     software = next((title for end, title in _SOFTWARE.items() if group.endswith(end)), "")
@@ -216,34 +227,40 @@ def derive_object(complaint: Complaint) -> Remedy | None:
     for match in _MISSING.finditer(complaint.text):
         if states_failed_connection(complaint.text[match.end() :]):
             continue  # nobody could look for the object
-        word = (match["kind"] or match["other_kind"]).lower()
-        kind = _KINDS.get(word) or _KINDS.get(word.removesuffix("s")) or _KINDS.get(word.removesuffix("es"))
-        if kind is None and re.search(r"[a-z][A-Z]", match["kind"] or ""):
-            kind = match["kind"]  # of a custom resource definition
-        if kind is None:
-            continue
-        object_name = match["name"] or match["other_name"]
-        if kind in _ISSUERS:
-            return _derive_issuer(complaint, kind, object_name)
-        if (kind, object_name) == ("ServiceAccount", "default"):
-            return Remedy(
-                "kube-controller-manager creates ServiceAccount default in every namespace. If the namespace is new, wait a moment. "
-                "Otherwise, check that kube-controller-manager is running, and read its log.",
-                kubectl("kube-system", "get pods"),
-            )
-        if kind == "Secret" and complaint.finding.kind == "ClusterIssuer":
-            return Remedy(
-                f"A ClusterIssuer reads Secrets only from cert-manager's namespace. If Secret {object_name} is in another namespace, copy it there. "
-                "If it was deleted, restore it from a backup.",
-                kubectl(None, f"get secrets -A --field-selector {quoted(f'metadata.name={object_name}')}"),
-            )
-        text = _CREATORS.get(kind, _ANY).format(kind=kind, name=object_name, workload=" ".join(complaint.workload))
-        existing = _list_names(complaint, kind)
-        if similar := get_close_matches(object_name.rpartition("/")[2], existing, n=1):
-            text += f" The cluster has {kind} {similar[0]}."
-        place = None if kind in _CLUSTER_WIDE else complaint.finding.namespace
-        return Remedy(text, kubectl(place, f"get {kind.lower()}"))
+        if kind := _read_kind(match):
+            return _advise_on_missing_object(complaint, kind, match["name"] or match["other_name"])
     return None
+
+
+def _read_kind(match: re.Match[str]) -> str | None:
+    word = (match["kind"] or match["other_kind"]).lower()
+    for singular in (word, word.removesuffix("s"), word.removesuffix("es")):
+        if singular in _KINDS:
+            return _KINDS[singular]
+    is_custom_kind = re.search(r"[a-z][A-Z]", match["kind"] or "")
+    return match["kind"] if is_custom_kind else None
+
+
+def _advise_on_missing_object(complaint: Complaint, kind: str, name: str) -> Remedy:
+    if kind in _ISSUERS:
+        return _derive_issuer(complaint, kind, name)
+    if (kind, name) == ("ServiceAccount", "default"):
+        return Remedy(
+            "kube-controller-manager creates ServiceAccount default in every namespace. If the namespace is new, wait a moment. "
+            "Otherwise, check that kube-controller-manager is running, and read its log.",
+            kubectl("kube-system", "get pods"),
+        )
+    if kind == "Secret" and complaint.finding.kind == "ClusterIssuer":
+        return Remedy(
+            f"A ClusterIssuer reads Secrets only from cert-manager's namespace. If Secret {name} is in another namespace, copy it there. "
+            "If it was deleted, restore it from a backup.",
+            kubectl(None, f"get secrets -A --field-selector {quoted(f'metadata.name={name}')}"),
+        )
+    text = _CREATORS.get(kind, _ANY).format(kind=kind, name=name, workload=" ".join(complaint.workload))
+    if similar := get_close_matches(name.rpartition("/")[2], _list_names(complaint, kind), n=1):
+        text += f" The cluster has {kind} {similar[0]}."
+    place = None if kind in _CLUSTER_WIDE else complaint.finding.namespace
+    return Remedy(text, kubectl(place, f"get {kind.lower()}"))
 
 
 def _derive_issuer(complaint: Complaint, kind: str, issuer: str) -> Remedy:
@@ -265,9 +282,7 @@ def _derive_issuer(complaint: Complaint, kind: str, issuer: str) -> Remedy:
 
 def _list_names(complaint: Complaint, kind: str) -> list[str]:
     """The names of a kind that the finding's namespace can use."""
-    return [
-        get_name(obj) for obj in complaint.cluster.of(kind) if get_namespace(obj) in {None, complaint.finding.namespace}
-    ]
+    return [obj.name for obj in complaint.cluster.of(kind) if obj.namespace in {None, complaint.finding.namespace}]
 
 
 # ---------------------------------------------------------------- fields
@@ -296,7 +311,7 @@ def derive_field(complaint: Complaint) -> Remedy | None:
             f"fields of this kind), or remove the field from {workload}.",
             settings.command,
         )
-    if workload.startswith("StatefulSet ") and _has_too_long_revision_label(complaint):
+    if _has_too_long_revision_label(complaint):
         return Remedy(
             f"Shorten the name of {workload} to at most 52 characters. Kubernetes adds a hash to the name and uses the result as a pod label.",
             settings.command,
@@ -316,17 +331,21 @@ def derive_field(complaint: Complaint) -> Remedy | None:
 
 
 def _list_pod_mutators(complaint: Complaint) -> list[str]:
-    """The names of the configurations with a mutating webhook for pods."""
     names = []
     for configuration in complaint.cluster.of("MutatingWebhookConfiguration"):
-        rules = (rule for hook in configuration.get("webhooks") or () for rule in hook.get("rules") or ())
-        if any("pods" in (rule.get("resources") or ()) for rule in rules):
-            names.append(str(configuration["metadata"]["name"]))
+        rules = (rule for hook in configuration.parts("webhooks") for rule in hook.parts("rules"))
+        if any("pods" in rule.texts("resources") for rule in rules):
+            names.append(configuration.name)
     return names
 
 
 def _has_too_long_revision_label(complaint: Complaint) -> bool:
-    return f'metadata.labels: Invalid value: "{complaint.workload[1]}-' in complaint.text and "63" in complaint.text
+    kind, name = complaint.workload
+    return (
+        kind == "StatefulSet"
+        and f'metadata.labels: Invalid value: "{name}-' in complaint.text
+        and "63" in complaint.text
+    )
 
 
 #: client-go: a program asks for a version of a kind that this Kubernetes does not serve

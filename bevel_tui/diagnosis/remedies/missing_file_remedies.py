@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
-from typing import Any
 
 from bevel_tui.diagnosis.finding import kubectl
 from bevel_tui.diagnosis.messages.quoted_message import Complaint, Remedy
-from bevel_tui.records.objects import Object, get_name, get_namespace, get_spec
+from bevel_tui.diagnosis.object_fields import is_missing
+from bevel_tui.records.objects import JsonView, Pod
 from bevel_tui.records.text.shell import quoted
 
 #: a path with at least two parts
@@ -45,7 +44,7 @@ def derive_file_access(complaint: Complaint) -> Remedy | None:
     path, _, volume = _find_volume(complaint)
     if "hostPath" in volume:
         return Remedy(
-            f"{path} comes from {volume['hostPath'].get('path')} on the node (hostPath), where fsGroup has no effect. Correct the owner, "
+            f"{path} comes from {volume.text('hostPath', 'path')} on the node (hostPath), where fsGroup has no effect. Correct the owner, "
             "mode or SELinux label of that path on the node, or run the container as its owner."
         )
     if "secret" in volume or "configMap" in volume:
@@ -59,7 +58,7 @@ def derive_file_access(complaint: Complaint) -> Remedy | None:
 def derive_full_volume(complaint: Complaint) -> Remedy | None:
     """The place that is full, if the message has a path that is not on a claim."""
     path_match = _PATH.search(complaint.text)
-    if path_match is None or path_match["path"].startswith(_KERNEL) or not any(_list_mounts(complaint.pod or {})):
+    if path_match is None or path_match["path"].startswith(_KERNEL) or not any(_list_mounts(complaint.pod)):
         return None
     path, mount, volume = _find_volume(complaint)
     if "persistentVolumeClaim" in volume:
@@ -72,67 +71,58 @@ def derive_full_volume(complaint: Complaint) -> Remedy | None:
     )
 
 
-def _find_volume(complaint: Complaint) -> tuple[str, Mapping[str, Any], Mapping[str, Any]]:
+def _find_volume(complaint: Complaint) -> tuple[str, JsonView, JsonView]:
     """The first mounted path in a message, with its mount and its volume. All are empty if there is none."""
-    pod = complaint.pod or {}
-    volumes = {volume.get("name"): volume for volume in get_spec(pod).get("volumes") or ()}
+    volumes = {volume.text("name"): volume for volume in complaint.pod.pod_spec.volumes}
     for match in _PATH.finditer(complaint.text):
         path = match["path"].rstrip(".")
-        for mount in _list_mounts(pod):
-            if not path.startswith(_KERNEL) and f"{path}/".startswith(f"{str(mount['mountPath']).rstrip('/')}/"):
-                return path, mount, volumes.get(mount["name"]) or {}
-    return "", {}, {}
+        for mount in _list_mounts(complaint.pod):
+            if not path.startswith(_KERNEL) and f"{path}/".startswith(f"{mount.text('mountPath').rstrip('/')}/"):
+                return path, mount, volumes.get(mount.text("name"), JsonView())
+    return "", JsonView(), JsonView()
 
 
-def _list_mounts(pod: Object) -> Iterator[Mapping[str, Any]]:
+def _list_mounts(pod: Pod) -> list[JsonView]:
     """The mounts of a pod's containers, the deepest first."""
-    spec = get_spec(pod)
-    mounts = [
-        mount
-        for container in (*(spec.get("containers") or ()), *(spec.get("initContainers") or ()))
-        for mount in container.get("volumeMounts") or ()
-    ]
-    yield from sorted(mounts, key=lambda mount: -len(str(mount.get("mountPath"))))
+    containers = (*pod.pod_spec.containers, *pod.pod_spec.init_containers)
+    mounts = [mount for container in containers for mount in container.mounts]
+    return sorted(mounts, key=lambda mount: -len(mount.text("mountPath")))
 
 
-def _describe_source(complaint: Complaint, path: str, mount: Mapping[str, Any], volume: Object) -> Remedy:
-    pod = complaint.pod or {}
-    place, pod_name = get_namespace(pod), get_name(pod)
-    mount_path = str(mount["mountPath"]).rstrip("/")
-    key = mount.get("subPath") or path.removeprefix(mount_path).strip("/")
-    for field, kind, name_field in (("configMap", "ConfigMap", "name"), ("secret", "Secret", "secretName")):
-        if field not in volume:
-            continue
-        source = str(volume[field].get(name_field))
-        inspect_command = kubectl(place, f"describe {kind.lower()} {quoted(source)}")
-        if complaint.cluster.knows(kind) and complaint.cluster.find(kind, place, source) is None:
-            return Remedy(
-                f"{path} comes from {kind} {source}, which does not exist. Deploy the release that creates it.",
-                inspect_command,
-            )
-        asked = f"it must have the key {key}" if key else "check its keys"
-        return Remedy(
-            f"{path} comes from {kind} {source}: {asked}. {complaint.settings.text}"
-            if kind == "ConfigMap"
-            else f"{path} comes from {kind} {source}: {asked}. If the key existed before, restore it from a backup.",
-            inspect_command,
-        )
+def _describe_source(complaint: Complaint, path: str, mount: JsonView, volume: JsonView) -> Remedy:
+    mount_path = mount.text("mountPath").rstrip("/")
+    key = mount.text("subPath") or path.removeprefix(mount_path).strip("/")
+    if "configMap" in volume:
+        return _describe_mounted_key(complaint, path, "ConfigMap", volume.text("configMap", "name"), key)
+    if "secret" in volume:
+        return _describe_mounted_key(complaint, path, "Secret", volume.text("secret", "secretName"), key)
+    read_logs = kubectl(complaint.pod.namespace, f"logs {complaint.pod.name} --all-containers --prefix --tail=50")
     if "persistentVolumeClaim" in volume:
-        claim = volume["persistentVolumeClaim"].get("claimName")
+        claim = volume.value("persistentVolumeClaim", "claimName")
         return Remedy(
             f"{path} should be on the volume for claim {claim}. Compare the path with the files on the volume, "
             "and read the logs of the pod's init containers. If the file existed before, restore it from a "
             "backup, and keep the volume's data.",
-            kubectl(place, f"logs {pod_name} --all-containers --prefix --tail=50"),
+            read_logs,
         )
     if "hostPath" in volume:
-        node = get_spec(pod).get("nodeName")
+        node = complaint.pod.pod_spec.node_name
         return Remedy(
-            f"{path} is a file on node {node}. Check that the volume's hostPath ({volume['hostPath'].get('path')}) is correct for this node. "
+            f"{path} is a file on node {node}. Check that the volume's hostPath ({volume.text('hostPath', 'path')}) is correct for this node. "
             "If so, install or start the program that provides this file on the node, or use another node."
         )
     return Remedy(
         f"If an earlier container in the pod writes {path}, read the logs of the pod's init containers. Otherwise, compare the path "
         f"with the files on volume {mount['name']}, which hides the image's files in {mount_path}.",
-        kubectl(place, f"logs {pod_name} --all-containers --prefix --tail=50"),
+        read_logs,
     )
+
+
+def _describe_mounted_key(complaint: Complaint, path: str, kind: str, name: str, key: str) -> Remedy:
+    origin = f"{path} comes from {kind} {name}"
+    command = kubectl(complaint.pod.namespace, f"describe {kind.lower()} {quoted(name)}")
+    if is_missing(complaint.cluster, kind, complaint.pod.namespace, name):
+        return Remedy(f"{origin}, which does not exist. Deploy the release that creates it.", command)
+    check = f"it must have the key {key}" if key else "check its keys"
+    repair = complaint.settings.text if kind == "ConfigMap" else "If the key existed before, restore it from a backup."
+    return Remedy(f"{origin}: {check}. {repair}", command)

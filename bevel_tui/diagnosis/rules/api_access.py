@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
-from bevel_tui.diagnosis.finding import Pending, make_finding
+from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
 from bevel_tui.locations import find_local_kubeconfig
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
@@ -72,76 +72,62 @@ def is_answering(cluster: ClusterSnapshot) -> bool:
 
 def report_missing_access(cluster: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report a cluster that does not answer, or does not accept the credentials."""
-    problem = _STATES.get(cluster.access.state)
-    if problem is not None:
-        code, cause, remedy = problem
-        if code == "API-DOWN" and (kubeconfig := find_local_kubeconfig(cluster.context)):
-            remedy = f"Start the clusters on this machine with `bevel-tui deploy {kubeconfig.parent.name} --local`."
-        yield make_finding(
-            code,
-            cluster,
-            "Cluster",
-            cluster.cluster,
-            cause.format(name=cluster.cluster),
-            remedy.format(name=cluster.cluster),
-            command="kubectl config get-contexts" if code == "CTX-MISSING" else "kubectl --context CONTEXT version",
-            evidence=(cluster.access.message, f"server {cluster.access.server}" if cluster.access.server else ""),
-        )
+    access, name = cluster.access, cluster.cluster
+    if access.state not in _STATES:
+        return
+    code, cause, remedy = _STATES[access.state]
+    if code == "API-DOWN" and (kubeconfig := find_local_kubeconfig(cluster.context)):
+        remedy = f"Start the clusters on this machine with `bevel-tui deploy {kubeconfig.parent.name} --local`."
+    command = "kubectl config get-contexts" if code == "CTX-MISSING" else kubectl(None, "version")
+    evidence = (access.message, f"server {access.server}" if access.server else "")
+    yield _report(code, cluster, cause.format(name=name), remedy.format(name=name), command, evidence)
+
+
+def _report(
+    code: str,
+    cluster: ClusterSnapshot,
+    cause: str,
+    remedy: str,
+    command: str | None = None,
+    evidence: Iterable[str] = (),
+) -> Finding:
+    return make_finding(code, cluster, "Cluster", cluster.cluster, cause, remedy, command=command, evidence=evidence)
 
 
 def report_degraded_access(cluster: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report a slow API server, a different clock, an old version, or kinds that cannot be read."""
-    access = cluster.access
+    access, name = cluster.access, cluster.cluster
     if access.latency is not None and access.latency > SLOW:
-        yield make_finding(
-            "API-SLOW",
-            cluster,
-            "Cluster",
-            cluster.cluster,
-            f"The API server for cluster {cluster.cluster} took {access.latency:.1f} s to respond to a small request.",
-            "Check the load on the control plane and the network connection to it.",
-            command="kubectl --context CONTEXT get --raw /readyz?verbose",
-        )
+        cause = f"The API server for cluster {name} took {access.latency:.1f} s to respond to a small request."
+        remedy = "Check the load on the control plane and the network connection to it."
+        yield _report("API-SLOW", cluster, cause, remedy, kubectl(None, "get --raw /readyz?verbose"))
     if access.skew is not None and abs(access.skew) > SKEW:
-        yield make_finding(
-            "API-SKEW",
-            cluster,
-            "Cluster",
-            cluster.cluster,
-            f"The clock in cluster {cluster.cluster} is {abs(access.skew):.0f} s "
-            f"{'ahead of' if access.skew > 0 else 'behind'} this machine's clock.",
-            "Synchronize both clocks with NTP. New certificates may not be valid in the cluster yet.",
-        )
+        direction = "ahead of" if access.skew > 0 else "behind"
+        cause = f"The clock in cluster {name} is {abs(access.skew):.0f} s {direction} this machine's clock."
+        remedy = "Synchronize both clocks with NTP. New certificates may not be valid in the cluster yet."
+        yield _report("API-SKEW", cluster, cause, remedy)
     version = re.match(r"v?(\d+)\.(\d+)", access.version)
     if version and (int(version[1]), int(version[2])) < OLDEST:
-        yield make_finding(
-            "API-VERSION",
-            cluster,
-            "Cluster",
-            cluster.cluster,
-            f"Cluster {cluster.cluster} is running Kubernetes {access.version}. Bevel's charts require 1.28 or later.",
-            "Upgrade the cluster.",
-        )
+        cause = f"Cluster {name} is running Kubernetes {access.version}. Bevel's charts require 1.28 or later."
+        yield _report("API-VERSION", cluster, cause, "Upgrade the cluster.")
     if cluster.unreadable:
-        nowhere = sorted(kind for kind in cluster.unreadable if kind not in cluster.objects)
-        partly = sorted(kind for kind in cluster.unreadable if kind in cluster.objects)
-        restrictions = [f"you cannot read: {', '.join(nowhere)}"] if nowhere else []
-        restrictions += [f"you can read these kinds only in some namespaces: {', '.join(partly)}"] if partly else []
-        remedy = "Ask the cluster's owner for get, list and watch permissions" + (
-            "." if cluster.namespaces else ", or specify the namespaces that you can read (-n)."
-        )
-        if cluster.namespaces and all(kind in cluster.objects for kind in ("Pod", "Event", "StatefulSet", "Job")):
-            remedy = "The pods in your namespaces were diagnosed. If no finding explains a problem, ask the cluster's owner to run the diagnosis."
-        yield make_finding(
-            "RBAC-READ",
-            cluster,
-            "Cluster",
-            cluster.cluster,
-            f"In cluster {cluster.cluster}, {'; '.join(restrictions)}.",
-            remedy,
-            command="kubectl --context CONTEXT auth can-i --list",
-            evidence=sorted(cluster.unreadable.values())[:3],
-        )
+        yield _report_unreadable_kinds(cluster)
+
+
+def _report_unreadable_kinds(cluster: ClusterSnapshot) -> Finding:
+    restrictions = []
+    if nowhere := sorted(cluster.unreadable.keys() - cluster.objects.keys()):
+        restrictions.append(f"you cannot read: {', '.join(nowhere)}")
+    if partly := sorted(cluster.unreadable.keys() & cluster.objects.keys()):
+        restrictions.append(f"you can read these kinds only in some namespaces: {', '.join(partly)}")
+    if not cluster.namespaces:
+        remedy = "Ask the cluster's owner for get, list and watch permissions, or specify the namespaces that you can read (-n)."
+    elif {"Pod", "Event", "StatefulSet", "Job"} <= cluster.objects.keys():
+        remedy = "The pods in your namespaces were diagnosed. If no finding explains a problem, ask the cluster's owner to run the diagnosis."
+    else:
+        remedy = "Ask the cluster's owner for get, list and watch permissions."
+    cause, errors = f"In cluster {cluster.cluster}, {'; '.join(restrictions)}.", sorted(cluster.unreadable.values())
+    return _report("RBAC-READ", cluster, cause, remedy, kubectl(None, "auth can-i --list"), errors[:3])
 
 
 def report_duplicate_clusters(snapshot: Snapshot) -> Iterator[Finding]:
@@ -150,15 +136,9 @@ def report_duplicate_clusters(snapshot: Snapshot) -> Iterator[Finding]:
     for cluster in snapshot.clusters:
         uid = cluster.access.uid
         if uid and uid in first:
-            yield make_finding(
-                "CTX-SAME",
-                cluster,
-                "Cluster",
-                cluster.cluster,
-                f"Clusters {first[uid]} and {cluster.cluster} are the same cluster.",
-                "Use contexts for two different clusters, or list this cluster only once.",
-                evidence=(f"UID of namespace kube-system: {uid}",),
-            )
+            cause = f"Clusters {first[uid]} and {cluster.cluster} are the same cluster."
+            remedy = "Use contexts for two different clusters, or list this cluster only once."
+            yield _report("CTX-SAME", cluster, cause, remedy, evidence=(f"UID of namespace kube-system: {uid}",))
         elif uid:
             first[uid] = cluster.cluster
 

@@ -10,11 +10,11 @@ from bevel_tui.diagnosis.finding import Pending, bevel_tui_command, kubectl, mak
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN_EVENT
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy, is_known_error
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message
-from bevel_tui.diagnosis.object_fields import age, last_seen
+from bevel_tui.diagnosis.object_fields import age, is_missing
 from bevel_tui.diagnosis.renewal_instructions import can_renew, describe_renewal, renewal_remedy
 from bevel_tui.records.certificate import Certificate
 from bevel_tui.records.findings import Facts, Finding
-from bevel_tui.records.objects import Object, get_name, get_namespace, get_spec
+from bevel_tui.records.objects import KubeEvent, KubeObject
 from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, NetworkFacts, Snapshot
 
 #: seconds for which a route's Secret may be missing
@@ -50,7 +50,10 @@ def _certificate_finding(
     secret_namespace, _, secret = certificate.place.partition("/")
     document = next((network.document for network in snapshot.networks if network.name == certificate.network), "")
     vault = _VAULT.search(document) is not None
-    inspect_command = kubectl(secret_namespace, f"get secret {secret}")
+    command = kubectl(secret_namespace, f"get secret {secret}")
+    if can_renew(certificate, vault=vault):
+        command = bevel_tui_command(certificate.network, "renew")
+    lines = [f"{format_day(c.not_after)} {c.place.partition('/')[2]}, {c.key}: {c.subject}" for c in certificates]
     return make_finding(
         code,
         certificate.cluster,
@@ -59,38 +62,36 @@ def _certificate_finding(
         cause.format(secret=secret),
         renewal_remedy(certificate, vault=vault),
         where=secret_namespace,
-        command=bevel_tui_command(certificate.network, "renew ")
-        if can_renew(certificate, vault=vault)
-        else inspect_command,
-        evidence=[f"{format_day(c.not_after)} {c.place.partition('/')[2]}, {c.key}: {c.subject}" for c in certificates][
-            :_LISTED
-        ],
+        command=command,
+        evidence=lines[:_LISTED],
     )
 
 
 def report_missing_certificates(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report TLS-MISSING for the certificates of routes."""
     for kind, route, secret, _ in _list_tls_secrets(snapshot):
-        route_namespace = get_namespace(route) or ""
-        if snapshot.knows("Secret") and snapshot.find("Secret", route_namespace, secret) is None:
-            old = age(snapshot, route["metadata"].get("creationTimestamp"))
-            if old >= _ROUTE and not may_come(pending, "Secret", secret, route_namespace):
-                refused = _find_issuing_error(snapshot, route_namespace, secret)
-                yield make_finding(
-                    "TLS-MISSING",
-                    snapshot,
-                    kind,
-                    route,
-                    f"{kind} {get_name(route)} needs the certificate in Secret {secret}, which does not exist"
-                    + (f": cert-manager cannot issue it ({extract_core_message(refused)})." if refused else "."),
-                    (find_remedy(refused) or UNKNOWN_EVENT) if refused else "Reinstall the release that creates it.",
-                    command=kubectl(
-                        route_namespace, "get certificates,certificaterequests,issuers" if refused else "get secrets"
-                    ),
-                    evidence=(refused,),
-                    blames=(f"Secret/{route_namespace}/{secret}",),
-                    facts=Facts(tls_secret=secret),
-                )
+        namespace = route.namespace or ""
+        if not is_missing(snapshot, "Secret", namespace, secret) or may_come(pending, "Secret", secret, namespace):
+            continue
+        if age(snapshot, route.created_at) < _ROUTE:
+            continue
+        cause = f"{kind} {route.name} needs the certificate in Secret {secret}, which does not exist"
+        remedy, arguments = "Reinstall the release that creates it.", "get secrets"
+        if refusal := _find_issuing_error(snapshot, namespace, secret):
+            cause += f": cert-manager cannot issue it ({extract_core_message(refusal)})"
+            remedy, arguments = find_remedy(refusal) or UNKNOWN_EVENT, "get certificates,certificaterequests,issuers"
+        yield make_finding(
+            "TLS-MISSING",
+            snapshot,
+            kind,
+            route,
+            f"{cause}.",
+            remedy,
+            command=kubectl(namespace, arguments),
+            evidence=(refusal,),
+            blames=(f"Secret/{namespace}/{secret}",),
+            facts=Facts(tls_secret=secret),
+        )
 
 
 def report_wrong_names(snapshot: Snapshot) -> Iterator[Finding]:
@@ -98,22 +99,26 @@ def report_wrong_names(snapshot: Snapshot) -> Iterator[Finding]:
     for cluster in snapshot.clusters:
         facts = {(fact.namespace, fact.name): fact for fact in cluster.certificates if fact.key in _SERVED}
         for kind, route, secret, hosts in _list_tls_secrets(cluster) if facts else ():
-            fact = facts.get((get_namespace(route) or "", secret))
-            if fact is None or not fact.names:
-                continue
-            if missing := [host for host in hosts if host and not any(covers_host(one, host) for one in fact.names)]:
+            fact = facts.get((route.namespace or "", secret))
+            if fact and (missing := _list_uncovered_hosts(fact, hosts)):
                 yield make_finding(
                     "TLS-NAMES",
                     cluster,
                     kind,
                     route,
-                    f"{kind} {get_name(route)} serves {missing[0]} with the certificate in Secret {secret}, "
+                    f"{kind} {route.name} serves {missing[0]} with the certificate in Secret {secret}, "
                     f"which is for {', '.join(fact.names[:3])}.",
                     _describe_replacement(snapshot, cluster.cluster, fact),
                     command=kubectl(fact.namespace, f"get secret {secret}"),
                     evidence=(f"Secret {secret}, key {fact.key}",),
                     facts=Facts(tls_secret=secret),
                 )
+
+
+def _list_uncovered_hosts(fact: CertificateFacts, hosts: Iterable[str]) -> list[str]:
+    if not fact.names:
+        return []
+    return [host for host in hosts if host and not any(covers_host(name, host) for name in fact.names)]
 
 
 def _describe_replacement(snapshot: Snapshot, cluster: str, fact: CertificateFacts) -> str:
@@ -131,32 +136,23 @@ _ISSUED = {"Certificate", "CertificateRequest", "Order", "Challenge"}
 def _find_issuing_error(snapshot: ClusterSnapshot, secret_namespace: str, secret: str) -> str:
     """The last message of cert-manager about a Secret's certificate, if it describes an error. cert-manager uses
     events of type Normal for errors."""
-    issuer_events = [
-        event
-        for event in snapshot.of("Event")
-        if (involved_object := event.get("involvedObject") or {}).get("kind") in _ISSUED
-        and involved_object.get("namespace") == secret_namespace
-        and (involved_object.get("name") == secret or str(involved_object.get("name")).startswith(f"{secret}-"))
-    ]
-    last = str(max(issuer_events, key=lambda event: last_seen(event) or 0.0).get("message")) if issuer_events else ""
+    events = (event for event in snapshot.of("Event") if event.subject.namespace == secret_namespace)
+    own_events = [e for e in events if e.subject.kind in _ISSUED and f"{e.subject.name}-".startswith(f"{secret}-")]
+    last = max(own_events, key=lambda event: event.last_seen_at or 0.0, default=KubeEvent()).message
     return last if is_known_error(last) else ""
 
 
-def _list_tls_secrets(snapshot: ClusterSnapshot) -> Iterator[tuple[str, Object, str, tuple[str, ...]]]:
+def _list_tls_secrets(snapshot: ClusterSnapshot) -> Iterator[tuple[str, KubeObject, str, tuple[str, ...]]]:
     for route in snapshot.of("Ingress"):
-        spec = get_spec(route)
-        ruled = tuple(str(rule.get("host") or "") for rule in spec.get("rules") or ())
-        for entry in spec.get("tls") or ():
-            if entry.get("secretName"):
-                yield "Ingress", route, str(entry["secretName"]), tuple(entry.get("hosts") or ()) or ruled
+        rule_hosts = tuple(rule.text("host") for rule in route.spec.parts("rules"))
+        for entry in route.spec.parts("tls"):
+            if secret := entry.text("secretName"):
+                yield "Ingress", route, secret, entry.texts("hosts") or rule_hosts
     for route in snapshot.of("Host"):
-        spec = get_spec(route)
-        reference = spec.get("tlsSecret") or {}
-        secret = reference.get("name")
+        secret, host = route.spec.text("tlsSecret", "name"), route.spec.text("hostname")
         # the Secrets of other namespaces are not read
-        if secret and reference.get("namespace") in {None, get_namespace(route)}:
-            host = str(spec.get("hostname") or "")
-            yield "Host", route, str(secret), (host,) if "*" not in host else ()
+        if secret and route.spec.value("tlsSecret", "namespace") in {None, route.namespace}:
+            yield "Host", route, secret, () if "*" in host else (host,)
 
 
 def covers_host(pattern: str, host: str) -> bool:

@@ -4,33 +4,26 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping
-from typing import Any
+from collections.abc import Iterable, Iterator
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
-from bevel_tui.diagnosis.knowledge.advice import UNKNOWN_NODE, load_advice
+from bevel_tui.diagnosis.finding import Pending, abbreviate, kubectl, make_finding
+from bevel_tui.diagnosis.indexes import cache_in_snapshot, group_pairs
+from bevel_tui.diagnosis.knowledge.advice import load_advice
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain, extract_core_message
 from bevel_tui.diagnosis.object_fields import age, has_available_pod, is_name_server
 from bevel_tui.records.findings import Facts, Finding, Severity
-from bevel_tui.records.objects import (
-    Object,
-    find_condition,
-    get_labels,
-    get_metadata,
-    get_name,
-    get_namespace,
-    get_spec,
-    get_status,
-    has_ready_condition,
-)
+from bevel_tui.records.objects import JsonView, KubeObject, ObjectCondition, ObjectReference
 from bevel_tui.records.snapshot import ClusterSnapshot
 
+WEBHOOK_KINDS = ("ValidatingWebhookConfiguration", "MutatingWebhookConfiguration")
 #: seconds for which these states are normal
 _NODE, _TERMINATING, _DEFINED, _WEBHOOK, _DNS = 10.0, 60.0, 20.0, 60.0, 60.0
 #: taints of new nodes that a controller or agent removes [kubernetes: cloud-provider/api; Cluster API; CSI and CNI drivers]
 _UNINITIALIZED = re.compile(r"/uninitialized$|/agent-not-ready$")
 _INITIALIZED = 120.0
+_FREE_UP = "Free up this resource, or add nodes."
+#: the code, the state and the remedy by a node's condition
 _NODES = {
     "Ready": ("NODE-NOTREADY", "not ready", "Check the machine and its kubelet."),
     "NetworkUnavailable": (
@@ -38,79 +31,70 @@ _NODES = {
         "without a pod network",
         "Check the network plugin's DaemonSet in kube-system.",
     ),
+    "MemoryPressure": ("NODE-PRESSURE", "low on memory", _FREE_UP),
+    "DiskPressure": ("NODE-PRESSURE", "low on disk space", _FREE_UP),
+    "PIDPressure": ("NODE-PRESSURE", "low on process IDs", _FREE_UP),
 }
-_PRESSURE = {"MemoryPressure": "memory", "DiskPressure": "disk space", "PIDPressure": "process IDs"}
 
 
 def report_node_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report problems of nodes, one finding for each kind of condition, and clusters with only cordoned nodes."""
-    all_nodes = snapshot.of("Node")
-    bad: dict[str, list[tuple[Object, Mapping[str, Any]]]] = {}
-    for node in all_nodes:
-        for entry in get_status(node).get("conditions") or ():
-            kind, state = str(entry.get("type")), entry.get("status")
-            if (kind == "Ready" and state != "True" and age(snapshot, entry.get("lastTransitionTime")) >= _NODE) or (
-                state == "True" and (kind in _PRESSURE or kind == "NetworkUnavailable")
-            ):
-                bad.setdefault(kind, []).append((node, entry))
-    for kind, several in bad.items():
-        first, entry = several[0]
-        names = [get_name(node) for node, _ in several]
-        subject = f"Node {names[0]} is" if len(names) == 1 else f"{len(names)} nodes are"
-        code, cause, remedy = _NODES.get(kind) or (
-            "NODE-PRESSURE",
-            f"low on {_PRESSURE[kind]}",
-            "Free up this resource, or add nodes.",
-        )
-        details = f": {', '.join(names[:5])}{' ...' if len(names) > 5 else ''}" if len(names) > 1 else ""
-        command = kubectl(None, f"describe node {names[0]}")
-        if kind == "Ready" and entry.get("message"):
-            explanation = explain(
-                "node",
-                str(entry["message"]),
-                first,
-                code=code,
-                remedy=UNKNOWN_NODE,
-                command="describe node {node}",
-                node=names[0],
+    nodes = snapshot.of("Node")
+    problems = ((c.type, node) for node in nodes for c in node.conditions if _is_node_problem(snapshot, c))
+    for condition_type, affected_nodes in group_pairs(problems).items():
+        yield _report_node_condition(snapshot, affected_nodes, condition_type)
+    for node in nodes:
+        yield from _report_uninitialized_node(snapshot, node)
+    if nodes and all(node.spec.flag("unschedulable") for node in nodes):
+        cause = f"All {len(nodes)} nodes in cluster {snapshot.cluster} are cordoned."
+        remedy, command = load_advice("uncordon"), kubectl(None, "get nodes")
+        yield make_finding("NODE-CORDONED", snapshot, "Cluster", snapshot.cluster, cause, remedy, command=command)
+
+
+def _is_node_problem(snapshot: ClusterSnapshot, condition: ObjectCondition) -> bool:
+    if condition.type == "Ready":
+        return not condition.is_true and age(snapshot, condition.changed_at) >= _NODE
+    return condition.is_true and condition.type in _NODES
+
+
+def _report_node_condition(snapshot: ClusterSnapshot, nodes: list[KubeObject], condition_type: str) -> Finding:
+    first, *others = nodes
+    condition = first.condition(condition_type)
+    code, state, remedy = _NODES[condition_type]
+    cause, command = f"Node {first.name} is {state}", kubectl(None, f"describe node {first.name}")
+    if others:
+        cause = f"{len(nodes)} nodes are {state}: {abbreviate([node.name for node in nodes], 5)}"
+    if condition_type == "Ready" and condition.message:
+        explanation = explain("node", condition.message, first)
+        cause += f". On {first.name}, {explanation.cause}" if others else f": {explanation.cause}"
+        remedy, command = explanation.remedy, explanation.command
+    return make_finding(
+        code,
+        snapshot,
+        "Node",
+        first,
+        f"{cause}.",
+        remedy,
+        command=command,
+        evidence=(f"{condition.reason}: {condition.message}",),
+        blames=[f"Node//{node.name}" for node in others],
+    )
+
+
+def _report_uninitialized_node(snapshot: ClusterSnapshot, node: KubeObject) -> Iterator[Finding]:
+    for taint in node.spec.parts("taints"):
+        key = taint.text("key")
+        if _UNINITIALIZED.search(key) and age(snapshot, node.created_at) >= _INITIALIZED:
+            yield make_finding(
+                "NODE-UNINIT",
+                snapshot,
+                "Node",
+                node,
+                f"Node {node.name} is not accepting pods: its taint {key} shows that {_taint_remover(key)} has not prepared the node yet.",
+                f"Check the log of {_taint_remover(key)}, which removes the taint when it has finished.",
+                command=kubectl(None, "get pods -A -o wide"),
+                facts=Facts(quotation=key),
             )
-            details += f". On {names[0]}, {explanation.cause}" if len(names) > 1 else f": {explanation.cause}"
-            remedy, command = explanation.remedy, explanation.command
-        yield make_finding(
-            code,
-            snapshot,
-            "Node",
-            first,
-            f"{subject} {cause}{details}.",
-            remedy,
-            command=command,
-            evidence=(f"{entry.get('reason')}: {entry.get('message')}",),
-            blames=[f"Node//{node_name}" for node_name in names[1:]],
-        )
-    for node in all_nodes:
-        for taint in get_spec(node).get("taints") or ():
-            key = str(taint.get("key"))
-            if _UNINITIALIZED.search(key) and age(snapshot, node["metadata"].get("creationTimestamp")) >= _INITIALIZED:
-                yield make_finding(
-                    "NODE-UNINIT",
-                    snapshot,
-                    "Node",
-                    node,
-                    f"Node {get_name(node)} is not accepting pods: its taint {key} shows that {_taint_remover(key)} has not prepared the node yet.",
-                    f"Check the log of {_taint_remover(key)}, which removes the taint when it has finished.",
-                    command=kubectl(None, "get pods -A -o wide"),
-                    facts=Facts(quotation=key),
-                )
-    if all_nodes and all(get_spec(node).get("unschedulable") for node in all_nodes):
-        yield make_finding(
-            "NODE-CORDONED",
-            snapshot,
-            "Cluster",
-            snapshot.cluster,
-            f"All {len(all_nodes)} nodes in cluster {snapshot.cluster} are cordoned.",
-            load_advice("uncordon"),
-            command=kubectl(None, "get nodes"),
-        )
 
 
 #: signers of the certificates of kubelets [kubernetes: certificate-signing-requests]
@@ -119,20 +103,14 @@ _KUBELET_SIGNERS = frozenset({"kubernetes.io/kube-apiserver-client-kubelet", "ku
 
 def report_unapproved_certificates(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report NODE-CERT for nodes that are not ready while requests of kubelets wait for approval."""
-    requests = [
-        request
-        for request in snapshot.of("CertificateSigningRequest")
-        if get_spec(request).get("signerName") in _KUBELET_SIGNERS
-        and not get_status(request).get("conditions")
-        and age(snapshot, request["metadata"].get("creationTimestamp")) >= _NODE
-    ]
-    nodes = [node for node in snapshot.of("Node") if not has_ready_condition(node)]
+    requests = _list_unapproved_requests(snapshot)
+    nodes = [node for node in snapshot.of("Node") if not node.is_ready]
     if not requests or not nodes:
         return
-    requesting_nodes = {str(get_spec(request).get("username")).removeprefix("system:node:") for request in requests}
-    affected_nodes = [node for node in nodes if get_name(node) in requesting_nodes] or nodes
-    names = [get_name(node) for node in affected_nodes]
-    oldest = max(age(snapshot, request["metadata"].get("creationTimestamp")) for request in requests)
+    requesting_nodes = {request.spec.text("username").removeprefix("system:node:") for request in requests}
+    affected_nodes = [node for node in nodes if node.name in requesting_nodes] or nodes
+    names = [node.name for node in affected_nodes]
+    oldest = max(age(snapshot, request.created_at) for request in requests)
     yield make_finding(
         "NODE-CERT",
         snapshot,
@@ -143,13 +121,17 @@ def report_unapproved_certificates(snapshot: ClusterSnapshot, pending: Pending) 
         "Check that the requests come from your machines, then approve each request: kubectl --context CONTEXT certificate approve NAME. "
         "Then find out why the automatic approver is not running. The approver is kube-controller-manager or the controller for your cloud or distribution.",
         command=kubectl(None, "get certificatesigningrequests"),
-        evidence=[f"{get_name(request)}: {get_spec(request).get('username')}" for request in requests[:5]],
+        evidence=[f"{request.name}: {request.spec.text('username')}" for request in requests[:5]],
         blames=[f"Node//{node_name}" for node_name in names[1:]],
     )
 
 
+def _list_unapproved_requests(snapshot: ClusterSnapshot) -> list[KubeObject]:
+    requests = (r for r in snapshot.of("CertificateSigningRequest") if r.spec.text("signerName") in _KUBELET_SIGNERS)
+    return [request for request in requests if not request.conditions and age(snapshot, request.created_at) >= _NODE]
+
+
 def _taint_remover(taint: str) -> str:
-    """The program that removes a taint of a new node."""
     if "cloudprovider" in taint:
         return "the cloud controller manager"
     return "Cluster API" if "cluster.x-k8s.io" in taint else f"the agent for {taint.partition('/')[0]}"
@@ -158,23 +140,21 @@ def _taint_remover(taint: str) -> str:
 def report_ending_namespaces(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report NS-TERMINATING, with the remaining objects from the namespace controller's conditions."""
     for space in snapshot.of("Namespace"):
-        deleted = get_metadata(space).get("deletionTimestamp")
-        if not deleted or age(snapshot, deleted) < _TERMINATING:
-            continue
-        blocked = [c for c in get_status(space).get("conditions") or () if c.get("status") == "True"]
-        if blocked:
+        deleted_for = age(snapshot, space.meta.time("deletionTimestamp"))
+        blocked = [condition for condition in space.conditions if condition.is_true]
+        if blocked and deleted_for >= _TERMINATING:
             # the discovery of the objects precedes their deletion, and finalizers are the last step
-            first = min(blocked, key=lambda c: _BLOCKS.index(str(c.get("type"))) if c.get("type") in _BLOCKS else 0)
-            cause, remedy, command = _held_by(str(first.get("type")), str(first.get("message")), get_name(space))
+            first = min(blocked, key=lambda c: _BLOCKS.index(c.type) if c.type in _BLOCKS else 0)
+            cause, remedy, command = _held_by(first.type, first.message, space.name)
             yield make_finding(
                 "NS-TERMINATING",
                 snapshot,
                 "Namespace",
                 space,
-                f"Namespace {get_name(space)} has been terminating for {age(snapshot, deleted):.0f} s: {cause}.",
+                f"Namespace {space.name} has been terminating for {deleted_for:.0f} s: {cause}.",
                 remedy,
                 command=kubectl(None, command),
-                evidence=[f"{c.get('type')}: {c.get('message')}" for c in blocked],
+                evidence=[f"{c.type}: {c.message}" for c in blocked],
             )
 
 
@@ -223,36 +203,38 @@ def _held_by(kind: str, message: str, space: str) -> tuple[str, str, str]:
 
 def report_dead_webhooks(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report WH-DOWN for webhooks with failure policy Fail whose Service has no ready endpoint."""
-    for kind in ("ValidatingWebhookConfiguration", "MutatingWebhookConfiguration"):
+    for kind in WEBHOOK_KINDS:
         for config in snapshot.of(kind):
-            young = age(snapshot, config["metadata"].get("creationTimestamp")) < _WEBHOOK
-            for hook in config.get("webhooks") or ():
-                if young and not _refused_by(snapshot, str(hook.get("name"))):
+            is_new = age(snapshot, config.created_at) < _WEBHOOK
+            for hook in config.parts("webhooks"):
+                if is_new and not _refused_by(snapshot, hook.text("name")):
                     continue  # no call has failed, and its pods may still be starting
-                service = hook.get("service") or (hook.get("clientConfig") or {}).get("service")
-                if not service or hook.get("failurePolicy", "Fail") != "Fail":
-                    continue
-                if not has_no_ready_endpoint(snapshot, service):
-                    continue
-                service_namespace, service_name = str(service.get("namespace")), str(service.get("name"))
-                is_missing = snapshot.find("Service", service_namespace, service_name) is None
-                yield make_finding(
-                    "WH-DOWN",
-                    snapshot,
-                    kind,
-                    config,
-                    f"Webhook {hook.get('name')} has no ready pod: Service {service_namespace}/{service_name} "
-                    + ("does not exist." if is_missing else "has no ready endpoint."),
-                    "The webhook's software was uninstalled. Delete the webhook configuration, or reinstall the software."
-                    if is_missing
-                    else "Start the webhook's pods, or delete the configuration if the software was uninstalled.",
-                    command=kubectl(None, f"describe {kind.lower()} {get_name(config)}")
-                    if is_missing
-                    else kubectl(service_namespace, "get pods,endpointslices"),
-                    blames=(f"Service/{service_namespace}/{service_name}",),
-                    severity=None if _concerns_networks(_webhook_api_groups(hook)) else "warning",
-                )
-                break
+                service = ObjectReference(hook.part("service") or hook.part("clientConfig", "service"))
+                if hook.get("failurePolicy", "Fail") == "Fail" and has_no_ready_endpoint(snapshot, service):
+                    yield _report_dead_webhook(snapshot, kind, config, hook, service)
+                    break
+
+
+def _report_dead_webhook(
+    snapshot: ClusterSnapshot, kind: str, config: KubeObject, hook: JsonView, service: ObjectReference
+) -> Finding:
+    state, command = "has no ready endpoint", kubectl(service.namespace, "get pods,endpointslices")
+    remedy = "Start the webhook's pods, or delete the configuration if the software was uninstalled."
+    if snapshot.find("Service", service.namespace, service.name) is None:
+        state, command = "does not exist", kubectl(None, f"describe {kind.lower()} {config.name}")
+        remedy = "The webhook's software was uninstalled. Delete the webhook configuration, or reinstall the software."
+    groups = [group for rule in hook.parts("rules") for group in rule.texts("apiGroups")] or ["*"]
+    return make_finding(
+        "WH-DOWN",
+        snapshot,
+        kind,
+        config,
+        f"Webhook {hook.text('name')} has no ready pod: Service {service.namespace}/{service.name} {state}.",
+        remedy,
+        command=command,
+        blames=(f"Service/{service.namespace}/{service.name}",),
+        severity=None if _concerns_networks(groups) else "warning",
+    )
 
 
 #: API groups of objects in networks and their gateways, in addition to those of Kubernetes
@@ -264,98 +246,84 @@ def _concerns_networks(groups: Iterable[str]) -> bool:
     return any("." not in group or group.endswith((".k8s.io", *_GROUPS)) for group in groups)
 
 
-def _webhook_api_groups(hook: Object) -> Iterable[str]:
-    """The API groups of a webhook's rules. All groups if it has no rules."""
-    return [str(group) for rule in hook.get("rules") or () for group in rule.get("apiGroups") or ()] or ["*"]
-
-
 def _refused_by(snapshot: ClusterSnapshot, hook: str) -> bool:
     """Whether an object could not be created because the webhook does not answer [apiserver: NewCallWebhookError]."""
     error_text = f'failed calling webhook "{hook}"'
-    return any(error_text in str(e.get("message")) for e in snapshot.of("Event") if e.get("reason") == "FailedCreate")
+    return any(error_text in e.message for e in snapshot.of("Event") if e.reason == "FailedCreate")
 
 
 def report_crd_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report CRD-NOTREADY and CRD-CONVERSION."""
     for definition in snapshot.of("CustomResourceDefinition"):
-        old = age(snapshot, definition["metadata"].get("creationTimestamp"))
-        spec = get_spec(definition)
-        severity: Severity | None = None if _concerns_networks([str(spec.get("group") or "")]) else "warning"
-        bad = next(
-            (
-                c
-                for c in get_status(definition).get("conditions") or ()
-                if c.get("type") in {"NamesAccepted", "Established"} and c.get("status") == "False"
-            ),
-            None,
-        )
+        old = age(snapshot, definition.created_at)
+        severity: Severity | None = None if _concerns_networks([definition.spec.text("group")]) else "warning"
+        bad = _find_failed_condition(definition)
         # conflicting names are permanent; the other condition becomes true within seconds
-        if bad is not None and (old >= _DEFINED or bad.get("type") == "NamesAccepted"):
+        if bad and (old >= _DEFINED or bad.type == "NamesAccepted"):
             yield make_finding(
                 "CRD-NOTREADY",
                 snapshot,
                 "CustomResourceDefinition",
                 definition,
-                f"{get_name(definition)} is not established.",
+                f"{definition.name} is not established.",
                 "Remove the conflicting definition.",
-                command=kubectl(None, f"describe crd {get_name(definition)}"),
-                evidence=(f"{bad.get('reason')}: {bad.get('message')}",),
-                terminal=bad.get("type") == "NamesAccepted" and severity is None,
+                command=kubectl(None, f"describe crd {definition.name}"),
+                evidence=(f"{bad.reason}: {bad.message}",),
+                terminal=bad.type == "NamesAccepted" and severity is None,
                 severity=severity,
             )
-        conversion = spec.get("conversion") or {}
-        service = conversion.get("service")
-        if (
-            conversion.get("strategy") == "Webhook"
-            and service
-            and old >= _WEBHOOK
-            and has_no_ready_endpoint(snapshot, service)
-        ):
-            service_namespace, service_name = str(service.get("namespace")), str(service.get("name"))
+        service = definition.spec.part_as(ObjectReference, "conversion", "service")
+        has_webhook = definition.spec.text("conversion", "strategy") == "Webhook"
+        if has_webhook and old >= _WEBHOOK and has_no_ready_endpoint(snapshot, service):
             yield make_finding(
                 "CRD-CONVERSION",
                 snapshot,
                 "CustomResourceDefinition",
                 definition,
-                f"Objects of type {get_name(definition)} cannot be converted: Service {service_namespace}/{service_name} has no ready endpoint.",
+                f"Objects of type {definition.name} cannot be converted: Service {service.namespace}/{service.name} has no ready endpoint.",
                 "Start the conversion webhook's Deployment.",
-                command=kubectl(service_namespace, "get deployments,pods"),
-                blames=(f"Service/{service_namespace}/{service_name}",),
+                command=kubectl(service.namespace, "get deployments,pods"),
+                blames=(f"Service/{service.namespace}/{service.name}",),
                 severity=severity,
             )
 
 
-def has_no_ready_endpoint(snapshot: ClusterSnapshot, service: Object) -> bool:
-    """Whether a Service has no ready endpoint. False if this is unknown because the objects cannot be read."""
-    if not snapshot.knows("EndpointSlice") or not snapshot.knows("Service"):
+def _find_failed_condition(definition: KubeObject) -> ObjectCondition | None:
+    return next((c for c in definition.conditions if c.is_false and c.type in {"NamesAccepted", "Established"}), None)
+
+
+def has_no_ready_endpoint(snapshot: ClusterSnapshot, service: ObjectReference) -> bool:
+    """Whether a Service has no ready endpoint. False without a reference, and if the objects cannot be read."""
+    if not service or not snapshot.knows("EndpointSlice") or not snapshot.knows("Service"):
         return False
-    service_namespace, service_name = str(service.get("namespace")), str(service.get("name"))
-    return snapshot.find("Service", service_namespace, service_name) is None or not ready_addresses(
-        snapshot, service_namespace, service_name
-    )
+    is_deleted = snapshot.find("Service", service.namespace, service.name) is None
+    return is_deleted or not ready_addresses(snapshot, service.namespace, service.name)
 
 
 def ready_addresses(snapshot: ClusterSnapshot, where: str, called: str) -> int:
     """The number of a Service's ready endpoints."""
-    if "ready" not in snapshot.memo:
-        counts: Counter[tuple[str | None, str | None]] = Counter()
-        for piece in snapshot.of("EndpointSlice"):
-            key = get_namespace(piece), get_labels(piece).get("kubernetes.io/service-name")
-            for endpoint in piece.get("endpoints") or ():
-                # nil means ready [kubernetes: discovery/v1, EndpointConditions]
-                counts[key] += bool((endpoint.get("conditions") or {}).get("ready", True))
-        snapshot.memo["ready"] = counts
-    count: int = snapshot.memo["ready"][where, called]
-    return count
+    return _count_ready_endpoints(snapshot)[where, called]
+
+
+@cache_in_snapshot
+def _count_ready_endpoints(snapshot: ClusterSnapshot) -> Counter[tuple[str | None, str | None]]:
+    return Counter(
+        (piece.namespace, piece.labels.get("kubernetes.io/service-name"))
+        for piece in snapshot.of("EndpointSlice")
+        for endpoint in piece.parts("endpoints")
+        if endpoint.part("conditions").get(
+            "ready", True
+        )  # nil means ready [kubernetes: discovery/v1, EndpointConditions]
+    )
 
 
 def report_stopped_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report CLUSTER-DNS for Deployments in kube-system with the label k8s-app=kube-dns and no available pod."""
     for deployment in filter(is_name_server, snapshot.of("Deployment")):
-        available = find_condition(deployment, "Available") or {}
-        nothing = get_spec(deployment).get("replicas") == 0  # it reports itself as available then
-        down = available.get("status") == "False" and age(snapshot, available.get("lastTransitionTime")) >= _DNS
-        if nothing or (down and not has_available_pod(deployment)):
+        available = deployment.condition("Available")
+        is_stopped = deployment.replicas == 0  # it reports itself as available then
+        down = available.is_false and age(snapshot, available.changed_at) >= _DNS
+        if is_stopped or (down and not has_available_pod(deployment)):
             yield make_finding(
                 "CLUSTER-DNS",
                 snapshot,
@@ -364,5 +332,5 @@ def report_stopped_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[
                 f"The DNS server in cluster {snapshot.cluster} is not running.",
                 "Check its pods.",
                 command=kubectl("kube-system", "get pods -l k8s-app=kube-dns"),
-                evidence=("replicas: 0",) if nothing else (f"{available.get('reason')}: {available.get('message')}",),
+                evidence=("replicas: 0",) if is_stopped else (f"{available.reason}: {available.message}",),
             )

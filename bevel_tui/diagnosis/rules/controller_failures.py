@@ -6,20 +6,21 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
+from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, UNKNOWN_EVENT
 from bevel_tui.diagnosis.logs.log_lines import select_error_lines
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message
 from bevel_tui.diagnosis.messages.main_error import find_main_error
-from bevel_tui.diagnosis.object_fields import containers, events_about, quote
-from bevel_tui.diagnosis.relations.awaited_controllers import ACTOR
+from bevel_tui.diagnosis.object_fields import events_about, quote, read_log
+from bevel_tui.diagnosis.relations.awaited_controllers import list_actors
 from bevel_tui.diagnosis.rules.missing_objects import MISSING_ACCOUNT
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.gateways.external_dns_annotations import announced
-from bevel_tui.records.objects import Object, find_condition, find_owner, get_name, get_namespace, get_status
+from bevel_tui.records.objects import KubeObject, Object, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: provisioners name a volume after the uid of its claim, and their helper pods after the volume
@@ -33,44 +34,48 @@ _ZONES = re.compile(
 def report_programs_without_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report WL-CREATE from the condition ReplicaFailure, in namespaces whose ReplicaSets and events are not read."""
     for workload in snapshot.of("Deployment"):
-        if snapshot.covers(get_namespace(workload)) or get_status(workload).get("readyReplicas"):
+        if snapshot.covers(workload.namespace) or workload.ready_replicas:
             continue
-        failure = find_condition(workload, "ReplicaFailure") or {}
-        if failure.get("status") != "True":
+        failure = workload.condition("ReplicaFailure")
+        if not failure.is_true:
             continue
-        message = str(failure.get("message") or failure.get("reason"))
+        message = failure.message or failure.reason
         remedy: str = find_remedy(message) or UNKNOWN_EVENT
         if account := MISSING_ACCOUNT.search(message):
-            remedy = f"Create ServiceAccount {account['name']} in namespace {get_namespace(workload)}, as described in the program's installation guide."
+            remedy = f"Create ServiceAccount {account['name']} in namespace {workload.namespace}, as described in the program's installation guide."
         yield make_finding(
             "WL-CREATE",
             snapshot,
             "Deployment",
             workload,
-            f"Deployment {get_name(workload)} cannot create its pods: {extract_core_message(message)}.",
+            f"Deployment {workload.name} cannot create its pods: {extract_core_message(message)}.",
             remedy,
-            command=kubectl(get_namespace(workload), f"describe deployment {get_name(workload)}"),
+            command=kubectl(workload.namespace, f"describe deployment {workload.name}"),
             evidence=(message,),
         )
 
 
-def is_failed_helper(pod: Object) -> bool:
+def is_failed_helper(obj: Object) -> bool:
     """Whether a pod that a storage driver started for one volume has failed."""
-    return get_status(pod).get("phase") == "Failed" and find_owner(pod) is None and bool(_VOLUME.search(get_name(pod)))
+    pod = Pod(obj)
+    return pod.phase == "Failed" and not pod.owner and bool(_VOLUME.search(pod.name))
 
 
-def find_failed_helpers(snapshot: ClusterSnapshot, claim: Object) -> Iterator[Object]:
+def find_failed_helpers(snapshot: ClusterSnapshot, claim: KubeObject) -> Iterator[Pod]:
     """Yield the failed pods that should have prepared the volume of a pending claim."""
-    if get_status(claim).get("phase") != "Pending":
+    if claim.phase != "Pending":
         return
-    if "failed helpers" not in snapshot.memo:
-        snapshot.memo["failed helpers"] = tuple(filter(is_failed_helper, snapshot.of("Pod")))
-    volumes = {f"pvc-{claim['metadata'].get('uid')}"}
+    volumes = {f"pvc-{claim.uid}"}
     for event in events_about(snapshot, claim, "PersistentVolumeClaim"):
-        volumes.update(_VOLUME.findall(str(event.get("message"))))
-    for pod in snapshot.memo["failed helpers"]:
-        if volumes.intersection(_VOLUME.findall(get_name(pod))):
+        volumes.update(_VOLUME.findall(event.message))
+    for pod in _list_failed_helpers(snapshot):
+        if volumes.intersection(_VOLUME.findall(pod.name)):
             yield pod
+
+
+@cache_in_snapshot
+def _list_failed_helpers(snapshot: ClusterSnapshot) -> list[Pod]:
+    return list(filter(is_failed_helper, snapshot.of("Pod")))
 
 
 def report_failed_helpers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
@@ -78,30 +83,30 @@ def report_failed_helpers(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
     for claim in snapshot.of("PersistentVolumeClaim"):
         for pod in find_failed_helpers(snapshot, claim):
             errors: list[str] = []
-            for container, _ in containers(pod):
-                errors += select_error_lines(snapshot.logs.get(f"{get_namespace(pod)}/{get_name(pod)}/{container}", ()))
+            for container in pod.all_statuses:
+                errors += select_error_lines(read_log(snapshot, pod, container.name))
             error = quote(find_main_error(errors))
             yield make_finding(
                 "PVC-PROV",
                 snapshot,
                 "Pod",
                 pod,
-                f"The storage driver's helper pod for the claim {get_name(claim)} has failed"
+                f"The storage driver's helper pod for the claim {claim.name} has failed"
                 + (f": {error}" if error else "."),
                 NO_REMEDY + " The storage driver's configuration defines the helper pod and its setup script.",
-                command=kubectl(get_namespace(pod), f"logs {get_name(pod)}"),
+                command=kubectl(pod.namespace, f"logs {pod.name}"),
                 evidence=errors,
             )
 
 
 def report_missing_zones(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report POD-LOG if external-dns skips records of networks because it finds no zone for them."""
-    if not any(actor["spec"]["role"] == "records" for actor in snapshot.of(ACTOR)):
+    if not any(actor.role == "records" for actor in list_actors(snapshot)):
         return
-    services = [service for service in snapshot.of("Service") if snapshot.covers(get_namespace(service))]
+    services = [service for service in snapshot.of("Service") if snapshot.covers(service.namespace)]
     hosts = [host for service in services for host in announced(service)]
     for key, lines in snapshot.logs.items():
-        match = next(filter(None, map(_ZONES.search, reversed(lines))), None)
+        match = _find_last_zones(lines)
         if match is None:
             continue
         if skipped_hosts := [host for host in hosts if _is_skipped(host, match)]:
@@ -118,6 +123,10 @@ def report_missing_zones(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
                 command=kubectl(pod_namespace, f"describe pod {pod_name}"),
                 evidence=(match.string,),
             )
+
+
+def _find_last_zones(lines: Sequence[str]) -> re.Match[str] | None:
+    return next((match for match in map(_ZONES.search, reversed(lines)) if match), None)
 
 
 def _is_skipped(host: str, zones_match: re.Match[str]) -> bool:

@@ -3,17 +3,24 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections import deque
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping
+from functools import cached_property
+from itertools import product
 from typing import NamedTuple
 
+from bevel_tui.diagnosis.indexes import cache_in_snapshot, group_pairs
 from bevel_tui.diagnosis.logs.log_lines import is_error, is_failure, split_count
 from bevel_tui.diagnosis.messages.general_remedies import is_known_error
 from bevel_tui.diagnosis.object_fields import (
     find_selected,
     has_address,
+    is_missing,
     is_name_server,
+    is_owned_by,
     list_mounted_objects,
     read_scope_settings,
+    split_key,
     workload_of,
 )
 from bevel_tui.diagnosis.relations.autoscaling import is_ignored_by_autoscaler, waits_for_node
@@ -23,7 +30,9 @@ from bevel_tui.diagnosis.relations.awaited_controllers import (
     list_program_lines,
     list_programs,
 )
+from bevel_tui.diagnosis.relations.network_presence import is_installed, list_planned_releases
 from bevel_tui.diagnosis.relations.secret_operators import SECRET_DEFINITIONS, find_store, identify_secret
+from bevel_tui.diagnosis.rules.cluster_rules import WEBHOOK_KINDS
 from bevel_tui.diagnosis.rules.controller_failures import find_failed_helpers
 from bevel_tui.diagnosis.rules.flux import find_target_namespace, identify_helm_release
 from bevel_tui.diagnosis.rules.manual_changes import list_read_objects
@@ -31,15 +40,7 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.gateways.external_dns_annotations import announced, has_common_domain
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.gateways.routes import read_routes
-from bevel_tui.records.objects import (
-    Object,
-    find_condition,
-    find_owner,
-    get_name,
-    get_namespace,
-    get_spec,
-    has_ready_condition,
-)
+from bevel_tui.records.objects import KubeObject, KubeService, Pod, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, PlannedEndpoint, Snapshot, SnapshotStep
 
 #: apiserver: NewCallWebhookError. Logs may escape the quotation marks
@@ -56,6 +57,9 @@ _ABOUT_ONE_POD = re.compile(r'"pod": ?["{]', re.IGNORECASE)
 _DATA_SOURCE = re.compile(r"DataSource Type (?P<kind>\w+) by Name (?P<name>[\w.-]+)")
 
 
+_Planned = tuple[NetworkFacts, SnapshotStep]
+
+
 class DependencyNode(NamedTuple):
     """An object, or an item that is not a Kubernetes object: ``Release``, ``Host``, ``Vault``, ``Cluster``.
     `namespace` is empty if it has none."""
@@ -65,15 +69,37 @@ class DependencyNode(NamedTuple):
     namespace: str
     name: str
 
+    @property
+    def key(self) -> str:
+        """``Kind/namespace/name``."""
+        return f"{self.kind}/{self.namespace}/{self.name}"
+
 
 def parse_key(cluster: str, key: str) -> DependencyNode:
     """Parse ``Kind/namespace/name``, the format in findings and plans. The prefix ``@cluster/`` refers to another
     cluster."""
     if key.startswith("@"):
         cluster, _, key = key[1:].partition("/")
-    kind, _, namespace_and_name = key.partition("/")
-    key_namespace, _, key_name = namespace_and_name.partition("/")
-    return DependencyNode(cluster, kind, key_namespace, key_name)
+    return DependencyNode(cluster, *split_key(key))
+
+
+def _locate(cluster: ClusterSnapshot, kind: str, obj: KubeObject) -> DependencyNode:
+    return DependencyNode(cluster.cluster, kind, obj.namespace or "", obj.name)
+
+
+def _locate_release(step: SnapshotStep) -> DependencyNode:
+    return DependencyNode(step.cluster, "Release", step.namespace or "", step.release or "")
+
+
+def list_blamed_nodes(finding: Finding) -> list[DependencyNode]:
+    """The other Kubernetes nodes that a finding is about. Nodes with the same problem share one."""
+    return [parse_key(finding.cluster, key) for key in finding.blames] if finding.kind == "Node" else []
+
+
+def list_data_sources(cluster: str, namespace: str | None, messages: Iterable[str]) -> list[DependencyNode]:
+    """The snapshots from which a storage driver cannot restore a volume, according to its messages."""
+    matches = map(_DATA_SOURCE.search, messages)
+    return [DependencyNode(cluster, match["kind"], namespace or "", match["name"]) for match in matches if match]
 
 
 def locate_finding(finding: Finding) -> DependencyNode:
@@ -83,15 +109,15 @@ def locate_finding(finding: Finding) -> DependencyNode:
 
 def locate_node(snapshot: Snapshot, endpoint: PlannedEndpoint) -> DependencyNode:
     """The ledger node behind an endpoint. It has a namespace only if another organization in its cluster uses the same name."""
-    if "namespaces of nodes" not in snapshot.memo:
-        index: dict[tuple[str, str], set[str]] = {}
-        for each in (each for network in snapshot.networks for each in network.endpoints):
-            index.setdefault((each.cluster, each.release), set()).add(each.service_namespace)
-        snapshot.memo["namespaces of nodes"] = index
-    is_ambiguous = len(snapshot.memo["namespaces of nodes"][endpoint.cluster, endpoint.release]) > 1
-    return DependencyNode(
-        endpoint.cluster, "Ledger", endpoint.service_namespace if is_ambiguous else "", endpoint.release
-    )
+    namespaces = set(_index_node_namespaces(snapshot)[endpoint.cluster, endpoint.release])
+    namespace = endpoint.service_namespace if len(namespaces) > 1 else ""
+    return DependencyNode(endpoint.cluster, "Ledger", namespace, endpoint.release)
+
+
+@cache_in_snapshot
+def _index_node_namespaces(snapshot: Snapshot) -> dict[tuple[str, str], list[str]]:
+    endpoints = (endpoint for network in snapshot.networks for endpoint in network.endpoints)
+    return group_pairs(((endpoint.cluster, endpoint.release), endpoint.service_namespace) for endpoint in endpoints)
 
 
 def _is_endpoint_of(endpoint: PlannedEndpoint, node: DependencyNode) -> bool:
@@ -99,7 +125,7 @@ def _is_endpoint_of(endpoint: PlannedEndpoint, node: DependencyNode) -> bool:
     return is_same_release and node.namespace in {"", endpoint.service_namespace}
 
 
-def list_node_services(snapshot: Snapshot, node: DependencyNode) -> Iterator[tuple[ClusterSnapshot, Object]]:
+def list_node_services(snapshot: Snapshot, node: DependencyNode) -> Iterator[tuple[ClusterSnapshot, KubeService]]:
     """Yield the Services of a ledger node, each after its cluster."""
     cluster = snapshot.cluster(node.cluster)
     if cluster is None:
@@ -119,10 +145,6 @@ class DependencyGraph:
     def __init__(self, snapshot: Snapshot) -> None:
         self.snapshot = snapshot
         self._clusters = {cluster.cluster: cluster for cluster in snapshot.clusters}
-        self._makers: dict[tuple[str, str], list[tuple[NetworkFacts, SnapshotStep]]] | None = None
-        self._steps: dict[str, tuple[NetworkFacts, SnapshotStep]] = {}
-        self._releases: dict[tuple[str, str, str], tuple[NetworkFacts, SnapshotStep]] = {}
-        self._pods: dict[tuple[str, str, str, str], list[Object]] | None = None
         self._changed = [
             (DependencyNode(cluster.cluster, change.kind, change.namespace, change.name), change.release)
             for cluster in snapshot.clusters
@@ -131,49 +153,45 @@ class DependencyGraph:
 
     def of(self, subject: DependencyNode) -> Iterator[DependencyNode]:
         """The direct dependencies of `subject`, the closest first."""
+        if subject.kind == "Cluster":
+            return
         cluster = self._clusters.get(subject.cluster)
         if subject.kind == "Host":
             yield from self._needs_of_host(subject)
         elif subject.kind == "Release":
             yield from self._needs_of_release(subject)
-        elif cluster is not None and subject.kind == "Domain":
-            yield from self._needs_of_domain(cluster, subject)
-        elif cluster is not None and subject.kind not in {"Cluster", "Vault", "Domain", "Ledger"}:
-            yield from self._needs_of_object(cluster, subject)
         elif subject.kind == "Ledger":
             yield from self._needs_of_ledger(subject)
-        if subject.kind != "Cluster":
-            yield DependencyNode(subject.cluster, "Cluster", "", subject.cluster)
+        elif cluster is not None and subject.kind == "Domain":
+            yield from _list_record_sources(cluster, subject.name)
+        elif cluster is not None and subject.kind != "Vault":
+            yield from self._needs_of_object(cluster, subject)
+        yield DependencyNode(subject.cluster, "Cluster", "", subject.cluster)
 
-    def list_data_sources(
-        self, cluster_name: str, place: str | None, messages: Iterable[str]
-    ) -> Iterator[DependencyNode]:
-        """The snapshots from which a storage driver cannot restore a volume, according to its messages."""
-        for match in filter(None, map(_DATA_SOURCE.search, messages)):
-            yield DependencyNode(cluster_name, match["kind"], place or "", match["name"])
+    def find_pod(self, subject: DependencyNode) -> Pod | None:
+        """The pod that a dependency names. None if it is missing, and for other kinds."""
+        if subject.kind != "Pod":
+            return None
+        return self._get_cluster(subject.cluster).find("Pod", subject.namespace, subject.name)
 
     def list_failed_webhooks(self, cluster_name: str, messages: Iterable[str]) -> Iterator[DependencyNode]:
         """The configurations of the webhooks that the API server could not call, according to its messages."""
-        cluster = self._clusters.get(cluster_name)
         hooks = {match["webhook"] for match in map(_FAILED_WEBHOOK.search, messages) if match}
-        for kind in ("ValidatingWebhookConfiguration", "MutatingWebhookConfiguration") if hooks else ():
-            for config in cluster.of(kind) if cluster is not None else ():
-                if any(hook.get("name") in hooks for hook in config.get("webhooks") or ()):
-                    yield DependencyNode(cluster_name, kind, "", get_name(config))
+        for kind in WEBHOOK_KINDS if hooks else ():
+            for config in self._get_cluster(cluster_name).of(kind):
+                if any(hook.text("name") in hooks for hook in config.parts("webhooks")):
+                    yield DependencyNode(cluster_name, kind, "", config.name)
 
-    def list_name_servers(self, cluster_name: str) -> Iterator[DependencyNode]:
+    def list_name_servers(self, cluster_name: str) -> list[DependencyNode]:
         """The Deployments of a cluster's DNS."""
-        cluster = self._clusters.get(cluster_name)
-        for deployment in filter(is_name_server, cluster.of("Deployment") if cluster is not None else ()):
-            yield DependencyNode(cluster_name, "Deployment", "kube-system", get_name(deployment))
+        cluster = self._get_cluster(cluster_name)
+        return [_locate(cluster, "Deployment", obj) for obj in cluster.of("Deployment") if is_name_server(obj)]
 
     def list_ledger_pods(self, subject: DependencyNode) -> Iterator[DependencyNode]:
         """The pods in which a ledger node runs. Empty for other things."""
-        if subject.kind != "Ledger":
-            return
-        for cluster, service in list_node_services(self.snapshot, subject):
-            place = subject._replace(namespace=get_namespace(service) or "")
-            yield from self._selected_pods(cluster, place, get_spec(service).get("selector"))
+        if subject.kind == "Ledger":
+            for cluster, service in list_node_services(self.snapshot, subject):
+                yield from _locate_selected(cluster, "Pod", service.namespace, service.selector)
 
     def is_ledger_pod(self, pod: DependencyNode) -> bool:
         """Whether a pod is behind an endpoint of a network."""
@@ -183,414 +201,377 @@ class DependencyGraph:
             pod in self.list_ledger_pods(DependencyNode(pod.cluster, "Ledger", "", release)) for release in releases
         )
 
+    def _get_cluster(self, name: str) -> ClusterSnapshot:
+        """A cluster that was not observed has no objects."""
+        return self._clusters.get(name) or ClusterSnapshot(name, 0.0)
+
     # ------------------------------------------------------------ objects
 
     def _needs_of_object(self, cluster: ClusterSnapshot, subject: DependencyNode) -> Iterator[DependencyNode]:
-        obj = cluster.find(subject.kind, subject.namespace or None, subject.name)
-        for program in list_programs(cluster, f"{subject.kind}/{subject.namespace}/{subject.name}"):
-            yield from self._locate_program(cluster, subject, obj, program)
-        yield from self._find_related_objects(cluster, subject)
-        yield from self._find_issuers(cluster, subject)
+        obj = cluster.find(subject.kind, subject.namespace, subject.name)
+        for program in list_programs(cluster, subject.key):
+            yield from self._locate_program(cluster, subject, Pod(obj), program)
+        yield from _list_certificate_objects(cluster, subject)
         if obj is None:
-            yield from self._find_secret_definitions(cluster, subject)
+            yield from _list_secret_definitions(cluster, subject)
             yield from self._steps_that_create(subject)
-            yield from self._find_kustomizations(cluster, subject)
-        elif subject.kind == "ExternalSecret" and (store := find_store(obj)):
-            yield DependencyNode(subject.cluster, store.kind, store.namespace or "", store.name)
-        elif subject.kind == "HelmRelease":
-            yield from self._find_rejected_update(cluster, obj)
-        elif subject.kind == "Pod":
+            yield from _list_kustomizations(cluster, subject)
+        elif isinstance(obj, Pod):
             yield from self._needs_of_pod(cluster, obj)
-        elif subject.kind in WORKLOADS:
-            account = get_spec(obj).get("serviceAccountName")
-            if account and cluster.find("ServiceAccount", subject.namespace, str(account)) is None:
-                yield subject._replace(kind="ServiceAccount", name=str(account))
-            yield from self._pods_of(cluster, subject)
-            if not cluster.covers(subject.namespace):  # snapshots omit ReplicaSets of the cluster's own programs
-                yield from self._selected_pods(
-                    cluster, subject, (get_spec(obj).get("selector") or {}).get("matchLabels")
-                )
-        elif subject.kind == "Service":
-            selector = get_spec(obj).get("selector") or {}
-            yield from self._selected_pods(cluster, subject, selector)
-            if selector:
-                workloads = list(self._workloads_behind(cluster, subject, selector))
-                yield from workloads
-                yield from self._missing_workloads(cluster, subject)
-                if not workloads:  # Helm creates a Service before its workload, which the API server may then reject
-                    yield subject._replace(kind="Release")
-        elif subject.kind == "PersistentVolumeClaim":
-            for helper in find_failed_helpers(cluster, obj):
-                yield DependencyNode(subject.cluster, "Pod", get_namespace(helper) or "", get_name(helper))
-            class_name = get_spec(obj).get("storageClassName")
-            if class_name:
-                yield DependencyNode(subject.cluster, "StorageClass", "", str(class_name))
-        elif subject.kind in ROUTE_KINDS:
-            if class_name := get_spec(obj).get("ingressClassName"):
-                yield DependencyNode(subject.cluster, "IngressClass", "", str(class_name))
-            for service in list_backend_services(obj, subject.kind):
-                service_namespace, _, service_name = service.partition("/")
-                yield subject._replace(kind="Service", namespace=service_namespace, name=service_name)
-            for entry in get_spec(obj).get("tls") or () if subject.kind == "Ingress" else ():
-                secret = subject._replace(kind="Secret", name=str(entry.get("secretName")))
-                yield from self._find_related_objects(cluster, secret)
+        elif isinstance(obj, Workload):
+            yield from self._needs_of_workload(cluster, subject, obj)
+        elif isinstance(obj, KubeService):
+            yield from self._needs_of_service(cluster, subject, obj.selector)
+        elif list_needs := _NEEDS_BY_KIND.get(subject.kind):
+            yield from list_needs(cluster, subject, obj)
         if subject.namespace:
             yield DependencyNode(subject.cluster, "Namespace", "", subject.namespace)
 
     def _locate_program(
-        self, cluster: ClusterSnapshot, subject: DependencyNode, obj: Object | None, program: AwaitedProgram
+        self, cluster: ClusterSnapshot, subject: DependencyNode, waiting: Pod, program: AwaitedProgram
     ) -> Iterator[DependencyNode]:
         """The program for which an object waits. Of a network plugin, which runs on every node, only the pod on the same
         node."""
-        if program.role == "autoscaler" and not _owes_node(cluster, program, obj or {}):
+        if program.role == "autoscaler" and not _owes_node(cluster, program, waiting):
             return  # its other problems are not the cause
-        node = subject.name if subject.kind == "Node" else get_spec(obj or {}).get("nodeName")
+        node = subject.name if subject.kind == "Node" else waiting.pod_spec.node_name
         for key in program.workloads:
             workload = parse_key(subject.cluster, key)
-            if workload.kind != "DaemonSet" or not node:
+            if workload.kind == "DaemonSet" and node:
+                yield from self._locate_agent(cluster, workload, node, program.role)
+            else:
                 yield workload
-                continue
-            for pod_subject in self._needs_of_object(cluster, workload):
-                pod = (
-                    cluster.find("Pod", pod_subject.namespace, pod_subject.name) if pod_subject.kind == "Pod" else None
-                )
-                if pod is None or get_spec(pod).get("nodeName") != node:
-                    continue
-                # the failure of a mount already quotes the log of its running driver
-                if program.role != "mounts" or not has_ready_condition(pod):
-                    yield pod_subject
 
-    def _find_related_objects(self, cluster: ClusterSnapshot, subject: DependencyNode) -> Iterator[DependencyNode]:
-        """The objects of RELATED kinds that belong to an object, or that create a Secret."""
-        for kind in RELATED:
+    def _locate_agent(
+        self, cluster: ClusterSnapshot, daemon_set: DependencyNode, node: str, role: str
+    ) -> Iterator[DependencyNode]:
+        for dependency in self._needs_of_object(cluster, daemon_set):
+            pod = self.find_pod(dependency)
+            # the failure of a mount already quotes the log of its running driver
+            if pod and pod.pod_spec.node_name == node and not (role == "mounts" and pod.is_ready):
+                yield dependency
+
+    def _needs_of_workload(
+        self, cluster: ClusterSnapshot, subject: DependencyNode, workload: Workload
+    ) -> Iterator[DependencyNode]:
+        account = workload.spec.text("serviceAccountName")
+        if account and cluster.find("ServiceAccount", subject.namespace, account) is None:
+            yield subject._replace(kind="ServiceAccount", name=account)
+        yield from self._owned_objects.get(subject, ())
+        if not cluster.covers(subject.namespace):  # snapshots omit ReplicaSets of the cluster's own programs
+            yield from _locate_selected(cluster, "Pod", subject.namespace, workload.match_labels)
+
+    @cached_property
+    def _owned_objects(self) -> dict[DependencyNode, list[DependencyNode]]:
+        owned: dict[DependencyNode, list[DependencyNode]] = {}
+        for cluster, kind in product(self.snapshot.clusters, ("Pod", "ReplicaSet")):
             for obj in cluster.of(kind):
-                is_secret = subject.kind == "Secret" and get_spec(obj).get("secretName") == subject.name
-                if get_namespace(obj) == (subject.namespace or None) and (
-                    is_secret or find_owner(obj) == (subject.kind, subject.name)
-                ):
-                    yield subject._replace(kind=kind, name=get_name(obj))
+                here, owner = _locate(cluster, kind, obj), obj.owner
+                owned.setdefault(here._replace(kind=owner.kind, name=owner.name), []).append(here)
+        return owned
 
-    def _find_secret_definitions(self, cluster: ClusterSnapshot, subject: DependencyNode) -> Iterator[DependencyNode]:
-        """The objects from which an operator should create a missing Secret."""
-        for kind in SECRET_DEFINITIONS:
-            for definition in cluster.of(kind):
-                if identify_secret(definition) == f"{subject.kind}/{subject.namespace}/{subject.name}":
-                    yield subject._replace(kind=kind, name=get_name(definition))
-
-    def _find_kustomizations(self, cluster: ClusterSnapshot, subject: DependencyNode) -> Iterator[DependencyNode]:
-        """The Kustomizations that may have a missing Secret or ConfigMap."""
-        for obj in cluster.of("Kustomization") if subject.kind in {"Secret", "ConfigMap"} else ():
-            if find_target_namespace(obj) == subject.namespace:
-                yield DependencyNode(subject.cluster, "Kustomization", get_namespace(obj) or "", get_name(obj))
-
-    def _find_rejected_update(self, cluster: ClusterSnapshot, release: Object) -> Iterator[DependencyNode]:
-        """The Kustomization whose error names a HelmRelease, so that the release lacks its newest changes."""
-        mention = f"HelmRelease/{get_namespace(release)}/{get_name(release)} "
-        for obj in cluster.of("Kustomization"):
-            if mention in str((find_condition(obj, "Ready") or {}).get("message")):
-                yield DependencyNode(cluster.cluster, "Kustomization", get_namespace(obj) or "", get_name(obj))
-
-    def _find_issuers(self, cluster: ClusterSnapshot, subject: DependencyNode) -> Iterator[DependencyNode]:
-        """The issuers of a certificate."""
-        for kind in ISSUERS if subject.kind in {"Certificate", "CertificateRequest"} else ():
-            for issuer in cluster.of(kind):
-                yield DependencyNode(subject.cluster, kind, get_namespace(issuer) or "", get_name(issuer))
-
-    def _selected_pods(
-        self, cluster: ClusterSnapshot, subject: DependencyNode, selector: Mapping[str, str] | None
-    ) -> Iterator[DependencyNode]:
-        """The pods in the same namespace that match the selector."""
-        for pod in find_selected(cluster, "Pod", subject.namespace, selector or {}):
-            yield subject._replace(kind="Pod", name=get_name(pod))
-
-    def _needs_of_pod(self, cluster: ClusterSnapshot, pod: Object) -> Iterator[DependencyNode]:
-        here = DependencyNode(cluster.cluster, "", get_namespace(pod) or "", "")
-        for kind, mounted_name in list_mounted_objects(pod):
-            if kind == "PersistentVolumeClaim" or (
-                cluster.knows(kind) and cluster.find(kind, here.namespace, mounted_name) is None
-            ):
-                yield here._replace(kind=kind, name=mounted_name)
-        yield from self._find_changed_objects(cluster, here, pod)
-        account = str(get_spec(pod).get("serviceAccountName") or "")
-        if (
-            account
-            and cluster.knows("ServiceAccount")
-            and cluster.find("ServiceAccount", here.namespace, account) is None
-        ):
-            yield here._replace(kind="ServiceAccount", name=account)
-        yield from self._missing_job_results(cluster, here, pod)
-        node = get_spec(pod).get("nodeName")
-        if node:
-            yield DependencyNode(cluster.cluster, "Node", "", str(node))
-
-    def _find_changed_objects(
-        self, cluster: ClusterSnapshot, here: DependencyNode, pod: Object
-    ) -> Iterator[DependencyNode]:
-        """The pod's workload and mounted objects, if they differ from their release."""
-        if self._changed:
-            read = {*list_read_objects(pod), workload_of(cluster, pod, "Pod")}
-            for subject, _ in self._changed:
-                if (subject.cluster, subject.namespace) == (here.cluster, here.namespace) and (
-                    subject.kind,
-                    subject.name,
-                ) in read:
-                    yield subject
-
-    def _missing_job_results(
-        self, cluster: ClusterSnapshot, here: DependencyNode, pod: Object
-    ) -> Iterator[DependencyNode]:
-        """Missing objects that the Jobs of a pod's release, or of those before it, should have created. Bevel's init containers wait for them
-        without mounting them. Pods of Jobs are excluded, because they create these objects."""
-        kind, workload_name = workload_of(cluster, pod, "Pod")
-        if kind == "Job":
-            return
-        for network, step in self._index_plan().get((here.cluster, f"{kind}/{here.namespace}/{workload_name}"), ()):
-            needed_steps = [
-                self._steps[f"{network.name}:{need}"][1]
-                for need in step.needs
-                if f"{network.name}:{need}" in self._steps
-            ]
-            own_steps = [each for each in needed_steps if each.organization == step.organization]
-            for key in (*step.produces, *(key for each in own_steps for key in each.produces)):
-                product = parse_key(here.cluster, key)
-                if (
-                    cluster.knows(product.kind)
-                    and cluster.find(product.kind, product.namespace or None, product.name) is None
-                ):
-                    yield product
-
-    def _pods_of(self, cluster: ClusterSnapshot, subject: DependencyNode) -> Iterator[DependencyNode]:
-        if self._pods is None:
-            self._pods = {}
-            for each_cluster in self.snapshot.clusters:
-                for kind in ("Pod", "ReplicaSet"):
-                    for obj in each_cluster.of(kind):
-                        above = find_owner(obj)
-                        if above is not None:
-                            key = (each_cluster.cluster, above[0], get_namespace(obj) or "", above[1])
-                            self._pods.setdefault(key, []).append(obj)
-        for obj in self._pods.get((subject.cluster, subject.kind, subject.namespace, subject.name), ()):
-            kind = "Pod" if "containers" in get_spec(obj) else "ReplicaSet"
-            yield subject._replace(kind=kind, name=get_name(obj))
-
-    def _workloads_behind(
+    def _needs_of_service(
         self, cluster: ClusterSnapshot, subject: DependencyNode, selector: Mapping[str, str]
     ) -> Iterator[DependencyNode]:
-        """The workloads whose pods a Service selects, even if they have no pods."""
+        """The pods that a Service selects, their workloads even if these have no pods, and the missing workloads of its release."""
+        if not selector:
+            return
+        yield from _locate_selected(cluster, "Pod", subject.namespace, selector)
+        workloads: list[DependencyNode] = []
         for kind in ("StatefulSet", "Deployment", "DaemonSet"):
-            for obj in find_selected(cluster, kind, subject.namespace, selector):
-                yield subject._replace(kind=kind, name=get_name(obj))
+            workloads += _locate_selected(cluster, kind, subject.namespace, selector)
+        yield from workloads
+        for _, step in self._list_makers(subject):
+            for planned in _locate_rendered(step, WORKLOADS):
+                if cluster.find(planned.kind, planned.namespace, planned.name) is None:
+                    yield planned
+        if not workloads:  # Helm creates a Service before its workload, which the API server may then reject
+            yield subject._replace(kind="Release")
 
-    def _missing_workloads(self, cluster: ClusterSnapshot, subject: DependencyNode) -> Iterator[DependencyNode]:
-        """Missing workloads that the plan lists in the same release as a Service."""
-        for _, step in self._index_plan().get((subject.cluster, f"Service/{subject.namespace}/{subject.name}"), ()):
-            for key in step.renders:
-                planned_object = parse_key(subject.cluster, key)
-                if (
-                    planned_object.kind in WORKLOADS
-                    and cluster.find(planned_object.kind, planned_object.namespace, planned_object.name) is None
-                ):
-                    yield planned_object
+    def _needs_of_pod(self, cluster: ClusterSnapshot, pod: Pod) -> Iterator[DependencyNode]:
+        here = _locate(cluster, "Pod", pod)
+        for kind, name in list_mounted_objects(pod):
+            if kind == "PersistentVolumeClaim" or is_missing(cluster, kind, here.namespace, name):
+                yield here._replace(kind=kind, name=name)
+        workload = workload_of(cluster, pod, "Pod")
+        if self._changed:
+            read = {here._replace(kind=kind, name=name) for kind, name in (*list_read_objects(pod), workload)}
+            yield from (subject for subject, _ in self._changed if subject in read)
+        account = pod.pod_spec.service_account
+        if account and is_missing(cluster, "ServiceAccount", here.namespace, account):
+            yield here._replace(kind="ServiceAccount", name=account)
+        yield from self._missing_job_results(cluster, here._replace(kind=workload[0], name=workload[1]))
+        if node := pod.pod_spec.node_name:
+            yield DependencyNode(cluster.cluster, "Node", "", node)
+
+    def _missing_job_results(self, cluster: ClusterSnapshot, workload: DependencyNode) -> Iterator[DependencyNode]:
+        """Missing objects that the Jobs of a workload's release, or of those before it, should have created. Bevel's init containers wait for
+        them without mounting them. Jobs are excluded, because they create these objects."""
+        if workload.kind == "Job":
+            return
+        for network, step in self._list_makers(workload):
+            needed_steps = self._list_needed_steps(network, step)
+            for maker in (step, *(needed for needed in needed_steps if needed.organization == step.organization)):
+                yield from (
+                    parse_key(cluster.cluster, key) for key in maker.produces if is_missing(cluster, *split_key(key))
+                )
 
     # ------------------------------------------------------------ plans
 
-    def _index_plan(self) -> dict[tuple[str, str], list[tuple[NetworkFacts, SnapshotStep]]]:
-        if self._makers is None:
-            self._makers = {}
-            for network in self.snapshot.networks:
-                for step in network.steps:
-                    self._steps[f"{network.name}:{step.id}"] = (network, step)
-                    if step.release:
-                        self._releases[step.cluster, step.namespace or "", step.release] = (network, step)
-                    for key in (*step.renders, *step.produces):
-                        self._makers.setdefault((step.cluster, key), []).append((network, step))
-        return self._makers
+    @cached_property
+    def _planned(self) -> list[_Planned]:
+        return [(network, step) for network in self.snapshot.networks for step in network.steps]
+
+    @cached_property
+    def _steps(self) -> dict[tuple[str, str], SnapshotStep]:
+        return {(network.name, step.id): step for network, step in self._planned}
+
+    @cached_property
+    def _releases(self) -> dict[DependencyNode, _Planned]:
+        return {_locate_release(step): (network, step) for network, step in self._planned if step.release}
+
+    @cached_property
+    def _makers(self) -> dict[tuple[str, str], list[_Planned]]:
+        return group_pairs(
+            ((step.cluster, key), (network, step))
+            for network, step in self._planned
+            for key in (*step.renders, *step.produces)
+        )
+
+    def _list_makers(self, subject: DependencyNode) -> list[_Planned]:
+        return self._makers.get((subject.cluster, subject.key), [])
+
+    def _list_needed_steps(self, network: NetworkFacts, step: SnapshotStep) -> list[SnapshotStep]:
+        return [self._steps[network.name, need] for need in step.needs if (network.name, need) in self._steps]
 
     def _steps_that_create(self, subject: DependencyNode) -> Iterator[DependencyNode]:
         """The step that should have created a missing object. Not for rendered objects of installed releases, because
         these were deleted later."""
-        key = f"{subject.kind}/{subject.namespace}/{subject.name}"
-        for network, step in self._index_plan().get((subject.cluster, key), ()):
-            if subject.kind == "Job" or key not in step.renders or not self._is_installed(step):
-                yield from self._step(network, step)
+        for network, step in self._list_makers(subject):
+            if subject.kind != "Job" and subject.key in step.renders and self._is_installed(step):
+                continue
+            if step.release:
+                yield from (*_locate_rendered(step, WORKLOADS), _locate_release(step))
+            else:
+                yield from self._preceding_releases(network, step)
 
     def _is_installed(self, step: SnapshotStep) -> bool:
-        cluster = self._clusters.get(step.cluster)
-        return cluster is not None and any(
-            (r.namespace, r.name, r.status) == (step.namespace, step.release, "deployed") for r in cluster.releases
-        )
-
-    def _step(self, network: NetworkFacts, step: SnapshotStep) -> Iterator[DependencyNode]:
-        if step.release:
-            for key in step.renders:
-                if key.partition("/")[0] in WORKLOADS:
-                    yield parse_key(step.cluster, key)
-            yield DependencyNode(step.cluster, "Release", step.namespace or "", step.release)
-        else:
-            yield from self._preceding_releases(network, step)
+        releases = self._get_cluster(step.cluster).releases
+        return any((r.namespace, r.name, r.status) == (step.namespace, step.release, "deployed") for r in releases)
 
     def _preceding_releases(self, network: NetworkFacts, step: SnapshotStep) -> Iterator[DependencyNode]:
-        """The releases that precede a step of the plan."""
-        visited_steps: set[str] = set()
-        waiting = list(step.needs)
+        visited: set[str] = set()
+        waiting = deque(self._list_needed_steps(network, step))
         while waiting:
-            need = waiting.pop(0)
-            if need in visited_steps:
+            needed = waiting.popleft()
+            if needed.id in visited:
                 continue
-            visited_steps.add(need)
-            network_and_step = self._steps.get(f"{network.name}:{need}")
-            if network_and_step is None:
-                continue
-            if network_and_step[1].release:
-                yield DependencyNode(
-                    network_and_step[1].cluster,
-                    "Release",
-                    network_and_step[1].namespace or "",
-                    network_and_step[1].release,
-                )
+            visited.add(needed.id)
+            if needed.release:
+                yield _locate_release(needed)
             else:
-                waiting += network_and_step[1].needs
+                waiting += self._list_needed_steps(network, needed)
 
-    def _needs_of_release(self, subject: DependencyNode) -> Iterator[DependencyNode]:
-        self._index_plan()
-        yield from self._find_flux_release(subject.cluster, subject.namespace, subject.name)
-        network_and_step = self._releases.get((subject.cluster, subject.namespace, subject.name))
-        if network_and_step is None:
+    def _needs_of_release(self, release: DependencyNode) -> Iterator[DependencyNode]:
+        yield from self._find_flux_release(release)
+        if release not in self._releases:
             return
-        network, step = network_and_step
-        for key in step.renders:
-            if key.partition("/")[0] in {*WORKLOADS, "PersistentVolumeClaim", "Service"}:
-                yield parse_key(step.cluster, key)
+        network, step = self._releases[release]
+        yield from _locate_rendered(step, {*WORKLOADS, "PersistentVolumeClaim", "Service"})
         if not self._is_installed(step):
             yield from self._first_missing_release(network, step)
             yield from self._preceding_releases(network, step)
 
-    def _find_flux_release(self, cluster_name: str, place: str, release: str) -> Iterator[DependencyNode]:
-        """The HelmRelease from which Flux installs a release into a namespace."""
-        cluster = self._clusters.get(cluster_name)
-        for obj in cluster.of("HelmRelease") if cluster is not None else ():
-            if identify_helm_release(obj) == (place, release):
-                yield DependencyNode(cluster_name, "HelmRelease", get_namespace(obj) or "", get_name(obj))
+    def _find_flux_release(self, release: DependencyNode) -> Iterator[DependencyNode]:
+        cluster = self._get_cluster(release.cluster)
+        for obj in cluster.of("HelmRelease"):
+            if identify_helm_release(obj) == (release.namespace, release.name):
+                yield _locate(cluster, "HelmRelease", obj)
 
-    def _first_missing_release(self, network: NetworkFacts, step: SnapshotStep) -> Iterator[DependencyNode]:
+    def _first_missing_release(self, network: NetworkFacts, step: SnapshotStep) -> list[DependencyNode]:
         """The first missing release of the cluster, at which HELM-MISSING is reported."""
-        cluster = self._clusters.get(step.cluster)
-        installed_releases = {(r.namespace, r.name) for r in cluster.releases} if cluster is not None else set()
-        if (step.namespace, step.release) in installed_releases:
-            return
-        for candidate in network.steps:
-            here = candidate.release and candidate.managed and candidate.cluster == step.cluster
-            if here and (candidate.namespace, candidate.release) not in installed_releases:
-                yield DependencyNode(candidate.cluster, "Release", candidate.namespace or "", str(candidate.release))
-                return
+        cluster = self._get_cluster(step.cluster)
+        if is_installed(cluster, step):
+            return []
+        return [_locate_release(s) for s in list_planned_releases(network, cluster) if not is_installed(cluster, s)][:1]
 
     # ------------------------------------------------------------ addresses
 
-    def _needs_of_host(self, subject: DependencyNode) -> Iterator[DependencyNode]:
-        """The objects behind a host name of the ledger: the gateway's Service, then the component's."""
-        self._index_plan()
+    def _needs_of_host(self, host: DependencyNode) -> Iterator[DependencyNode]:
         for network in self.snapshot.networks:
             for endpoint in network.endpoints:
-                is_local_address = subject.cluster == endpoint.cluster and is_address(subject.name.partition(":")[0])
-                if not (
-                    subject.name in {endpoint.host, endpoint.id, f"{endpoint.host}:{endpoint.port}"}
-                    or (is_local_address and subject.name.endswith(f":{endpoint.port}"))
-                ):
-                    continue
-                if not is_local_address and (endpoint.cluster, endpoint.host) != (subject.cluster, subject.name):
-                    yield DependencyNode(endpoint.cluster, "Host", "", endpoint.host)
-                domain = network.domains.get(endpoint.cluster)
-                if domain:
-                    yield DependencyNode(endpoint.cluster, "Domain", "", domain)
-                yield from self._claimants(endpoint)
-                yield from self._find_damaged_routes(network, endpoint)
-                release_key = (endpoint.cluster, endpoint.service_namespace, endpoint.release)
-                _, step = self._releases.get(release_key, (None, None))
-                if endpoint.gateway:
-                    target_namespace, _, service_name = endpoint.gateway.partition("/")
-                    yield DependencyNode(endpoint.cluster, "Service", target_namespace, service_name)
-                yield DependencyNode(endpoint.cluster, "Service", endpoint.service_namespace, endpoint.service_name)
-                yield from self._find_flux_release(endpoint.cluster, endpoint.service_namespace, endpoint.release)
-                if step is not None:
-                    yield DependencyNode(endpoint.cluster, "Release", endpoint.service_namespace, endpoint.release)
-                    yield from self._step(network, step)
+                if host.cluster == endpoint.cluster and is_address(host.name.partition(":")[0]):
+                    if host.name.endswith(f":{endpoint.port}") or host.name in {endpoint.host, endpoint.id}:
+                        yield from self._needs_of_endpoint(network, endpoint)
+                elif host.name in {endpoint.host, endpoint.id, f"{endpoint.host}:{endpoint.port}"}:
+                    if (own_host := DependencyNode(endpoint.cluster, "Host", "", endpoint.host)) != host:
+                        yield own_host
+                    yield from self._needs_of_endpoint(network, endpoint)
+
+    def _needs_of_endpoint(self, network: NetworkFacts, endpoint: PlannedEndpoint) -> Iterator[DependencyNode]:
+        """The objects behind a host name of the ledger: the gateway's Service, then the component's."""
+        if domain := network.domains.get(endpoint.cluster):
+            yield DependencyNode(endpoint.cluster, "Domain", "", domain)
+        yield from _list_claiming_routes(self._get_cluster(endpoint.cluster), endpoint)
+        yield from self._find_damaged_routes(network, endpoint)
+        if endpoint.gateway:
+            yield parse_key(endpoint.cluster, f"Service/{endpoint.gateway}")
+        yield DependencyNode(endpoint.cluster, "Service", endpoint.service_namespace, endpoint.service_name)
+        release = DependencyNode(endpoint.cluster, "Release", endpoint.service_namespace, endpoint.release)
+        yield from self._find_flux_release(release)
+        if release in self._releases:
+            _, step = self._releases[release]
+            yield from (release, *_locate_rendered(step, WORKLOADS))
 
     def _find_damaged_routes(self, network: NetworkFacts, endpoint: PlannedEndpoint) -> Iterator[DependencyNode]:
         """The changed and deleted routes of an endpoint's release, and of the release that adds routes to it."""
-        place, names = (endpoint.cluster, endpoint.service_namespace), {endpoint.release}
-        for step in (step for step in network.steps if (step.cluster, step.namespace) == place and step.release):
-            is_named_after_it = str(step.release).rpartition("-")[0] == endpoint.release
-            has_only_routes = all(key.partition("/")[0] in ROUTES for key in step.renders)
-            if step.release == endpoint.release or (is_named_after_it and has_only_routes):
-                names.add(str(step.release))
+        place, releases = (endpoint.cluster, endpoint.service_namespace), {endpoint.release}
+        for step in network.steps:
+            if (step.cluster, step.namespace) == place and _has_routes_of(step, endpoint.release):
+                releases.add(str(step.release))
                 yield from self._find_deleted_routes(step)
         for changed, release in self._changed:
-            if (changed.cluster, changed.namespace) == place and release in names and changed.kind in ROUTES:
+            if (changed.cluster, changed.namespace) == place and release in releases and changed.kind in ROUTES:
                 yield changed
 
     def _find_deleted_routes(self, step: SnapshotStep) -> list[DependencyNode]:
         """The missing objects of an installed release, if a route is among them. HELM-GONE is reported at any one of them."""
-        cluster = self._clusters.get(step.cluster)
-        if cluster is None or not self._is_installed(step):
+        if not self._is_installed(step):
             return []
-        missing = [
-            subject
-            for subject in (parse_key(step.cluster, key) for key in step.renders)
-            if subject.kind != "Job"
-            and cluster.knows(subject.kind)
-            and cluster.find(subject.kind, subject.namespace, subject.name) is None
-        ]
+        cluster = self._get_cluster(step.cluster)
+        keys = (key for key in step.renders if not key.startswith("Job/"))
+        missing = [parse_key(step.cluster, key) for key in keys if is_missing(cluster, *split_key(key))]
         return missing if any(subject.kind in ROUTES for subject in missing) else []
-
-    def _claimants(self, endpoint: PlannedEndpoint) -> Iterator[DependencyNode]:
-        """The Ingresses and Mappings with this host, after the gateway's Listeners."""
-        cluster = self._clusters.get(endpoint.cluster)
-        for listener in cluster.of("Listener") if cluster is not None else ():
-            yield DependencyNode(endpoint.cluster, "Listener", get_namespace(listener) or "", get_name(listener))
-        for kind in ROUTE_KINDS:
-            for route in cluster.of(kind) if cluster is not None else ():
-                has_port = kind == "TCPRoute" and any(each.port == endpoint.port for each in read_routes(kind, [route]))
-                if has_port or endpoint.host in list_route_hosts(route, kind):
-                    yield DependencyNode(endpoint.cluster, kind, get_namespace(route) or "", get_name(route))
-
-    def _needs_of_domain(self, cluster: ClusterSnapshot, subject: DependencyNode) -> Iterator[DependencyNode]:
-        """The Services from which external-dns creates the domain's records. Without any, the Ingresses of the domain that
-        have no address, and the external-dns whose filter includes the domain."""
-        services = [service for service in cluster.of("Service") if _has_name_in(subject.name, announced(service))]
-        for service in services:
-            yield DependencyNode(subject.cluster, "Service", get_namespace(service) or "", get_name(service))
-        for route in () if services else cluster.of("Ingress"):
-            if _has_name_in(subject.name, list_route_hosts(route, "Ingress")) and not has_address(route):
-                yield DependencyNode(subject.cluster, "Ingress", get_namespace(route) or "", get_name(route))
-        for program in list_programs(cluster, f"Domain//{subject.name}"):
-            for workload in (parse_key(subject.cluster, key) for key in program.workloads):
-                settings = read_scope_settings(cluster.find(workload.kind, workload.namespace, workload.name) or {})
-                if has_common_domain(subject.name, settings.get("--domain-filter", "")):
-                    yield workload
 
     def _needs_of_ledger(self, subject: DependencyNode) -> Iterator[DependencyNode]:
         """The pods and endpoints of a ledger's node and the programs that it waits for, then all others in its network."""
         yield from self.list_ledger_pods(subject)
+        cluster = self._get_cluster(subject.cluster)
         for network in self.snapshot.networks:
             own_endpoints = [e for e in network.endpoints if _is_endpoint_of(e, subject)]
             if not own_endpoints:
                 continue
             for endpoint in own_endpoints:
                 yield DependencyNode(endpoint.cluster, "Host", "", endpoint.host)
-            if cluster := self._clusters.get(subject.cluster):
-                for program in list_programs(cluster, f"Ledger/{subject.namespace}/{subject.name}"):
-                    yield from self._locate_program(cluster, subject, None, program)
+            for program in list_programs(cluster, subject.key):
+                yield from self._locate_program(cluster, subject, Pod(), program)
             for endpoint in network.endpoints:
                 if endpoint not in own_endpoints:
                     yield locate_node(self.snapshot, endpoint)
                     yield DependencyNode(endpoint.cluster, "Host", "", endpoint.host)
 
 
+def _locate_selected(
+    cluster: ClusterSnapshot, kind: str, namespace: str | None, selector: Mapping[str, str]
+) -> list[DependencyNode]:
+    return [_locate(cluster, kind, obj) for obj in find_selected(cluster, kind, namespace, selector)]
+
+
+def _locate_rendered(step: SnapshotStep, kinds: Container[str]) -> list[DependencyNode]:
+    return [parse_key(step.cluster, key) for key in step.renders if key.partition("/")[0] in kinds]
+
+
+def _has_routes_of(step: SnapshotStep, release: str) -> bool:
+    """Whether a step installs a release, or one that is named after it and only has routes."""
+    is_named_after_it = (step.release or "").rpartition("-")[0] == release
+    return step.release == release or (is_named_after_it and len(_locate_rendered(step, ROUTES)) == len(step.renders))
+
+
+def _list_certificate_objects(cluster: ClusterSnapshot, subject: DependencyNode) -> Iterator[DependencyNode]:
+    """The objects of cert-manager that belong to an object or create a Secret, and the issuers of a certificate."""
+    for kind in RELATED:
+        for obj in cluster.of(kind):
+            creates_it = subject.kind == "Secret" and obj.spec.text("secretName") == subject.name
+            if (obj.namespace or "") == subject.namespace and (
+                creates_it or is_owned_by(obj, subject.kind, subject.name)
+            ):
+                yield _locate(cluster, kind, obj)
+    if subject.kind in {"Certificate", "CertificateRequest"}:
+        yield from (_locate(cluster, kind, issuer) for kind in ISSUERS for issuer in cluster.of(kind))
+
+
+def _list_secret_definitions(cluster: ClusterSnapshot, missing: DependencyNode) -> Iterator[DependencyNode]:
+    for kind in SECRET_DEFINITIONS:
+        yield from (_locate(cluster, kind, obj) for obj in cluster.of(kind) if identify_secret(obj) == missing.key)
+
+
+def _list_kustomizations(cluster: ClusterSnapshot, missing: DependencyNode) -> Iterator[DependencyNode]:
+    """The Kustomizations that may have a missing Secret or ConfigMap."""
+    for obj in cluster.of("Kustomization"):
+        if missing.kind in {"Secret", "ConfigMap"} and find_target_namespace(obj) == missing.namespace:
+            yield _locate(cluster, "Kustomization", obj)
+
+
+def _list_stores(cluster: ClusterSnapshot, subject: DependencyNode, definition: KubeObject) -> Iterator[DependencyNode]:
+    if store := find_store(definition):
+        yield DependencyNode(subject.cluster, store.kind, store.namespace or "", store.name)
+
+
+def _list_rejected_updates(
+    cluster: ClusterSnapshot, subject: DependencyNode, _: KubeObject
+) -> Iterator[DependencyNode]:
+    """The Kustomization whose error names a HelmRelease, so that the release lacks its newest changes."""
+    for obj in cluster.of("Kustomization"):
+        if f"{subject.key} " in obj.condition("Ready").message:
+            yield _locate(cluster, "Kustomization", obj)
+
+
+def _list_claim_needs(cluster: ClusterSnapshot, subject: DependencyNode, claim: KubeObject) -> Iterator[DependencyNode]:
+    yield from (_locate(cluster, "Pod", helper) for helper in find_failed_helpers(cluster, claim))
+    if class_name := claim.spec.text("storageClassName"):
+        yield DependencyNode(subject.cluster, "StorageClass", "", class_name)
+
+
+def _list_route_needs(cluster: ClusterSnapshot, subject: DependencyNode, route: KubeObject) -> Iterator[DependencyNode]:
+    if class_name := route.spec.text("ingressClassName"):
+        yield DependencyNode(subject.cluster, "IngressClass", "", class_name)
+    for service in list_backend_services(route, subject.kind):
+        yield parse_key(subject.cluster, f"Service/{service}")
+    for entry in route.spec.parts("tls") if subject.kind == "Ingress" else ():
+        yield from _list_certificate_objects(cluster, subject._replace(kind="Secret", name=entry.text("secretName")))
+
+
+#: the kinds whose dependencies follow from their cluster alone
+_NEEDS_BY_KIND: dict[str, Callable[[ClusterSnapshot, DependencyNode, KubeObject], Iterator[DependencyNode]]] = {
+    "ExternalSecret": _list_stores,
+    "HelmRelease": _list_rejected_updates,
+    "PersistentVolumeClaim": _list_claim_needs,
+    **dict.fromkeys(ROUTE_KINDS, _list_route_needs),
+}
+
+
+def _list_claiming_routes(cluster: ClusterSnapshot, endpoint: PlannedEndpoint) -> Iterator[DependencyNode]:
+    """The Ingresses and Mappings with this host, after the gateway's Listeners."""
+    yield from (_locate(cluster, "Listener", listener) for listener in cluster.of("Listener"))
+    for kind in ROUTE_KINDS:
+        for route in cluster.of(kind):
+            has_port = kind == "TCPRoute" and any(each.port == endpoint.port for each in read_routes(kind, [route]))
+            if has_port or endpoint.host in list_route_hosts(route, kind):
+                yield _locate(cluster, kind, route)
+
+
+def _list_record_sources(cluster: ClusterSnapshot, domain: str) -> Iterator[DependencyNode]:
+    """The Services from which external-dns creates the domain's records. Without any, the Ingresses of the domain that
+    have no address. Then the external-dns whose filter includes the domain."""
+    services = [_locate(cluster, "Service", s) for s in cluster.of("Service") if _has_name_in(domain, announced(s))]
+    yield from services or _list_unpublished_routes(cluster, domain)
+    for program in list_programs(cluster, f"Domain//{domain}"):
+        for key in program.workloads:
+            if has_common_domain(domain, read_scope_settings(cluster.find(*split_key(key))).get("--domain-filter", "")):
+                yield parse_key(cluster.cluster, key)
+
+
+def _list_unpublished_routes(cluster: ClusterSnapshot, domain: str) -> Iterator[DependencyNode]:
+    for route in cluster.of("Ingress"):
+        if _has_name_in(domain, list_route_hosts(route, "Ingress")) and not has_address(route):
+            yield _locate(cluster, "Ingress", route)
+
+
 def _has_name_in(domain: str, hosts: Iterable[str]) -> bool:
     return any(f".{host.strip('.')}".endswith(f".{domain}") for host in hosts)
 
 
-def _owes_node(cluster: ClusterSnapshot, autoscaler: AwaitedProgram, pod: Object) -> bool:
+def _owes_node(cluster: ClusterSnapshot, autoscaler: AwaitedProgram, pod: Pod) -> bool:
     """Whether an autoscaler has promised a node for a pod, or has a lasting problem and has not answered a pod that lacks room."""
     if waits_for_node(cluster, pod):
         return True
@@ -608,13 +589,13 @@ def is_address(host: str) -> bool:
     return len(parts) == 4 and all(part.isdigit() for part in parts)
 
 
-def list_route_hosts(route: Object, kind: str) -> list[str]:
+def list_route_hosts(route: KubeObject, kind: str) -> list[str]:
     """The host names in an object with routes, without ports."""
     hosts = (each.host.partition(":")[0] for each in read_routes(kind, [route]))
     return [host for host in dict.fromkeys(hosts) if host not in ("", "*")]
 
 
-def list_backend_services(route: Object, kind: str) -> Iterable[str]:
+def list_backend_services(route: KubeObject, kind: str) -> Iterable[str]:
     """The Services (``namespace/name``) to which an object with routes leads."""
     backends = (each.backend for each in read_routes(kind, [route]))
     return tuple(dict.fromkeys(f"{backend.namespace}/{backend.service}" for backend in backends if backend))

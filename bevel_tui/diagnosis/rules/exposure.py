@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bevel_tui.diagnosis.finding import bevel_tui_command, make_finding
-from bevel_tui.records.checks import CheckResult
+from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 
@@ -14,12 +14,9 @@ _PROGRAM, _PRESET_OPTION = "bevel-tui ", " --preset FILE"
 
 def report_exposed_organizations(snapshot: Snapshot) -> Iterator[Finding]:
     """Report each organization once, with all of its checks that have found something open."""
-    results_by_organization: dict[tuple[str, str], list[CheckResult]] = {}
-    for result in snapshot.checks:
-        if result.category == "exposure" and result.status in {"warning", "failed"}:
-            organization = result.facts.get("organization", result.target)
-            results_by_organization.setdefault((result.cluster, organization), []).append(result)
-    for (cluster, organization), results in results_by_organization.items():
+    exposures = (c for c in snapshot.checks if c.category == "exposure" and c.status in {"warning", "failed"})
+    groups = group_pairs(((check.cluster, check.facts.get("organization", check.target)), check) for check in exposures)
+    for (cluster, organization), results in groups.items():
         command = next((result.command for result in results if result.command), None)
         yield make_finding(
             "EXPOSED",

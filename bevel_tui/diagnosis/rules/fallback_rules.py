@@ -8,39 +8,30 @@ finding explains.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
-from typing import Any
+from collections.abc import Iterator
 
 from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
-from bevel_tui.diagnosis.knowledge.advice import UNKNOWN_EVENT, UNKNOWN_NODE
+from bevel_tui.diagnosis.knowledge.advice import UNKNOWN_EVENT
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
-from bevel_tui.diagnosis.messages.kubernetes_messages import explain, extract_core_message
-from bevel_tui.diagnosis.object_fields import (
-    age,
-    containers,
-    count_occurrences,
-    events_about,
-    get_waiting_state,
-    has_address,
-    has_ended,
-    last_seen,
-)
+from bevel_tui.diagnosis.messages.kubernetes_messages import explain, extract_core_message, report_message
+from bevel_tui.diagnosis.object_fields import age, blame_node, events_about, has_address
 from bevel_tui.diagnosis.relations.rollouts import is_replaced
 from bevel_tui.diagnosis.relations.secret_operators import SECRET_DEFINITIONS, SECRET_STORES
 from bevel_tui.diagnosis.rules.dependencies import ISSUERS, RELATED
+from bevel_tui.diagnosis.rules.storage import has_requested_size
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.objects import (
-    Object,
-    find_condition,
-    get_metadata,
-    get_name,
-    get_namespace,
-    get_spec,
-    get_status,
+    ContainerStatus,
+    KubeEvent,
+    KubeObject,
+    KubeService,
+    ObjectCondition,
+    ObjectReference,
+    Pod,
+    Workload,
 )
 from bevel_tui.records.snapshot import ClusterSnapshot
-from bevel_tui.records.text.quantities import number
 
 #: codes of this module; `diagnose` drops their findings if others explain them
 CODES = frozenset({"EVENT", "CONDITION", "POD-STATE"})
@@ -72,7 +63,7 @@ JUDGED = frozenset(
 )
 #: reasons of a condition Ready=False that only repeat the states of the containers [kubelet:
 #: GeneratePodReadyCondition]
-_CONTAINERS = frozenset({None, "", "ContainersNotReady", "PodCompleted", "PodFailed", "UnknownContainerStatuses"})
+_CONTAINERS = frozenset({"", "ContainersNotReady", "PodCompleted", "PodFailed", "UnknownContainerStatuses"})
 #: reasons of waiting containers that are normal during a start
 _COMING = frozenset({"ContainerCreating", "PodInitializing", "CrashLoopBackOff", ""})
 #: conditions that are true for a healthy node; all others are problems if they are true [kubernetes: nodes, status;
@@ -114,190 +105,145 @@ _WATCHED = (
 
 def report_warning_events(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report EVENT for objects whose last event is a warning, and which do not work or whose state is unknown."""
-    handled_objects: dict[tuple[str, str | None, str], Object | None] = {}
-    for event in snapshot.of("Event"):
-        involved_object = event.get("involvedObject") or {}
-        kind, object_namespace, object_name = (
-            str(involved_object.get("kind")),
-            involved_object.get("namespace") or None,
-            str(involved_object.get("name")),
-        )
-        if (
-            event.get("type") != "Warning"
-            or event.get("reason") in JUDGED
-            or (kind, object_namespace, object_name) in handled_objects
-        ):
+    for kind, obj in _list_warned_objects(snapshot):
+        warning, broken_for = _recent_warning(snapshot, obj, kind), _measure_outage(snapshot, kind, obj)
+        if warning is None or not (warning.count >= _OFTEN if broken_for is None else broken_for >= _PATIENCE):
             continue
-        handled_objects[kind, object_namespace, object_name] = None
-        obj = snapshot.find(kind, object_namespace, object_name)
-        if obj is None:
-            if kind in _WATCHED:
-                continue  # the object is gone
-            obj = {"metadata": {"name": object_name, "namespace": object_namespace, "uid": involved_object.get("uid")}}
-        last = _recent_warning(snapshot, obj, kind)
-        if last is None or not _is_lasting_problem(snapshot, kind, obj, last):
-            continue
-        message = str(last.get("message") or last.get("reason"))
-        lasting = _seconds_broken(snapshot, kind, obj) >= _LASTING
+        message = warning.message or warning.reason
         yield make_finding(
             "EVENT",
             snapshot,
             kind,
-            object_name,
-            f"{kind} {object_name}: {extract_core_message(message)}.",
+            obj,
+            f"{kind} {obj.name}: {extract_core_message(message)}.",
             find_remedy(message) or UNKNOWN_EVENT,
-            where=object_namespace,
-            command=kubectl(object_namespace, f"describe {kind.lower()} {object_name}"),
-            evidence=(f"{last.get('reason')}: {message}",),
-            severity="error" if lasting else "warning",
+            command=kubectl(obj.namespace, f"describe {kind.lower()} {obj.name}"),
+            evidence=(f"{warning.reason}: {message}",),
+            severity="error" if broken_for and broken_for >= _LASTING else "warning",
         )
 
 
-def _recent_warning(snapshot: ClusterSnapshot, obj: Object, kind: str) -> Object | None:
+def _list_warned_objects(snapshot: ClusterSnapshot) -> Iterator[tuple[str, KubeObject]]:
+    """Yield each object with a warning that no other rule evaluates, after its kind. Deleted objects are left out."""
+    subjects: dict[tuple[str, str, str], ObjectReference] = {}
+    for event in snapshot.of("Event"):
+        if event.type == "Warning" and event.reason not in JUDGED:
+            subject = event.subject
+            subjects.setdefault((subject.kind, subject.namespace, subject.name), subject)
+    for key, subject in subjects.items():
+        if obj := snapshot.find(*key):
+            yield subject.kind, obj
+        elif subject.kind not in _WATCHED:
+            yield subject.kind, KubeObject({"metadata": subject.json})
+
+
+def _recent_warning(snapshot: ClusterSnapshot, obj: KubeObject, kind: str) -> KubeEvent | None:
     """The newest event about an object if it is a recent warning. A later normal event shows progress."""
     for event in reversed(events_about(snapshot, obj, kind)):
-        event_time = last_seen(event)
+        event_time = event.last_seen_at
         if event_time is None or snapshot.now - event_time > _FRESH:
             return None
-        if event.get("reason") in JUDGED:
+        if event.reason in JUDGED:
             continue
-        return event if event.get("type") == "Warning" else None
+        return event if event.type == "Warning" else None
     return None
 
 
-def _is_lasting_problem(snapshot: ClusterSnapshot, kind: str, obj: Object, event: Object) -> bool:
-    """Whether a warning describes a problem that has lasted or was repeated."""
-    often = count_occurrences(event) >= _OFTEN
-    broken = _seconds_broken(snapshot, kind, obj)
-    if broken < 0:
-        return False
-    return broken >= _PATIENCE if broken else often
+def _measure_outage(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> float | None:
+    """Seconds for which an object has not worked. 0 if it works or has finished, and None if its state is unknown."""
+    is_working = obj.is_being_deleted or _is_working(kind, obj)
+    if is_working is None:
+        return None
+    unready_since = obj.condition("Ready").changed_at if kind == "Pod" else None
+    return 0.0 if is_working else age(snapshot, unready_since or obj.created_at)
 
 
-def _seconds_broken(snapshot: ClusterSnapshot, kind: str, obj: Object) -> float:
-    """Seconds for which an object has not worked. 0 if its state is unknown, and negative if it works or has
-    finished."""
-    object_age = age(snapshot, get_metadata(obj).get("creationTimestamp"))
-    if get_metadata(obj).get("deletionTimestamp"):
-        return -1.0
-    if kind == "Pod":
-        ready = find_condition(obj, "Ready") or {}
-        if has_ended(obj) or ready.get("status") == "True":
-            return -1.0
-        return max(age(snapshot, ready.get("lastTransitionTime") or obj["metadata"].get("creationTimestamp")), 0.1)
+def _is_working(kind: str, obj: KubeObject) -> bool | None:
+    if isinstance(obj, Pod):
+        return obj.has_ended or obj.is_ready
     if kind == "Job":
-        ended = any(
-            (find_condition(obj, condition_type) or {}).get("status") == "True"
-            for condition_type in ("Complete", "Failed")
-        )
-        return -1.0 if ended or int(get_status(obj).get("active") or 0) else max(object_age, 0.1)
+        return obj.status.flag("active") or obj.condition("Complete").is_true or obj.condition("Failed").is_true
     if kind in {"StatefulSet", "Deployment", "ReplicaSet"}:
-        requested = get_spec(obj).get("replicas")
-        fine = int(get_status(obj).get("replicas") or 0) >= (1 if requested is None else int(requested))
-        return -1.0 if fine else max(object_age, 0.1)
+        return obj.status.number("replicas") >= Workload(obj).replicas
     if kind == "PersistentVolumeClaim":
-        requested = ((get_spec(obj).get("resources") or {}).get("requests") or {}).get("storage")
-        capacity = (get_status(obj).get("capacity") or {}).get("storage")
-        if get_status(obj).get("phase") == "Bound" and (number(capacity) or 0) >= (number(requested) or 0):
-            return -1.0
-        return max(object_age, 0.1)
-    if kind == "Service" and get_spec(obj).get("type") == "LoadBalancer":
-        return -1.0 if has_address(obj) else max(object_age, 0.1)
-    return 0.0
+        return obj.phase == "Bound" and has_requested_size(obj)
+    return has_address(obj) if isinstance(obj, KubeService) and obj.type == "LoadBalancer" else None
 
 
 def report_error_conditions(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report CONDITION for error states without a rule: problems of nodes, claims that are not resized, routes with
-    errors."""
-    for node in snapshot.of("Node"):
-        for entry in get_status(node).get("conditions") or ():
-            kind, good = str(entry.get("type")), bool(_GOOD.search(str(entry.get("type"))))
-            if kind in _KNOWN or entry.get("status") != ("False" if good else "True"):
-                continue
-            yield _condition_finding(
-                snapshot,
-                "Node",
-                node,
-                entry,
-                "Move the node's pods to other nodes (kubectl drain), then repair or replace the machine.",
-            )
-    for kind, bad in _BAD.items():
-        for obj in snapshot.of(kind):
-            for entry in get_status(obj).get("conditions") or ():
-                lasts = age(snapshot, entry.get("lastTransitionTime")) >= _PATIENCE
-                if bad.search(str(entry.get("type"))) and entry.get("status") == "True" and lasts:
-                    yield _condition_finding(snapshot, kind, obj, entry, _condition_remedy(entry))
-    yield from _report_related_objects(snapshot)
-    yield from _report_secret_operators(snapshot)
-    for kind in ("Mapping", "TCPMapping", "Host", "Listener"):
-        for obj in snapshot.of(kind):
-            state, error_reason = (
-                get_status(obj).get("state"),
-                get_status(obj).get("errorReason") or get_status(obj).get("reason"),
-            )
-            if state == "Error":
-                yield _condition_finding(
-                    snapshot,
-                    kind,
-                    obj,
-                    {"type": "state", "status": "Error", "message": error_reason},
-                    find_remedy(str(error_reason)) or UNKNOWN_EVENT,
-                )
+    errors, and objects of cert-manager and of the operators for Secrets."""
+    for kinds, list_errors in (
+        (("Node",), _list_node_errors),
+        (_BAD, _list_lasting_errors),
+        ((*RELATED, *ISSUERS), _list_certificate_errors),
+        ((*SECRET_DEFINITIONS, *SECRET_STORES), _list_secret_errors),
+        (("Mapping", "TCPMapping", "Host", "Listener"), _list_route_errors),
+    ):
+        for kind in kinds:
+            for obj in snapshot.of(kind):
+                yield from (_report_condition(snapshot, kind, obj, error) for error in list_errors(snapshot, kind, obj))
 
 
-def _report_related_objects(snapshot: ClusterSnapshot) -> Iterator[Finding]:
-    """Report CONDITION for objects of cert-manager whose status explains why there is no certificate."""
-    for kind in (*RELATED, *ISSUERS):
-        for obj in snapshot.of(kind):
-            entry = find_condition(obj, "Ready") or {}
-            if entry.get("status") == "True" or get_status(obj).get("state") in {"valid", "ready"}:
-                continue
-            message = get_status(obj).get("reason") or entry.get("message")
-            message = (find_condition(obj, "Denied") or {}).get("message") or message
-            if _ISSUING.match(str(message)):
-                issuing = find_condition(obj, "Issuing") or {}
-                failure = issuing if issuing.get("status") == "False" else _recent_warning(snapshot, obj, kind)
-                message = (failure or {}).get("message") or message
-            if message:
-                state = {"type": "state", "status": get_status(obj).get("state") or "not ready", "message": message}
-                yield _condition_finding(snapshot, kind, obj, state, find_remedy(str(message)) or UNKNOWN_EVENT)
+def _list_node_errors(snapshot: ClusterSnapshot, kind: str, node: KubeObject) -> Iterator[ObjectCondition]:
+    for condition in node.conditions:
+        is_error = condition.is_false if _GOOD.search(condition.type) else condition.is_true
+        if is_error and condition.type not in _KNOWN:
+            yield condition
 
 
-def _report_secret_operators(snapshot: ClusterSnapshot) -> Iterator[Finding]:
-    """Report CONDITION for the objects from which an operator cannot create a Secret."""
-    for kind in (*SECRET_DEFINITIONS, *SECRET_STORES):
-        for obj in snapshot.of(kind):
-            entry = next(
-                (each for each in get_status(obj).get("conditions") or () if each.get("status") == "False"), None
-            )
-            if entry is None:
-                continue
-            # External Secrets only writes the provider's error to an event
-            message = (_recent_warning(snapshot, obj, kind) or entry).get("message")
-            yield _condition_finding(
-                snapshot, kind, obj, {**entry, "message": message}, find_remedy(str(message)) or UNKNOWN_EVENT
-            )
+def _list_lasting_errors(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> Iterator[ObjectCondition]:
+    for condition in obj.conditions:
+        if _BAD[kind].search(condition.type) and condition.is_true and age(snapshot, condition.changed_at) >= _PATIENCE:
+            yield condition
 
 
-def _condition_remedy(entry: Mapping[str, Any]) -> str:
-    if entry.get("type") == "FileSystemResizePending":
-        return "Restart the pod that uses the claim. The node expands the file system when it mounts the volume."
-    return find_remedy(str(entry.get("message"))) or UNKNOWN_EVENT
+def _list_certificate_errors(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> Iterator[ObjectCondition]:
+    state = obj.status.text("state") or "not ready"
+    if obj.is_ready or state in {"valid", "ready"}:
+        return
+    message = obj.condition("Denied").message or obj.status.text("reason") or obj.condition("Ready").message
+    if _ISSUING.match(message):
+        message = _find_issuing_error(snapshot, kind, obj) or message
+    if message:
+        yield ObjectCondition({"type": "state", "status": state, "message": message})
 
 
-def _condition_finding(
-    snapshot: ClusterSnapshot, kind: str, obj: Object, entry: Mapping[str, Any], remedy: str
-) -> Finding:
-    condition_message = str(entry.get("message") or entry.get("reason") or "no reason was given")
+def _find_issuing_error(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> str:
+    issuing = obj.condition("Issuing")
+    failure = issuing if issuing.is_false else _recent_warning(snapshot, obj, kind)
+    return failure.message if failure else ""
+
+
+def _list_secret_errors(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> Iterator[ObjectCondition]:
+    if failure := next((condition for condition in obj.conditions if condition.is_false), None):
+        # External Secrets only writes the provider's error to an event
+        yield ObjectCondition({**failure, "message": (_recent_warning(snapshot, obj, kind) or failure).message})
+
+
+def _list_route_errors(snapshot: ClusterSnapshot, kind: str, route: KubeObject) -> Iterator[ObjectCondition]:
+    if route.status.text("state") == "Error":
+        message = route.status.text("errorReason") or route.status.text("reason")
+        yield ObjectCondition({"type": "state", "status": "Error", "message": message})
+
+
+def _report_condition(snapshot: ClusterSnapshot, kind: str, obj: KubeObject, condition: ObjectCondition) -> Finding:
+    message = condition.message or condition.reason or "no reason was given"
+    if kind == "Node":
+        remedy = "Move the node's pods to other nodes (kubectl drain), then repair or replace the machine."
+    elif condition.type == "FileSystemResizePending":
+        remedy = "Restart the pod that uses the claim. The node expands the file system when it mounts the volume."
+    else:
+        remedy = find_remedy(condition.message) or UNKNOWN_EVENT
     return make_finding(
         "CONDITION",
         snapshot,
         kind,
         obj,
-        f"{kind} {get_name(obj)} reports {entry.get('type')}={entry.get('status')}: {extract_core_message(condition_message)}.",
+        f"{kind} {obj.name} reports {condition.type}={condition.status}: {extract_core_message(message)}.",
         remedy,
-        command=kubectl(get_namespace(obj), f"describe {kind.lower()} {get_name(obj)}"),
-        evidence=(f"{entry.get('reason') or entry.get('type')}: {condition_message}",),
+        command=kubectl(obj.namespace, f"describe {kind.lower()} {obj.name}"),
+        evidence=(f"{condition.reason or condition.type}: {message}",),
     )
 
 
@@ -305,85 +251,60 @@ def report_pod_states(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[F
     """Report POD-STATE for containers that wait for an unknown reason, and for pods that their node has rejected or
     that lack a readiness gate."""
     for pod in snapshot.of("Pod"):
-        if get_metadata(pod).get("deletionTimestamp"):
+        if pod.has_ended:
+            yield from _report_rejected_pod(snapshot, pod)
             continue
-        pod_name, describe = get_name(pod), kubectl(get_namespace(pod), f"describe pod {get_name(pod)}")
-        if (
-            get_status(pod).get("phase") == "Failed"
-            and get_status(pod).get("message")
-            and get_status(pod).get("reason") != "Evicted"
-        ):
-            if is_replaced(snapshot, pod):
-                continue
-            node = get_spec(pod).get("nodeName")
-            reason, reported_message = get_status(pod).get("reason"), str(get_status(pod).get("message"))
-            explanation = explain(
-                "reject",
-                reported_message,
-                pod,
-                code="POD-STATE",
-                command="-n {ns} describe pod {pod}",
-                remedy=UNKNOWN_NODE,
-            )
-            yield make_finding(
-                explanation.code,
-                snapshot,
-                "Pod",
-                pod,
-                f"Pod {pod_name} was stopped by its node {node or ''} ({reason}): {explanation.cause}.",
-                explanation.remedy,
-                command=explanation.command,
-                evidence=(f"{reason}: {reported_message}",),
-                blames=(f"Node//{node}",) if node else (),
-            )
-            continue
-        if has_ended(pod):
-            continue
-        ready = find_condition(pod, "Ready") or {}
-        gated = ready.get("status") == "False" and ready.get("reason") not in _CONTAINERS
-        if gated and ready.get("message") and age(snapshot, ready.get("lastTransitionTime")) >= _LASTING:
-            explanation = explain(
-                "ready",
-                str(ready["message"]),
-                pod,
-                code="POD-STATE",
-                remedy=UNKNOWN_EVENT,
-                command="-n {ns} describe pod {pod}",
-            )
-            yield make_finding(
-                explanation.code,
-                snapshot,
-                "Pod",
-                pod,
-                f"The containers in pod {pod_name} are ready, but the pod is not: {explanation.cause}.{_quote_gates(pod)}",
-                explanation.remedy,
-                command=explanation.command,
-                evidence=(f"{ready.get('reason')}: {ready['message']}",),
-            )
-            continue
-        for container, entry in containers(pod):
-            state = get_waiting_state(entry)
-            if str(state.get("reason") or "") in _COMING:
-                continue
-            reported_message = str(state.get("message") or state.get("reason"))
-            yield make_finding(
-                "POD-STATE",
-                snapshot,
-                "Pod",
-                pod,
-                f"Container {container} is waiting ({state.get('reason')}): {extract_core_message(reported_message)}.",
-                find_remedy(reported_message) or UNKNOWN_EVENT,
-                command=describe,
-                evidence=(f"{state.get('reason')}: {reported_message}",),
-            )
-            break
+        ready = pod.condition("Ready")
+        is_gated = ready.is_false and ready.reason not in _CONTAINERS
+        if is_gated and ready.message and age(snapshot, ready.changed_at) >= _LASTING:
+            yield _report_gated_pod(snapshot, pod, ready)
+        elif waiting := [container for container in pod.all_statuses if container.waiting.reason not in _COMING]:
+            yield _report_waiting_container(snapshot, pod, waiting[0])
 
 
-def _quote_gates(pod: Object) -> str:
+def _report_rejected_pod(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[Finding]:
+    reason, message = pod.status.text("reason"), pod.status.text("message")
+    is_rejected = pod.phase == "Failed" and message and reason != "Evicted"
+    if is_rejected and not pod.is_being_deleted and not is_replaced(snapshot, pod):
+        effect = f"Pod {pod.name} was stopped by its node {pod.pod_spec.node_name} ({reason})"
+        evidence = (f"{reason}: {message}",)
+        yield report_message("reject", snapshot, pod, message, effect, evidence=evidence, blames=blame_node(pod))
+
+
+def _report_gated_pod(snapshot: ClusterSnapshot, pod: Pod, ready: ObjectCondition) -> Finding:
+    explanation = explain("ready", ready.message, pod)
+    return make_finding(
+        explanation.code,
+        snapshot,
+        "Pod",
+        pod,
+        f"The containers in pod {pod.name} are ready, but the pod is not: {explanation.cause}.{_quote_gates(pod)}",
+        explanation.remedy,
+        command=explanation.command,
+        evidence=(f"{ready.reason}: {ready.message}",),
+    )
+
+
+def _report_waiting_container(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> Finding:
+    reason = container.waiting.reason
+    message = container.waiting.message or reason
+    return make_finding(
+        "POD-STATE",
+        snapshot,
+        "Pod",
+        pod,
+        f"Container {container.name} is waiting ({reason}): {extract_core_message(message)}.",
+        find_remedy(message) or UNKNOWN_EVENT,
+        command=kubectl(pod.namespace, f"describe pod {pod.name}"),
+        evidence=(f"{reason}: {message}",),
+    )
+
+
+def _quote_gates(pod: Pod) -> str:
     """The sentences with which controllers explain the readiness gates that they have not opened."""
-    gates = (entry for entry in get_status(pod).get("conditions") or () if "/" in str(entry.get("type")))
+    gates = (entry for entry in pod.conditions if "/" in entry.type)
     return "".join(
-        f" Its controller reports: {extract_core_message(gate['message'])}."
+        f" Its controller reports: {extract_core_message(gate.message)}."
         for gate in gates
-        if gate.get("status") != "True" and gate.get("message")
+        if not gate.is_true and gate.message
     )

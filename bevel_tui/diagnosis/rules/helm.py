@@ -6,22 +6,24 @@ import re
 from collections.abc import Iterator, Sequence
 
 from bevel_tui.diagnosis.command_effects import find_effect
-from bevel_tui.diagnosis.finding import Pending, advise_rollback, bevel_tui_command, kubectl, make_finding
+from bevel_tui.diagnosis.finding import Pending, abbreviate, advise_rollback, bevel_tui_command, kubectl, make_finding
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain
-from bevel_tui.diagnosis.object_fields import age
-from bevel_tui.diagnosis.relations.awaited_controllers import PROGRAMS
+from bevel_tui.diagnosis.object_fields import age, is_missing, split_key
 from bevel_tui.diagnosis.relations.network_presence import (
     at_work,
     has_inventory,
     has_releases,
+    has_rendered,
     is_installed,
     is_stopped,
+    list_planned_releases,
+    shows_releases,
 )
 from bevel_tui.diagnosis.rules.not_yet_created import is_gone, lost_organizations, with_keys
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Facts, Finding
-from bevel_tui.records.objects import Object, find_condition, get_name, get_namespace, get_status
+from bevel_tui.records.objects import KubeObject, Workload, WorkloadKind
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, ReleaseState, Snapshot, SnapshotStep
 
 #: seconds after which a pending operation counts as interrupted (ten minutes, as in the engine's repair table)
@@ -36,6 +38,7 @@ _PASSING = re.compile(
     r"timed out|deadline exceeded|not ready|connection (?:refused|reset)|i/o timeout|unexpected EOF|etcdserver|too many requests",
     re.IGNORECASE,
 )
+_RESTORE = "bevel-tui restore FILE --key KEY-FILE --context CONTEXT"
 _PENDING = {"pending-install", "pending-upgrade", "pending-rollback", "uninstalling"}
 
 
@@ -63,17 +66,10 @@ def report_failed_releases(snapshot: ClusterSnapshot, pending: Pending) -> Itera
 def _failed_release_finding(snapshot: ClusterSnapshot, release: ReleaseState, inspect_command: str) -> Finding:
     """Report HELM-FAILED, with the cause from Helm's description. A new deployment repairs the release. Without other
     problems, the cause was temporary."""
-    release_object = {"metadata": {"name": release.name, "namespace": release.namespace}}
+    release_object = KubeObject({"metadata": {"name": release.name, "namespace": release.namespace}})
     remedy = NO_REMEDY + " After you have corrected the cause, deploy again to repair the release."
     description = release.description.removeprefix(f'Release "{release.name}" failed: ')
-    explanation = explain("release", description, release_object, code="HELM-FAILED", remedy=remedy)
-    first = explanation.command
-    if _CONFLICT.search(release.description):
-        first = f"({advise_rollback(release.name, release.namespace, release.revision)[1]})"
-    command = first or inspect_command
-    passed = not first and _PASSING.search(release.description)
-    if release.network and (passed or (first and find_effect(first) == "changes")):
-        command = f"{first} && {bevel_tui_command(release.network)}".removeprefix(" && ")
+    explanation = explain("release", description, release_object, remedy=remedy)
     return make_finding(
         explanation.code,
         snapshot,
@@ -82,10 +78,21 @@ def _failed_release_finding(snapshot: ClusterSnapshot, release: ReleaseState, in
         f"Release {release.name} has failed" + (f": {explanation.cause}." if explanation.cause else "."),
         explanation.remedy,
         where=release.namespace,
-        command=command,
+        command=_choose_repair(release, explanation.command) or inspect_command,
         evidence=(f"revision {release.revision}", release.description),
         blames=_waited_for(release),
     )
+
+
+def _choose_repair(release: ReleaseState, command: str) -> str:
+    """The command for a failed release. A new deployment follows a command that changes something, or a temporary failure."""
+    if _CONFLICT.search(release.description):
+        command = f"({advise_rollback(release.name, release.namespace, release.revision)[1]})"
+    if release.network and find_effect(command) == "changes":
+        return f"{command} && {bevel_tui_command(release.network)}"
+    if release.network and not command and _PASSING.search(release.description):
+        return bevel_tui_command(release.network)
+    return command
 
 
 def _waited_for(release: ReleaseState) -> Iterator[str]:
@@ -104,18 +111,8 @@ def report_missing_releases(snapshot: Snapshot) -> Iterator[Finding]:
             continue
         if has_releases(snapshot, network) or has_inventory(snapshot, network.name):
             refused = {refusal.facts.get("organization", "") for refusal in refusals}
-            for cluster in filter(_shows_releases, snapshot.clusters):
+            for cluster in filter(shows_releases, snapshot.clusters):
                 yield from _report_missing_in(snapshot, network, cluster, refused)
-
-
-def _shows_releases(cluster: ClusterSnapshot) -> bool:
-    """Helm keeps its releases in Secrets."""
-    return cluster.access.state == "ok" and cluster.knows("Secret")
-
-
-def _list_planned(network: NetworkFacts, cluster: ClusterSnapshot) -> list[SnapshotStep]:
-    """The steps that install a release of this operator in a cluster."""
-    return [step for step in network.steps if step.release and step.managed and step.cluster == cluster.cluster]
 
 
 def _report_missing_in(
@@ -125,12 +122,12 @@ def _report_missing_in(
     lost = lost_organizations(snapshot, network) | refused
     lost_steps: dict[str, list[SnapshotStep]] = {}
     missing = []
-    for step in _list_planned(network, cluster):
+    for step in list_planned_releases(network, cluster):
         if is_installed(cluster, step):
             continue
         if step.organization is not None and step.organization in lost:
             lost_steps.setdefault(step.organization, []).append(step)
-        elif not _has_workload(cluster, step):
+        elif not has_rendered(cluster, step):
             missing.append(step)
     for organization, steps in lost_steps.items():
         if organization not in refused:
@@ -149,17 +146,15 @@ def _missing_finding(
     """`lost` are the organizations in this cluster that need their backup."""
     organizations = list(dict.fromkeys(step.organization for step in missing if step.organization))
     vanished = [name for name in organizations if is_gone(snapshot, network, name)]
-    has_stopped = any(
-        _has_no_release(snapshot, network, name)
-        for name in with_keys(snapshot, network.name).intersection(organizations)
-    )
+    had_keys = with_keys(snapshot, network.name).intersection(organizations)
+    has_stopped = any(_has_no_release(snapshot, network, name) for name in had_keys)
     was_removed = any(has_claims(cluster, step) for step in missing)
     remedy, command = "Deploy again to resume the deployment.", bevel_tui_command(network.name)
     if was_removed:
         remedy = "Deploy again. The nodes continue with their volumes."
     if lost:  # the record that the command reads may be lost, too
         remedy = f"Restore the backup of {' and '.join(lost)}, then deploy."
-        command = "bevel-tui restore FILE --key KEY-FILE --context CONTEXT"
+        command = _RESTORE
     elif vanished:
         remedy += f" If {' or '.join(vanished)} was in use, restore the backup first."
         command = bevel_tui_command(network.name, "plan --diff ")
@@ -170,18 +165,14 @@ def _missing_finding(
         cluster,
         "Release",
         str(missing[0].release),
-        f"{len(missing)} of {len(_list_planned(network, cluster))} releases in network {network.name} are not installed in "
+        f"{len(missing)} of {len(list_planned_releases(network, cluster))} releases in network {network.name} are not installed in "
         f"cluster {cluster.cluster}, and no deployment is running.",
         remedy,
         where=missing[0].namespace,
         command=command,
-        evidence=(_abbreviate([str(step.release) for step in missing], 5),),
+        evidence=(abbreviate([str(step.release) for step in missing], 5),),
         severity="error" if has_stopped or was_removed or not has_releases(snapshot, network) else None,
     )
-
-
-def _abbreviate(names: Sequence[str], most: int) -> str:
-    return ", ".join(names[:most]) + (" ..." if len(names) > most else "")
 
 
 def _list_deployed(cluster: ClusterSnapshot) -> dict[tuple[str | None, str | None], ReleaseState]:
@@ -193,7 +184,7 @@ def has_claims(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
     """Whether a StatefulSet of a release has left volumes, which shows that its node has run."""
     endings = tuple(f"-{key.rpartition('/')[2]}-0" for key in step.renders if key.startswith("StatefulSet/"))
     claims = cluster.of("PersistentVolumeClaim")
-    return any(get_namespace(claim) == step.namespace and get_name(claim).endswith(endings) for claim in claims)
+    return any(claim.namespace == step.namespace and claim.name.endswith(endings) for claim in claims)
 
 
 def list_refusals(snapshot: Snapshot, network: NetworkFacts) -> list[CheckResult]:
@@ -205,14 +196,8 @@ def list_refusals(snapshot: Snapshot, network: NetworkFacts) -> list[CheckResult
 def _refusal_finding(snapshot: Snapshot, network: NetworkFacts, refusal: CheckResult) -> Finding:
     """Report HELM-MISSING at the first release that the refusal keeps from being installed, or else LEDGER-BLOCKED."""
     cluster, organization = snapshot.cluster(refusal.cluster), refusal.facts.get("organization")
-    installed_releases = {(r.namespace, r.name) for r in cluster.releases} if cluster is not None else set()
-    missing = [
-        step.release
-        for step in network.steps
-        if step.release
-        and step.organization == organization
-        and (step.namespace, step.release) not in installed_releases
-    ]
+    steps = (step for step in network.steps if step.organization == organization)
+    missing = [step.release for step in steps if step.release and not (cluster and is_installed(cluster, step))]
     code, kind = ("HELM-MISSING", "Release") if missing else ("LEDGER-BLOCKED", "Organization")
     needs_backup = refusal.code == "ledger-lost-organization"
     cause = f"{refusal.summary}. bevel-tui refuses to deploy."
@@ -224,7 +209,7 @@ def _refusal_finding(snapshot: Snapshot, network: NetworkFacts, refusal: CheckRe
         cause,
         refusal.remedy or NO_REMEDY,
         where=refusal.facts.get("namespace") or None,
-        command="bevel-tui restore FILE --key KEY-FILE --context CONTEXT" if needs_backup else None,
+        command=_RESTORE if needs_backup else None,
         evidence=refusal.evidence,
         severity="error",
         facts=Facts(problem=cause, details=refusal.evidence[:2]),  # they say which keys or volumes are meant
@@ -236,12 +221,9 @@ def _has_no_release(snapshot: Snapshot, network: NetworkFacts, organization: str
     steps = [s for s in network.steps if s.organization == organization and s.release and s.managed]
     for step in steps:
         cluster = snapshot.cluster(step.cluster)
-        if (
-            cluster is None
-            or not _shows_releases(cluster)
-            or _has_workload(cluster, step)
-            or is_installed(cluster, step)
-        ):
+        if cluster is None or not shows_releases(cluster):
+            return False
+        if has_rendered(cluster, step) or is_installed(cluster, step):
             return False
     return bool(steps)
 
@@ -252,7 +234,7 @@ def report_failed_run(snapshot: Snapshot) -> Iterator[Finding]:
     networks = {network.name: network for network in snapshot.networks}
     for result in (check for check in snapshot.checks if check.id == "last-run"):
         network, cluster = networks.get(result.facts.get("network", "")), snapshot.cluster(result.cluster)
-        if network is None or cluster is None or at_work(snapshot, network.name) or not _shows_releases(cluster):
+        if network is None or cluster is None:
             continue
         step = _find_failed_step(snapshot, network, cluster, result)
         if step is None:
@@ -274,12 +256,14 @@ def _find_failed_step(
     snapshot: Snapshot, network: NetworkFacts, cluster: ClusterSnapshot, failure: CheckResult
 ) -> SnapshotStep | None:
     """The step at which a run has failed, if it is still missing, and else the first missing one."""
+    if at_work(snapshot, network.name) or not shows_releases(cluster):
+        return None
     deployed = _list_deployed(cluster)
     # the refusal explains why new organizations are missing; HELM-MISSING says what to do about those that had keys
     explained = with_keys(snapshot, network.name) if failure.code == "destructive-change" else frozenset()
     first_missing = None
-    for step in _list_planned(network, cluster):
-        if step.organization in explained or (step.namespace, step.release) in deployed or _has_workload(cluster, step):
+    for step in list_planned_releases(network, cluster):
+        if step.organization in explained or (step.namespace, step.release) in deployed or has_rendered(cluster, step):
             continue
         if f"{step.namespace or ''}/{step.release}" == failure.facts.get("release"):
             return step
@@ -298,16 +282,10 @@ def _lost_organization_finding(cluster: ClusterSnapshot, missing: Sequence[Snaps
         "missing.",
         "Restore the organization's backup, then deploy. bevel-tui refuses to deploy without the backup, because the ledger would not accept the new keys.",
         where=first.namespace,
-        command="bevel-tui restore FILE --key KEY-FILE --context CONTEXT",
+        command=_RESTORE,
         evidence=(", ".join(str(step.release) for step in missing),),
         severity="error",
     )
-
-
-def _has_workload(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
-    """Whether a release is installed without a record of Helm in its namespace, by Argo CD or Flux."""
-    workloads = [key for key in step.renders if key.partition("/")[0] in PROGRAMS]
-    return any(cluster.find(*key.split("/", 2)) is not None for key in workloads)
 
 
 def report_deleted_objects(snapshot: Snapshot) -> Iterator[Finding]:
@@ -317,21 +295,25 @@ def report_deleted_objects(snapshot: Snapshot) -> Iterator[Finding]:
         if at_work(snapshot, network.name):
             continue
         for cluster in snapshot.clusters:
-            deployed = _list_deployed(cluster)
-            used_namespaces = {namespace for namespace, _ in deployed}
-            for step in network.steps:
-                if step.cluster != cluster.cluster or not step.managed:
-                    continue
-                if step.kind == "secret" and step.namespace in used_namespaces:
-                    yield from _report_deleted_secret(network.name, cluster, step)
-                if (release := deployed.get((step.namespace, step.release))) is not None:
-                    yield from _report_deleted_of_release(network.name, cluster, step, release)
+            yield from _report_deleted_in(network, cluster)
+
+
+def _report_deleted_in(network: NetworkFacts, cluster: ClusterSnapshot) -> Iterator[Finding]:
+    deployed = _list_deployed(cluster)
+    used_namespaces = {namespace for namespace, _ in deployed}
+    for step in network.steps:
+        if step.cluster != cluster.cluster or not step.managed:
+            continue
+        if step.kind == "secret" and step.namespace in used_namespaces:
+            yield from _report_deleted_secret(network.name, cluster, step)
+        if release := deployed.get((step.namespace, step.release)):
+            yield from _report_deleted_of_release(network.name, cluster, step, release)
 
 
 def _report_deleted_of_release(
     network: str, cluster: ClusterSnapshot, step: SnapshotStep, release: ReleaseState
 ) -> Iterator[Finding]:
-    deleted_objects = [key.split("/", 2) for key in step.renders if _is_missing(cluster, *key.split("/", 2))]
+    deleted_objects = _list_deleted_objects(cluster, step)
     if not deleted_objects:
         return
     kind, object_namespace, object_name = deleted_objects[0]
@@ -349,30 +331,24 @@ def _report_deleted_of_release(
         remedy,
         where=object_namespace or None,
         command=command,
-        evidence=(_abbreviate(other_objects, 8),),
+        evidence=(abbreviate(other_objects, 8),),
     )
 
 
 def _report_deleted_secret(network: str, cluster: ClusterSnapshot, step: SnapshotStep) -> Iterator[Finding]:
     """Report HELM-GONE for a Secret that the deployment creates from the preset, such as a login for an image registry."""
-    for key in step.renders:
-        kind, secret_namespace, secret_name = key.split("/", 2)
-        if _is_missing(cluster, kind, secret_namespace, secret_name):
-            yield make_finding(
-                "HELM-GONE",
-                cluster,
-                kind,
-                secret_name,
-                f"{kind} {secret_name} is missing, although releases in its namespace are installed.",
-                "Deploy again to recreate the deleted objects.",
-                where=secret_namespace,
-                command=bevel_tui_command(network),
-            )
+    for kind, namespace, name in _list_deleted_objects(cluster, step):
+        cause = f"{kind} {name} is missing, although releases in its namespace are installed."
+        remedy, command = "Deploy again to recreate the deleted objects.", bevel_tui_command(network)
+        yield make_finding("HELM-GONE", cluster, kind, name, cause, remedy, where=namespace, command=command)
 
 
-def _is_missing(cluster: ClusterSnapshot, kind: str, object_namespace: str, object_name: str) -> bool:
-    is_readable = kind != "Job" and cluster.knows(kind) and cluster.covers(object_namespace or None)
-    return is_readable and cluster.find(kind, object_namespace or None, object_name) is None
+def _list_deleted_objects(cluster: ClusterSnapshot, step: SnapshotStep) -> list[tuple[str, str, str]]:
+    return [
+        (kind, namespace, name)
+        for kind, namespace, name in map(split_key, step.renders)
+        if kind != "Job" and cluster.covers(namespace) and is_missing(cluster, kind, namespace, name)
+    ]
 
 
 #: seconds after the end of its Jobs in which the results of a release may not have been observed yet
@@ -402,54 +378,56 @@ def _report_missing_result(
     creator_kind, job = creator
     for key in step.produces:
         kind, object_namespace, object_name = key.split("/", 2)
-        if not cluster.knows(kind) or cluster.find(kind, object_namespace, object_name) is not None:
+        if not is_missing(cluster, kind, object_namespace, object_name):
             continue
         if key in reported or (creator_kind == "StatefulSet" and kind != "Secret"):
             continue
         reported.add(key)
         if has_keys:
             yield _deleted_result(cluster, step, creator, kind, object_name)
-            return
-        yield make_finding(
-            "JOB-NO-RESULT",
-            cluster,
-            "Job",
-            job,
-            f"Job {get_name(job)} is complete, but {kind} {object_name}, which release {step.release} should have "
-            "created, is missing.",
-            "Read the Job's log, then run the Job again.",
-            command=kubectl(object_namespace, f"logs job/{get_name(job)} --all-containers"),
-            evidence=(f"{kind} {object_name} is missing",),
-        )
+        else:
+            yield _unwritten_result(cluster, step, job, kind, object_name)
         return
 
 
-def _find_creator(cluster: ClusterSnapshot, step: SnapshotStep, *, has_keys: bool) -> tuple[str, Object] | None:
+def _unwritten_result(cluster: ClusterSnapshot, step: SnapshotStep, job: KubeObject, kind: str, name: str) -> Finding:
+    return make_finding(
+        "JOB-NO-RESULT",
+        cluster,
+        "Job",
+        job,
+        f"Job {job.name} is complete, but {kind} {name}, which release {step.release} should have created, is missing.",
+        "Read the Job's log, then run the Job again.",
+        command=kubectl(job.namespace, f"logs job/{job.name} --all-containers"),
+        evidence=(f"{kind} {name} is missing",),
+    )
+
+
+def _find_creator(cluster: ClusterSnapshot, step: SnapshotStep, *, has_keys: bool) -> tuple[str, KubeObject] | None:
     """The kind and the object that has created the results of a step. None if it may not have done so yet."""
-    names = [key.rpartition("/")[2] for key in step.renders if key.startswith("Job/")]
-    jobs = [job for name in names if (job := cluster.find("Job", step.namespace, name))]
-    for job in jobs:
-        end = find_condition(job, "Complete")
-        if age(cluster, end.get("lastTransitionTime") if end else None) < _RESULT:
-            return None
+    jobs = _list_rendered(cluster, step, "Job")
     if jobs:
-        return "Job", jobs[-1]
-    ready_sets = list(_find_ready_sets(cluster, step)) if step.managed and has_keys else []
-    return ("StatefulSet", ready_sets[-1]) if ready_sets else None
+        is_settled = all(age(cluster, job.condition("Complete").changed_at) >= _RESULT for job in jobs)
+        return ("Job", jobs[-1]) if is_settled else None
+    ready_set = _find_ready_set(cluster, step) if step.managed and has_keys else None
+    return ("StatefulSet", ready_set) if ready_set else None
 
 
-def _find_ready_sets(cluster: ClusterSnapshot, step: SnapshotStep) -> Iterator[Object]:
-    """The StatefulSets of a release that are ready, and old enough to have created their objects."""
-    for key in step.renders:
-        stateful_set = cluster.find("StatefulSet", *key.split("/", 2)[1:]) if key.startswith("StatefulSet/") else None
-        if stateful_set is None or not get_status(stateful_set).get("readyReplicas"):
-            continue
-        if age(cluster, stateful_set["metadata"].get("creationTimestamp")) >= 3 * _RESULT:
-            yield stateful_set
+def _list_rendered(cluster: ClusterSnapshot, step: SnapshotStep, kind: WorkloadKind) -> list[Workload]:
+    keys = (split_key(key) for key in step.renders if key.startswith(f"{kind}/"))
+    return [workload for _, namespace, name in keys if (workload := cluster.find(kind, namespace, name))]
+
+
+def _find_ready_set(cluster: ClusterSnapshot, step: SnapshotStep) -> Workload | None:
+    """The last StatefulSet of a release that is ready, and old enough to have created its objects."""
+    for stateful_set in reversed(_list_rendered(cluster, step, "StatefulSet")):
+        if stateful_set.ready_replicas and age(cluster, stateful_set.created_at) >= 3 * _RESULT:
+            return stateful_set
+    return None
 
 
 def _deleted_result(
-    cluster: ClusterSnapshot, step: SnapshotStep, creator: tuple[str, Object], kind: str, object_name: str
+    cluster: ClusterSnapshot, step: SnapshotStep, creator: tuple[str, KubeObject], kind: str, object_name: str
 ) -> Finding:
     """The finding for an object that a Job or StatefulSet had created. Another run could create another key."""
     creator_kind, obj = creator
@@ -458,11 +436,11 @@ def _deleted_result(
         cluster,
         creator_kind,
         obj,
-        f"{kind} {object_name} of {step.organization} was deleted. {creator_kind} {get_name(obj)} created it for release "
+        f"{kind} {object_name} of {step.organization} was deleted. {creator_kind} {obj.name} created it for release "
         f"{step.release}.",
         "Restore the organization's backup, which recreates only what is missing. "
         "Without a backup, deploy while a running pod still mounts the object. "
         f"{'Do not run the Job again' if creator_kind == 'Job' else 'Do not restart its pods'}, because doing so may create another key.",
-        command="bevel-tui restore FILE --key KEY-FILE --context CONTEXT",
+        command=_RESTORE,
         evidence=(f"{kind} {object_name} is missing",),
     )

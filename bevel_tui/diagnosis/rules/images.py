@@ -3,17 +3,16 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Any
 
 from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
-from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, UNKNOWN_NODE, compose_advice, has_advice, load_advice
-from bevel_tui.diagnosis.messages.kubernetes_messages import explain, find_meaning
-from bevel_tui.diagnosis.object_fields import age, containers, events_about, get_waiting_state, has_ended, quote
+from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, compose_advice, has_advice, load_advice
+from bevel_tui.diagnosis.messages.kubernetes_messages import explain, find_meaning, report_message
+from bevel_tui.diagnosis.object_fields import age, events_about, find_container, is_missing, quote
 from bevel_tui.records.findings import Facts, Finding
-from bevel_tui.records.objects import Object, find_condition, get_namespace, get_spec
+from bevel_tui.records.objects import ContainerState, ContainerStatus, KubeEvent, Pod
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ClusterSnapshot
 
@@ -31,55 +30,30 @@ _PATIENCE = 300.0
 def report_image_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report containers in the states ErrImagePull, ImagePullBackOff, ImageInspectError, InvalidImageName or ErrImageNeverPull."""
     for pod in snapshot.of("Pod"):
-        if has_ended(pod):
+        if pod.has_ended:
             continue
-        for container, entry in containers(pod):
-            state = get_waiting_state(entry)
-            reason = state.get("reason")
+        for container in pod.all_statuses:
+            reason = container.waiting.reason
             if reason in _PULLING:
-                yield _pull_finding(
-                    snapshot, pod, container, str(entry.get("image") or _image_of(pod, container)), state
-                )
-            elif reason == "ImageInspectError":
-                yield _report_failed_inspection(snapshot, pod, container, str(state.get("message") or reason))
+                yield _pull_finding(snapshot, pod, container)
+            elif reason == "ImageInspectError":  # the runtime cannot look the image up, and the kubelet retries
+                message = container.waiting.message or reason
+                yield report_message("inspect", snapshot, pod, message, f"Container {container.name} cannot start")
             elif reason in {"InvalidImageName", "ErrImageNeverPull"}:
-                image = repr(quote(entry.get("image") or _image_of(pod, container)))
-                problem = f"the container runtime rejects the image {image}"
-                if reason == "ErrImageNeverPull":
-                    problem = f"the image {image} is not on its node, and its imagePullPolicy is Never"
-                yield make_finding(
-                    "POD-IMG-NAME",
-                    snapshot,
-                    "Pod",
-                    pod,
-                    f"Container {container} cannot start: {problem} ({reason}).",
-                    (
-                        compose_advice(
-                            "Correct the image name in <<chart-values>>, and put a numeric tag in quotation marks. Then deploy again."
-                        )
-                        if reason == "InvalidImageName"
-                        else "Load the image onto the node, or change imagePullPolicy from Never to IfNotPresent."
-                    ),
-                    evidence=(quote(state.get("message")),) if state.get("message") else (),
-                    terminal=True,
-                )
+                yield _report_unusable_image(snapshot, pod, container)
 
 
-def _report_failed_inspection(snapshot: ClusterSnapshot, pod: Object, container: str, message: str) -> Finding:
-    """Report an image that the container runtime cannot look up on its node. The kubelet retries."""
-    explanation = explain(
-        "inspect", message, pod, code="POD-START", remedy=UNKNOWN_NODE, command="describe node {node}"
-    )
-    return make_finding(
-        explanation.code,
-        snapshot,
-        "Pod",
-        pod,
-        f"Container {container} cannot start: {explanation.cause}.",
-        explanation.remedy,
-        command=explanation.command,
-        evidence=(message,),
-    )
+def _report_unusable_image(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> Finding:
+    image, reason = repr(quote(_image_of(pod, container))), container.waiting.reason
+    problem = f"the image {image} is not on its node, and its imagePullPolicy is Never"
+    remedy = "Load the image onto the node, or change imagePullPolicy from Never to IfNotPresent."
+    if reason == "InvalidImageName":
+        problem = f"the container runtime rejects the image {image}"
+        remedy = compose_advice(
+            "Correct the image name in <<chart-values>>, and put a numeric tag in quotation marks. Then deploy again."
+        )
+    cause, evidence = f"Container {container.name} cannot start: {problem} ({reason}).", (container.waiting.message,)
+    return make_finding("POD-IMG-NAME", snapshot, "Pod", pod, cause, remedy, evidence=evidence, terminal=True)
 
 
 #: containerd: remotes/docker, with `ns` if a mirror is asked in place of the registry
@@ -103,15 +77,10 @@ def _describe_answer(answer: re.Match[str]) -> str:
     return f"{answer['host']} returns {answer['status']}. Check the registry's status, and try again later."
 
 
-def _pull_finding(
-    snapshot: ClusterSnapshot, pod: Object, container: str, image: str, state: Mapping[str, Any]
-) -> Finding:
-    events = [
-        event
-        for event in events_about(snapshot, pod, "Pod")
-        if event.get("reason") == "Failed" and image in str(event.get("message"))
-    ]
-    texts = [*(str(event.get("message")) for event in events), str(state.get("message") or "")]
+def _pull_finding(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> Finding:
+    image = _image_of(pod, container)
+    events = _list_pull_errors(snapshot, pod, image)
+    texts = [*(event.message for event in events), container.waiting.message]
     message = _choose_pull_message(texts, image)
     explanation, paraphrase = _explain_pull(message, pod, image)
     if explanation.code == "POD-IMG-NOTFOUND":
@@ -125,19 +94,25 @@ def _pull_finding(
         snapshot,
         "Pod",
         pod,
-        f"Container {container} cannot start: the image {quote(image)} cannot be pulled because {explanation.cause}.",
+        f"Container {container.name} cannot start: the image {quote(image)} cannot be pulled because {explanation.cause}.",
         explanation.remedy,
         severity="warning" if is_early else "error",
-        evidence=tuple(dict.fromkeys(map(quote, filter(None, texts))))[-3:],
+        evidence=tuple(dict.fromkeys(quote(text) for text in texts if text))[-3:],
         command=explanation.command or None,
-        terminal=explanation.is_final and _has_retried(events, state),
+        terminal=explanation.is_final and _has_retried(events, container.waiting),
         facts=Facts(problem=f"The image {quote(image)} cannot be pulled because {paraphrase}." if paraphrase else ""),
     )
 
 
-def _has_retried(events: Sequence[Object], state: Mapping[str, Any]) -> bool:
+def _list_pull_errors(snapshot: ClusterSnapshot, pod: Pod, image: str) -> list[KubeEvent]:
+    return [
+        event for event in events_about(snapshot, pod, "Pod") if event.reason == "Failed" and image in event.message
+    ]
+
+
+def _has_retried(events: Sequence[KubeEvent], state: ContainerState) -> bool:
     """A back-off means that a retry has failed, too."""
-    return state.get("reason") == "ImagePullBackOff" or any(int(event.get("count") or 1) > 1 for event in events)
+    return state.reason == "ImagePullBackOff" or any(event.number("count") > 1 for event in events)
 
 
 def _choose_pull_message(texts: Sequence[str], image: str) -> str:
@@ -147,18 +122,9 @@ def _choose_pull_message(texts: Sequence[str], image: str) -> str:
     return next((text for text in reasons if find_meaning("pull", text)), latest_error)
 
 
-def _explain_pull(message: str, pod: Object, image: str) -> tuple[Problem, str]:
+def _explain_pull(message: str, pod: Pod, image: str) -> tuple[Problem, str]:
     """The problem, and for a known message its cause without the registry's words, which are in the evidence."""
-    explain_pull = partial(
-        explain,
-        "pull",
-        message,
-        pod,
-        code="POD-IMG-TIMEOUT",
-        remedy=UNKNOWN_NODE,
-        command="-n {ns} describe pod {pod}",
-        registry=_registry_of(image),
-    )
+    explain_pull = partial(explain, "pull", message, pod, registry=_registry_of(image))
     explanation, is_known = explain_pull(), find_meaning("pull", message) is not None
     cause = explanation.cause
     if not is_known:
@@ -169,7 +135,7 @@ def _explain_pull(message: str, pod: Object, image: str) -> tuple[Problem, str]:
     return replace(explanation, cause=cause), explain_pull(quotes=False).cause if is_known else ""
 
 
-def _explain_login(snapshot: ClusterSnapshot, pod: Object, denial: Problem, message: str) -> Problem:
+def _explain_login(snapshot: ClusterSnapshot, pod: Pod, denial: Problem, message: str) -> Problem:
     """Add to a denied image what the pod's pull Secrets tell."""
     advice = denial.remedy  # it knows the names of its shared remedies
     if has_advice(advice, load_advice("unblock-node"), NO_REMEDY):
@@ -179,10 +145,10 @@ def _explain_login(snapshot: ClusterSnapshot, pod: Object, denial: Problem, mess
             denial,
             cause=f"{denial.cause}, and the pod's pull Secret {secrets} does not exist",
             remedy=f"Set `registry` in the preset and deploy again to create the Secret, or create {secrets} yourself.",
-            command=kubectl(get_namespace(pod), "get secrets --field-selector type=kubernetes.io/dockerconfigjson"),
+            command=kubectl(pod.namespace, "get secrets --field-selector type=kubernetes.io/dockerconfigjson"),
         )
-    if pull_secrets := get_spec(pod).get("imagePullSecrets"):
-        return replace(denial, remedy=_rejected_login_remedy(str(pull_secrets[0].get("name")), message))
+    if pull_secrets := pod.spec.parts("imagePullSecrets"):
+        return replace(denial, remedy=_rejected_login_remedy(pull_secrets[0].text("name"), message))
     return denial
 
 
@@ -191,7 +157,6 @@ _ANONYMOUS = re.compile(r"anonymous token|no basic auth credentials")
 
 
 def _rejected_login_remedy(secret: str, message: str) -> str:
-    """The remedy for a denied image if the pod's pull Secret exists."""
     if _ANONYMOUS.search(message):
         return (
             "Check the image's name, because registries also deny access to repositories that do not exist. The node sent no credentials. "
@@ -207,15 +172,12 @@ def _rejected_login_remedy(secret: str, message: str) -> str:
 _PULL_SECRETS = re.compile(r"image pull secrets \((?P<names>[^)]+)\)")
 
 
-def _find_missing_pull_secrets(snapshot: ClusterSnapshot, pod: Object) -> tuple[str, ...]:
-    """The names of a pod's pull Secrets that do not exist."""
+def _find_missing_pull_secrets(snapshot: ClusterSnapshot, pod: Pod) -> tuple[str, ...]:
     for event in events_about(snapshot, pod, "Pod"):
-        if match := _PULL_SECRETS.search(str(event.get("message"))):
+        if match := _PULL_SECRETS.search(event.message):
             return tuple(match["names"].split(", "))
-    names = [str(entry.get("name")) for entry in get_spec(pod).get("imagePullSecrets") or ()]
-    if not snapshot.knows("Secret"):
-        return ()
-    return tuple(secret for secret in names if snapshot.find("Secret", get_namespace(pod), secret) is None)
+    names = [entry.text("name") for entry in pod.spec.parts("imagePullSecrets")]
+    return tuple(secret for secret in names if is_missing(snapshot, "Secret", pod.namespace, secret))
 
 
 def _missing_image_remedy(image: str) -> str:
@@ -229,8 +191,8 @@ def _missing_image_remedy(image: str) -> str:
     )
 
 
-def _time_since_scheduling(snapshot: ClusterSnapshot, pod: Object) -> float:
-    return age(snapshot, (find_condition(pod, "PodScheduled") or {}).get("lastTransitionTime"))
+def _time_since_scheduling(snapshot: ClusterSnapshot, pod: Pod) -> float:
+    return age(snapshot, pod.condition("PodScheduled").changed_at)
 
 
 def _names_cause(message: str) -> bool:
@@ -244,9 +206,5 @@ def _registry_of(image: str) -> str:
     return host if slash and ("." in host or ":" in host or host == "localhost") else "docker.io"
 
 
-def _image_of(pod: Object, container: str) -> str:
-    spec = get_spec(pod)
-    for entry in (*(spec.get("initContainers") or ()), *(spec.get("containers") or ())):
-        if entry.get("name") == container:
-            return str(entry.get("image") or "")
-    return ""
+def _image_of(pod: Pod, container: ContainerStatus) -> str:
+    return container.image or find_container(pod, container.name).image

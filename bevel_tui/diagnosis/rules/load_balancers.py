@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
 
+from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
-from bevel_tui.diagnosis.knowledge.advice import UNKNOWN_EVENT
-from bevel_tui.diagnosis.messages.kubernetes_messages import explain
-from bevel_tui.diagnosis.object_fields import age, events_about, has_address, has_balancer_address, last_seen
+from bevel_tui.diagnosis.messages.kubernetes_messages import report_message
+from bevel_tui.diagnosis.object_fields import age, events_about, has_address, has_balancer_address, identify_object
 from bevel_tui.diagnosis.relations.awaited_controllers import find_program
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.objects import Object, find_condition, get_labels, get_name, get_namespace, get_spec, get_status
+from bevel_tui.records.objects import KubeService
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
 #: seconds for which a load balancer may have no address: without events, and with errors, which are retried
@@ -29,61 +30,32 @@ def report_pending_balancers(snapshot: ClusterSnapshot, pending: Pending) -> Ite
     """Report SVC-LBPEND for load balancers without an address, if the controller reports an error or has reported
     nothing for two minutes."""
     for service in snapshot.of("Service"):
-        if get_spec(service).get("type") != "LoadBalancer":
+        if service.type != "LoadBalancer" or has_address(service):
             continue
-        if has_address(service):
-            continue
-        old = age(snapshot, service["metadata"].get("creationTimestamp"))
-        error_messages = _list_balancer_errors(snapshot, service)
-        if old < (_REFUSED if error_messages else _BALANCER):
-            continue
-        if not error_messages and (port_conflict := _find_port_conflict(snapshot, service)):
-            cause, remedy = port_conflict
-            yield make_finding(
-                "SVC-LBPEND",
-                snapshot,
-                "Service",
-                service,
-                f"Service {get_name(service)} still has no load balancer address after {old:.0f} s: {cause}.",
-                remedy,
-                command=kubectl(None, "get services -A"),
-                evidence=_unplaced_balancer(snapshot, service),
-            )
-            continue
-        program = find_program(snapshot, f"Service/{get_namespace(service)}/{get_name(service)}", "balancer")
-        if not error_messages and program and program.workloads:
-            yield make_finding(
-                "SVC-LBPEND",
-                snapshot,
-                "Service",
-                service,
-                f"Service {get_name(service)} still has no load balancer address after {old:.0f} s: {program.described_state}.",
-                f"Check the pods and logs of {program.workloads[0]}, which creates the load balancers.",
-                command=kubectl(program.workloads[0].split("/")[1], "get pods"),
-            )
-            continue
-        explanation = explain(
-            "balancer",
-            error_messages[-1] if error_messages else "",
-            service,
-            code="SVC-LBPEND",
-            remedy=UNKNOWN_EVENT
-            if error_messages
-            else "Install a load balancer controller (such as MetalLB or minikube tunnel). "
-            "If the cloud provider runs one, check the Service's loadBalancerClass and annotations.",
-            command="-n {ns} describe service {name}",
-        )
-        yield make_finding(
-            explanation.code,
-            snapshot,
-            "Service",
-            service,
-            f"Service {get_name(service)} still has no load balancer address after {old:.0f} s"
-            + (f": {explanation.cause}." if error_messages else "."),
-            explanation.remedy,
-            command=explanation.command,
-            evidence=error_messages[-3:],
-        )
+        waited, errors = age(snapshot, service.created_at), _list_balancer_errors(snapshot, service)
+        effect = f"Service {service.name} still has no load balancer address after {waited:.0f} s"
+        if errors and waited >= _REFUSED:
+            yield report_message("balancer", snapshot, service, errors[-1], effect, evidence=errors[-3:])
+        elif waited >= _BALANCER:
+            yield _report_silent_balancer(snapshot, service, effect)
+
+
+def _report_silent_balancer(snapshot: ClusterSnapshot, service: KubeService, effect: str) -> Finding:
+    report = partial(make_finding, "SVC-LBPEND", snapshot, "Service", service)
+    if port_conflict := _find_port_conflict(snapshot, service):
+        cause, remedy = port_conflict
+        evidence = _unplaced_balancer(snapshot, service)
+        return report(f"{effect}: {cause}.", remedy, command=kubectl(None, "get services -A"), evidence=evidence)
+    program = find_program(snapshot, identify_object("Service", service), "balancer")
+    if program and program.workloads:
+        remedy = f"Check the pods and logs of {program.workloads[0]}, which creates the load balancers."
+        command = kubectl(program.workloads[0].split("/")[1], "get pods")
+        return report(f"{effect}: {program.described_state}.", remedy, command=command)
+    remedy = (
+        "Install a load balancer controller (such as MetalLB or minikube tunnel). "
+        "If the cloud provider runs one, check the Service's loadBalancerClass and annotations."
+    )
+    return report(f"{effect}.", remedy, command=kubectl(service.namespace, f"describe service {service.name}"))
 
 
 def report_other_service_types(snapshot: Snapshot) -> Iterator[Finding]:
@@ -94,7 +66,7 @@ def report_other_service_types(snapshot: Snapshot) -> Iterator[Finding]:
             continue
         namespace, _, name = check.target.partition("/")
         service = cluster.find("Service", namespace, name)
-        if service is None or (service_type := get_spec(service).get("type")) == "LoadBalancer":
+        if service is None or (service_type := service.type) == "LoadBalancer":
             continue
         yield make_finding(
             "SVC-LBPEND",
@@ -107,15 +79,13 @@ def report_other_service_types(snapshot: Snapshot) -> Iterator[Finding]:
         )
 
 
-def _list_balancer_errors(snapshot: ClusterSnapshot, service: Object) -> list[str]:
+def _list_balancer_errors(snapshot: ClusterSnapshot, service: KubeService) -> list[str]:
     """The warnings about a load balancer, oldest first. Cilium writes a condition instead."""
-    refusals = [entry for entry in get_status(service).get("conditions") or () if entry.get("status") == "False"]
-    warnings = [
-        event
-        for event in events_about(snapshot, service, "Service")
-        if event.get("type") == "Warning" and not str(event.get("reason")).startswith(_OTHERS)
-    ]
-    return [str(entry["message"]) for entry in (*refusals, *warnings) if entry.get("message")]
+    messages = [condition.message for condition in service.conditions if condition.is_false]
+    for event in events_about(snapshot, service, "Service"):
+        if event.type == "Warning" and not event.reason.startswith(_OTHERS):
+            messages.append(event.message)
+    return [message for message in messages if message]
 
 
 #: label of nodes that a load balancer leaves out; kubeadm sets it for control plane nodes [kubernetes: well-known labels]
@@ -126,7 +96,7 @@ def report_balancers_without_nodes(snapshot: ClusterSnapshot, pending: Pending) 
     """Report SVC-NONODE for load balancers with an address if every node is excluded from them. `diagnose` only uses it as a
     cause, because some controllers ignore the label."""
     nodes = snapshot.of("Node")
-    if not nodes or not all(_EXCLUDED in get_labels(node) for node in nodes):
+    if not nodes or not all(_EXCLUDED in node.labels for node in nodes):
         return
     for service in filter(has_balancer_address, snapshot.of("Service")):
         yield make_finding(
@@ -134,10 +104,10 @@ def report_balancers_without_nodes(snapshot: ClusterSnapshot, pending: Pending) 
             snapshot,
             "Service",
             service,
-            f"The load balancer for Service {get_name(service)} has no nodes: every node has the label {_EXCLUDED}.",
+            f"The load balancer for Service {service.name} has no nodes: every node has the label {_EXCLUDED}.",
             "Remove the label from the nodes that should receive traffic from the load balancer, or add nodes without it.",
             command=kubectl(None, f"get nodes -l {_EXCLUDED}"),
-            evidence=(", ".join(map(get_name, nodes[:5])),),
+            evidence=(", ".join(obj.name for obj in nodes[:5]),),
         )
 
 
@@ -148,51 +118,33 @@ def report_outdated_balancers(snapshot: ClusterSnapshot, pending: Pending) -> It
         events = [
             event
             for event in events_about(snapshot, service, "Service")
-            if not str(event.get("reason")).startswith((*_OTHERS, *_ATTEMPTS))
+            if not event.reason.startswith((*_OTHERS, *_ATTEMPTS))
         ]
-        if not events or events[-1].get("type") != "Warning" or snapshot.now - (last_seen(events[-1]) or 0.0) > _FRESH:
+        if not events or events[-1].type != "Warning" or snapshot.now - (events[-1].last_seen_at or 0.0) > _FRESH:
             continue
-        message = str(events[-1].get("message"))
-        explanation = explain(
-            "balancer",
-            message,
-            service,
-            code="SVC-LBSYNC",
-            remedy=UNKNOWN_EVENT,
-            command="-n {ns} describe service {name}",
-        )
-        yield make_finding(
-            "SVC-LBSYNC",
-            snapshot,
-            "Service",
-            service,
-            f"The load balancer for Service {get_name(service)} cannot be updated: {explanation.cause}.",
-            explanation.remedy,
-            command=explanation.command,
-            evidence=(message,),
-        )
+        effect = f"The load balancer for Service {service.name} cannot be updated"
+        finding = report_message("balancer", snapshot, service, events[-1].message, effect)
+        yield finding.model_copy(update={"code": "SVC-LBSYNC", "severity": BY_CODE["SVC-LBSYNC"].severity})
 
 
 #: labels of the pods with which K3s serves a load balancer [k3s: pkg/cloudprovider/servicelb.go]
 _K3S = ("svccontroller.k3s.cattle.io/svcname", "svccontroller.k3s.cattle.io/svcnamespace")
 
 
-def _unplaced_balancer(snapshot: ClusterSnapshot, service: Object) -> list[str]:
+def _unplaced_balancer(snapshot: ClusterSnapshot, service: KubeService) -> list[str]:
     """Why the pods that shall serve a load balancer in the cluster itself find no node."""
     reasons = []
     for pod in snapshot.of("Pod"):
-        served = tuple(get_labels(pod).get(key) for key in _K3S)
-        if served == (get_name(service), get_namespace(service)) or get_name(pod).startswith(
-            f"svclb-{get_name(service)}-"
-        ):
-            reasons += [str(e.get("message")) for e in events_about(snapshot, pod, "Pod") if e.get("type") == "Warning"]
-            scheduled = find_condition(pod, "PodScheduled") or {}
-            if scheduled.get("status") == "False":
-                reasons.append(str(scheduled.get("message")))
+        served = tuple(pod.labels.get(key) for key in _K3S)
+        if served == (service.name, service.namespace) or pod.name.startswith(f"svclb-{service.name}-"):
+            reasons += [e.message for e in events_about(snapshot, pod, "Pod") if e.type == "Warning"]
+            scheduled = pod.condition("PodScheduled")
+            if scheduled.is_false:
+                reasons.append(scheduled.message)
     return list(dict.fromkeys(reasons))
 
 
-def _find_port_conflict(snapshot: ClusterSnapshot, service: Object) -> tuple[str, str] | None:
+def _find_port_conflict(snapshot: ClusterSnapshot, service: KubeService) -> tuple[str, str] | None:
     """(cause, remedy) if the cluster has a load balancer controller, and another Service holds the port on its nodes."""
     if not any("free ports" in reason for reason in _unplaced_balancer(snapshot, service)):
         return None
@@ -201,9 +153,9 @@ def _find_port_conflict(snapshot: ClusterSnapshot, service: Object) -> tuple[str
         shared = sorted(ports & _balancer_ports(other_service))
         if other_service is service or not shared or not has_address(other_service):
             continue
-        holder = f"{get_namespace(other_service)}/{get_name(other_service)}"
+        holder = f"{other_service.namespace}/{other_service.name}"
         cause = f"Service {holder} uses port {', '.join(map(str, shared))} on every node"
-        if get_name(other_service) == "traefik":
+        if other_service.name == "traefik":
             return cause, (
                 "The cluster has a load balancer, but the built-in Traefik is using it. If nothing else needs Traefik, start K3s with "
                 "--disable traefik. Otherwise, use different ports for one of the two Services."
@@ -216,13 +168,8 @@ def _find_port_conflict(snapshot: ClusterSnapshot, service: Object) -> tuple[str
     )
 
 
-def _balancer_ports(service: Object) -> set[int]:
-    spec = get_spec(service)
-    return (
-        {int(port.get("port") or 0) for port in spec.get("ports") or ()}
-        if spec.get("type") == "LoadBalancer"
-        else set()
-    )
+def _balancer_ports(service: KubeService) -> set[int]:
+    return {port.number("port") for port in service.ports} if service.type == "LoadBalancer" else set()
 
 
 def report_unannounced_addresses(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
@@ -237,31 +184,37 @@ def report_unannounced_addresses(snapshot: ClusterSnapshot, pending: Pending) ->
             snapshot,
             "Service",
             service,
-            f"The address of Service {get_name(service)} is not announced: MetalLB has no L2Advertisement or BGPAdvertisement.",
-            f"Create an L2Advertisement for the pool in namespace {get_namespace(pools[0])}. If MetalLB peers with a router, create a BGPAdvertisement.",
-            command=kubectl(get_namespace(pools[0]), "get ipaddresspools,l2advertisements,bgpadvertisements"),
-            evidence=(f"pools: {', '.join(map(get_name, pools))}",),
+            f"The address of Service {service.name} is not announced: MetalLB has no L2Advertisement or BGPAdvertisement.",
+            f"Create an L2Advertisement for the pool in namespace {pools[0].namespace}. If MetalLB peers with a router, create a BGPAdvertisement.",
+            command=kubectl(pools[0].namespace, "get ipaddresspools,l2advertisements,bgpadvertisements"),
+            evidence=(f"pools: {', '.join(pool.name for pool in pools)}",),
         )
 
 
 def report_http_probes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report SVC-NOTRAFFIC if Azure probes the path / of a load balancer, which gateways answer with 404. `diagnose` only uses it
     as a cause, because a route may serve this path."""
-    if not any(str(get_spec(node).get("providerID")).startswith("azure:") for node in snapshot.of("Node")):
+    if not any(node.spec.text("providerID").startswith("azure:") for node in snapshot.of("Node")):
         return
     for service in filter(has_balancer_address, snapshot.of("Service")):
-        spec = service["spec"]
-        ports = [str(port["port"]) for port in spec.get("ports") or () if port.get("appProtocol") in {"http", "https"}]
-        has_own_probe = any("health-probe" in key for key in service["metadata"].get("annotations") or ())
-        if ports and not has_own_probe and spec.get("externalTrafficPolicy") != "Local":
+        if ports := _list_probed_ports(service):
             yield make_finding(
                 "SVC-NOTRAFFIC",
                 snapshot,
                 "Service",
                 service,
-                f"Azure's health probe for Service {get_name(service)} requests the path /, because port {', '.join(ports)} has an appProtocol. "
+                f"Azure's health probe for Service {service.name} requests the path /, because port {', '.join(ports)} has an appProtocol. "
                 "The load balancer drops all traffic unless the response has status 200.",
                 "Set externalTrafficPolicy: Local in the Service, or set the annotation "
                 "service.beta.kubernetes.io/azure-load-balancer-health-probe-request-path to a path that the gateway serves.",
-                command=kubectl(get_namespace(service), f"get service {get_name(service)} -o yaml"),
+                command=kubectl(service.namespace, f"get service {service.name} -o yaml"),
             )
+
+
+def _list_probed_ports(service: KubeService) -> list[str]:
+    """The ports for which Azure uses its default HTTP probe."""
+    if service.spec.text("externalTrafficPolicy") == "Local" or any(
+        "health-probe" in key for key in service.annotations
+    ):
+        return []
+    return [port.text("port") for port in service.ports if port.text("appProtocol") in {"http", "https"}]

@@ -8,11 +8,10 @@ once per container.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from functools import cache
-from typing import Any
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
+from bevel_tui.diagnosis.finding import Pending, extend_cause, kubectl, make_finding
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, Advice
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table, match_entries
 from bevel_tui.diagnosis.logs.log_lines import (
@@ -25,9 +24,9 @@ from bevel_tui.diagnosis.logs.log_lines import (
     without_survived_problems,
 )
 from bevel_tui.diagnosis.messages.failed_connections import states_failed_local_connection
-from bevel_tui.diagnosis.messages.main_error import LOG_SHOWS, quote_details
+from bevel_tui.diagnosis.messages.main_error import quote_details
 from bevel_tui.diagnosis.messages.rejection_reasons import find_rejection
-from bevel_tui.diagnosis.object_fields import age, containers, quote
+from bevel_tui.diagnosis.object_fields import age, quote, read_log
 from bevel_tui.diagnosis.relations.rollouts import WAITS, is_rolling_out
 from bevel_tui.diagnosis.rules.failing_containers import TRIES, count_failures, has_failed_last_run
 from bevel_tui.diagnosis.rules.network_policies import list_policies_blocking_dns
@@ -35,7 +34,7 @@ from bevel_tui.diagnosis.rules.stalled_containers import OVERDUE
 from bevel_tui.diagnosis.rules.storage import advise_on_full_disk, build_resize_arguments
 from bevel_tui.platforms.registry import log_patterns
 from bevel_tui.records.findings import Facts, Finding
-from bevel_tui.records.objects import Object, find_condition, find_owner, get_name, get_namespace, get_status
+from bevel_tui.records.objects import ContainerStatus, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: seconds for which a container must have been running without being ready before its log is evaluated
@@ -73,64 +72,62 @@ def report_log_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
     if not snapshot.logs:
         return
     for pod in snapshot.of("Pod"):
-        for container, entry in containers(pod):
-            lines = snapshot.logs.get(f"{get_namespace(pod)}/{get_name(pod)}/{container}")
-            if not lines or not _is_failing(snapshot, pod, entry):
-                continue
-            tries = _count_failures(snapshot, pod, entry)
-            pattern_match = _find_log_pattern(lines) if tries else None
-            if pattern_match is not None and not _needs_failing_neighbour(pod, container, pattern_match[1].string):
-                finding = _log_finding(snapshot, pod, container, lines, *pattern_match)
-                passing = finding.code in PASSING and (tries < TRIES or _is_target_replaced(snapshot, finding))
-                yield finding.model_copy(update={"severity": "info"}) if passing else finding
+        for container in pod.all_statuses:
+            lines = read_log(snapshot, pod, container.name)
+            if lines and _is_failing(snapshot, pod, container):
+                yield from _report_failing_log(snapshot, pod, container)
 
 
-def _needs_failing_neighbour(pod: Object, container: str, line: str) -> bool:
+def _report_failing_log(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> Iterator[Finding]:
+    tries = _count_failures(snapshot, pod, container)
+    known = _find_log_pattern(read_log(snapshot, pod, container.name)) if tries else None
+    if known is None or _needs_failing_neighbour(pod, container.name, known[1].string):
+        return
+    finding = _log_finding(snapshot, pod, container, *known)
+    is_passing = finding.code in PASSING and (tries < TRIES or _is_target_replaced(snapshot, finding))
+    yield finding.model_copy(update={"severity": "info"}) if is_passing else finding
+
+
+def _needs_failing_neighbour(pod: Pod, container: str, line: str) -> bool:
     """Whether a line is about a connection within the pod, and another container fails too. That one is reported."""
-    neighbours = (entry for each, entry in containers(pod) if each != container and not entry.get("ready"))
+    neighbours = (entry for entry in pod.all_statuses if entry.name != container and not entry.is_ready)
     has_failing_neighbour = any(has_failed_last_run(entry) and count_failures(entry) >= TRIES for entry in neighbours)
     return has_failing_neighbour and states_failed_local_connection(line)
 
 
 def _is_target_replaced(snapshot: ClusterSnapshot, finding: Finding) -> bool:
-    """Whether the component that could not be reached is being replaced."""
     services = (blamed.split("/") for blamed in finding.blames if blamed.startswith("Service/"))
-    return any(
-        is_rolling_out(snapshot, service_namespace, service_name) for _, service_namespace, service_name in services
-    )
+    return any(is_rolling_out(snapshot, namespace, name) for _, namespace, name in services)
 
 
-def _count_failures(snapshot: ClusterSnapshot, pod: Object, entry: Mapping[str, Any]) -> int:
+def _count_failures(snapshot: ClusterSnapshot, pod: Pod, entry: ContainerStatus) -> int:
     """The number of failures. 0 if the Job has succeeded since, and the maximum if it has failed permanently."""
     tries = count_failures(entry)
-    above = find_owner(pod)
-    job = snapshot.find("Job", get_namespace(pod), above[1]) if above and above[0] == "Job" else None
+    job = snapshot.find("Job", pod.namespace, pod.owner.name) if pod.owner.kind == "Job" else None
     if job is None:
         # a program may retry without exiting. The cluster's own programs wait for no deployment
-        running_for = age(snapshot, ((entry.get("state") or {}).get("running") or {}).get("startedAt"))
-        if not tries and (running_for >= OVERDUE or not snapshot.covers(get_namespace(pod))):
+        running_for = age(snapshot, entry.running.started_at)
+        if not tries and (running_for >= OVERDUE or not snapshot.covers(pod.namespace)):
             return TRIES
         return max(tries, 1)
-    if (find_condition(job, "Complete") or {}).get("status") == "True":
+    if job.condition("Complete").is_true:
         return 0
-    if (find_condition(job, "Failed") or {}).get("status") == "True":
+    if job.condition("Failed").is_true:
         return TRIES
-    return max(tries, int(get_status(job).get("failed") or 0), 1)
+    return max(tries, job.status.number("failed"), 1)
 
 
-def _is_failing(snapshot: ClusterSnapshot, pod: Object, entry: Mapping[str, Any]) -> bool:
-    state = entry.get("state") or {}
-    last = (entry.get("lastState") or {}).get("terminated") or {}
-    if (state.get("terminated") or {}).get("exitCode") or (has_failed_last_run(entry) and not entry.get("ready")):
+def _is_failing(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> bool:
+    has_failed_before = container.last_terminated.exit_code != 0
+    if container.terminated.exit_code or (pod.phase == "Failed" and has_failed_before):
         return True
-    if last.get("exitCode") and not entry.get("ready"):
-        return True
-    if get_status(pod).get("phase") == "Failed":
-        return bool(last.get("exitCode"))
-    if "running" not in state or entry.get("ready"):
+    if container.is_ready:
         return False
-    ready = find_condition(pod, "Ready") or {}
-    return ready.get("status") == "False" and age(snapshot, ready.get("lastTransitionTime")) >= _UNREADY
+    if has_failed_before or has_failed_last_run(container):
+        return True
+    ready = pod.condition("Ready")
+    is_running = pod.phase != "Failed" and "running" in container.part("state")
+    return is_running and ready.is_false and age(snapshot, ready.changed_at) >= _UNREADY
 
 
 def _find_log_pattern(lines: tuple[str, ...]) -> tuple[Entry, re.Match[str]] | None:
@@ -164,87 +161,84 @@ _ADDRESS = re.compile(r"\b(?:[\w-]+\.)+(?!go:|java:|rs:)[\w-]+:\d{2,5}\b")
 
 
 def _log_finding(
-    snapshot: ClusterSnapshot,
-    pod: Object,
-    container: str,
-    lines: tuple[str, ...],
-    log_pattern: Entry,
-    match: re.Match[str],
+    snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus, entry: Entry, match: re.Match[str]
 ) -> Finding:
-    line = match.string
-    position = lines.index(line)
-    # a script's last message follows the error of the command that has failed
-    other_lines = lines[position + 1 :] or tuple(filter(is_error, lines[:position][-_NEARBY:]))
-    quotation = quote_details(match, other_lines)
-    details = f"{LOG_SHOWS}{quotation}" if quotation else ""
-    if requests := _VAULT_REQUEST.findall("\n".join(lines[:position][-_RESPONSE_LINES:])):
-        details = f" The request was {requests[-1]}.{details}"
-    pod_namespace = get_namespace(pod)
-    groups = match.groupdict()
-    if permission := _PERMISSION.search(line):
-        groups["other"] = f"{permission['verb']} {permission['resource']}"
-    target = groups.get("host") or groups.get("address") or groups.get("port") or groups.get("other")
-    if target is None and log_pattern.code == "CERT-UNKNOWN" and (address := _ADDRESS.search(line)):
-        target = address[0]
-    larger = build_resize_arguments(snapshot, pod) if log_pattern.code == "PVC-FULL" else ""
+    line, target = match.string, _find_target(entry, match)
+    described = match.groupdict().get("file") or target
+    problem = f"Container {container.name}: {entry.cause}" + (f" ({described})." if described else ".")
+    quotation, details = _quote_log(read_log(snapshot, pod, container.name), match)
     # kubectl rejects --previous for a container's first run
-    previous = " --previous" if dict(containers(pod))[container].get("lastState") else ""
-    remedy = advise_on_full_disk(pod) if log_pattern.code == "PVC-FULL" else log_pattern.remedy
-    evidence: tuple[str, ...] = (line,)
-    if rejection := find_rejection(snapshot, pod, log_pattern):
+    arguments = f"logs {pod.name} -c {container.name}" + (" --previous" if container.flag("lastState") else "")
+    remedy: str = entry.remedy
+    if entry.code == "PVC-FULL":
+        remedy, arguments = advise_on_full_disk(pod), build_resize_arguments(snapshot, pod) or arguments
+    evidence = [line]
+    if rejection := find_rejection(snapshot, pod, entry):
         quotation = quote(rejection.cause)
-        details = f" The log of {rejection.places[0]} gives the reason: {quotation}"
+        details = f"The log of {rejection.places[0]} gives the reason: {quotation}"
         remedy = rejection.remedy or NO_REMEDY + f" Check the other entries in the log of {rejection.places[0]}."
-        evidence = (line, *rejection.evidence)
-    described = groups.get("file") or target
-    problem = f"Container {container}: {log_pattern.cause}" + (f" ({described})." if described else ".")
-    return make_finding(
-        log_pattern.code,
+        evidence += rejection.evidence
+    finding = make_finding(
+        entry.code,
         snapshot,
         "Pod",
         pod,
-        problem + details,
+        problem,
         remedy,
-        command=kubectl(pod_namespace, larger or f"logs {get_name(pod)} -c {container}{previous}"),
+        command=kubectl(pod.namespace, arguments),
         evidence=evidence,
-        terminal=log_pattern.is_final,
-        blames=_blamed_objects(snapshot, pod, log_pattern.code, target),
-        facts=Facts(
-            quotation=quotation or quote(extract_message(line)),
-            problem=problem,
-            details=(details.strip(),) if details else (),
-        ),
+        terminal=entry.is_final,
+        blames=_blamed_objects(snapshot, pod, entry.code, target),
+        facts=Facts(quotation=quotation or quote(extract_message(line)), problem=problem),
     )
+    return extend_cause(finding, details) if details else finding
 
 
-def _blamed_objects(snapshot: ClusterSnapshot, pod: Object, code: str, target: str | None) -> Iterator[str]:
+def _quote_log(lines: tuple[str, ...], match: re.Match[str]) -> tuple[str, str]:
+    """The quotation for a known line, and the sentences that present it and the failed request. Both may be empty."""
+    position = lines.index(match.string)
+    # a script's last message follows the error of the command that has failed
+    quotation = quote_details(match, lines[position + 1 :] or tuple(filter(is_error, lines[:position][-_NEARBY:])))
+    sentences = []
+    if requests := _VAULT_REQUEST.findall("\n".join(lines[:position][-_RESPONSE_LINES:])):
+        sentences.append(f"The request was {requests[-1]}.")
+    if quotation:
+        sentences.append(f"Its log shows: {quotation}")
+    return quotation, " ".join(sentences)
+
+
+def _find_target(entry: Entry, match: re.Match[str]) -> str | None:
+    """The host, port or right that a line is about."""
+    groups = match.groupdict()
+    if permission := _PERMISSION.search(match.string):
+        groups["other"] = f"{permission['verb']} {permission['resource']}"
+    target = groups.get("host") or groups.get("address") or groups.get("port") or groups.get("other")
+    if target is None and entry.code == "CERT-UNKNOWN" and (address := _ADDRESS.search(match.string)):
+        return address[0]
+    return target
+
+
+def _blamed_objects(snapshot: ClusterSnapshot, pod: Pod, code: str, target: str | None) -> Iterator[str]:
     """The objects behind the target in a log: a Vault, a host of the ledger, a Service of the cluster."""
     if code.startswith("VLT-"):
         for vault in snapshot.vaults:
-            if get_namespace(pod) in vault.namespaces:
+            if pod.namespace in vault.namespaces:
                 yield f"Vault//{vault.address}"
     if code in CONNECTIONS:
-        yield from (
-            f"NetworkPolicy/{get_namespace(pod)}/{policy_name}"
-            for policy_name in list_policies_blocking_dns(snapshot, pod)
-        )
+        yield from (f"NetworkPolicy/{pod.namespace}/{name}" for name in list_policies_blocking_dns(snapshot, pod))
     if not target or code in {"CERT-ADDRESS", "POD-RBAC"}:
         return
     yield from list_objects_behind(snapshot, pod, target.partition(":")[0])
 
 
-def list_objects_behind(snapshot: ClusterSnapshot, pod: Object, host: str) -> Iterator[str]:
+def list_objects_behind(snapshot: ClusterSnapshot, pod: Pod, host: str) -> Iterator[str]:
     """Yield the keys of a host that a pod names, and of the Service to which it leads."""
     yield f"Host//{host}"
     parts = host.removesuffix(".cluster.local").removesuffix(".svc").split(".")
-    service_namespace = parts[1] if len(parts) == 2 else get_namespace(pod)
+    service_namespace = parts[1] if len(parts) == 2 else pod.namespace
     if len(parts) <= 2 and snapshot.find("Service", service_namespace, parts[0]) is not None:
         yield f"Service/{service_namespace}/{parts[0]}"
     # a host name whose second part is an organization's namespace leads to a Service there, with any domain
     for space in snapshot.of("Namespace"):
-        if (
-            len(parts) > 2
-            and get_name(space) in parts[1:2]
-            and snapshot.find("Service", get_name(space), parts[0]) is not None
-        ):
-            yield f"Service/{get_name(space)}/{parts[0]}"
+        if len(parts) > 2 and space.name in parts[1:2] and snapshot.find("Service", space.name, parts[0]) is not None:
+            yield f"Service/{space.name}/{parts[0]}"

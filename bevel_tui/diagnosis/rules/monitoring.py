@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
 from bevel_tui.platforms.common.monitoring.monitoring_chart import NAME, RELEASE
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.objects import Object, get_labels, get_name, get_namespace, get_spec, matches_selector
+from bevel_tui.records.objects import KubeObject, matches_selector
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: by kind: the beginning of the names of a Prometheus' selectors, and what an organization lacks if it is not selected
@@ -25,11 +25,11 @@ def report_unselected_monitors(snapshot: ClusterSnapshot, pending: Pending) -> I
     reported_namespaces = set()
     for kind, (prefix, consequence) in _SELECTED_KINDS.items():
         for obj in snapshot.of(kind):
-            if get_name(obj) != NAME or get_namespace(obj) in reported_namespaces:
+            if obj.name != NAME or obj.namespace in reported_namespaces:
                 continue
             if any(_is_selected(snapshot, server, obj, prefix) for server in servers):
                 continue
-            reported_namespaces.add(get_namespace(obj))
+            reported_namespaces.add(obj.namespace)
             yield make_finding(
                 "MON-SELECTOR",
                 snapshot,
@@ -46,7 +46,7 @@ def report_missing_monitors(snapshot: ClusterSnapshot, pending: Pending) -> Iter
     """Report MON-MISSING for a release that was installed before the cluster had the Prometheus operator."""
     if not snapshot.of("Prometheus") or not snapshot.knows("ServiceMonitor"):
         return
-    monitored = {get_namespace(monitor) for monitor in snapshot.of("ServiceMonitor") if get_name(monitor) == NAME}
+    monitored = {monitor.namespace for monitor in snapshot.of("ServiceMonitor") if monitor.name == NAME}
     for release in snapshot.releases:
         if release.name == RELEASE and release.status == "deployed" and release.namespace not in monitored:
             yield make_finding(
@@ -62,26 +62,22 @@ def report_missing_monitors(snapshot: ClusterSnapshot, pending: Pending) -> Iter
             )
 
 
-def _is_selected(snapshot: ClusterSnapshot, server: Object, monitor: Object, prefix: str) -> bool:
+def _is_selected(snapshot: ClusterSnapshot, server: KubeObject, monitor: KubeObject, prefix: str) -> bool:
     """Whether a Prometheus selects a ServiceMonitor or rule. Without a selector it selects none, and with an empty one all."""
-    spec = get_spec(server)
+    spec = server.spec
     where = spec.get(f"{prefix}NamespaceSelector")
     if where is None:
-        in_reach = get_namespace(server) == get_namespace(monitor)
+        in_reach = server.namespace == monitor.namespace
     else:
-        space = snapshot.find("Namespace", None, str(get_namespace(monitor)))
-        in_reach = space is None or matches_selector(where, get_labels(space))
+        space = snapshot.find("Namespace", None, str(monitor.namespace))
+        in_reach = space is None or matches_selector(where, space.labels)
     selector = spec.get(f"{prefix}Selector")
-    return in_reach and selector is not None and matches_selector(selector, get_labels(monitor))
+    return in_reach and selector is not None and matches_selector(selector, monitor.labels)
 
 
-def _describe_selector(server: Object, prefix: str) -> str:
-    spec = get_spec(server)
-    selector = spec.get(f"{prefix}Selector")
-    wanted = (
-        "nothing"
-        if selector is None
-        else ", ".join(f"{key}={value}" for key, value in (selector.get("matchLabels") or {}).items())
-        or "matching expressions"
-    )
-    return f"Prometheus {get_namespace(server)}/{get_name(server)} selects {wanted}"
+def _describe_selector(server: KubeObject, prefix: str) -> str:
+    labels = server.spec.mapping(f"{prefix}Selector", "matchLabels")
+    wanted = ", ".join(f"{key}={value}" for key, value in labels.items()) or "matching expressions"
+    if server.spec.value(f"{prefix}Selector") is None:
+        wanted = "nothing"
+    return f"Prometheus {server.namespace}/{server.name} selects {wanted}"

@@ -3,23 +3,12 @@ a pod are combined, and a connection is allowed if one of them allows it [Kubern
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-from typing import Any
+from collections.abc import Callable, Iterator, Mapping
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
-from bevel_tui.diagnosis.object_fields import find_selected, find_service_pods, selects
+from bevel_tui.diagnosis.finding import Pending, abbreviate, kubectl, make_finding
+from bevel_tui.diagnosis.object_fields import find_selecting_service, find_service_pods
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.objects import (
-    NAMESPACE_LABEL,
-    Object,
-    get_labels,
-    get_name,
-    get_namespace,
-    get_spec,
-    get_status,
-    has_ready_condition,
-    matches_selector,
-)
+from bevel_tui.records.objects import NAMESPACE_LABEL, JsonView, KubeObject, KubeService, Pod, matches_selector
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: the default p2p ports of Besu, GoQuorum and Substrate, and their names in Bevel's charts
@@ -28,34 +17,31 @@ _PEER_PORTS, _PEER_PORT_NAMES = (30303, 30333), ("rlpx", "pc-p2p", "p2p")
 
 def report_isolated_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report pods behind Services that accept no connections."""
-    cut: dict[str, tuple[Object, list[str]]] = {}
-    services = [s for s in snapshot.of("Service") if get_spec(s).get("selector")]
+    isolated: dict[tuple[str | None, str], tuple[KubeObject, list[str]]] = {}
     for pod in snapshot.of("Pod") if snapshot.of("NetworkPolicy") else ():
-        if get_status(pod).get("phase") != "Running":
-            continue
-        served = any(
-            get_namespace(s) == get_namespace(pod) and selects(s["spec"]["selector"], get_labels(pod)) for s in services
-        )
-        holding = _list_ingress_policies(snapshot, pod)
-        if served and holding and not any(get_spec(p).get("ingress") for p in holding):
-            cut.setdefault(f"{get_namespace(pod)}/{get_name(holding[0])}", (holding[0], []))[1].append(get_name(pod))
-    for policy, pods in cut.values():
-        orderers = [pod for pod in pods if "orderer" in pod]
+        if policy := _find_isolating_policy(snapshot, pod):
+            isolated.setdefault((policy.namespace, policy.name), (policy, []))[1].append(pod.name)
+    for policy, pods in isolated.values():
+        cause = f"NetworkPolicy {policy.name} isolates {abbreviate(pods, 4)}: it allows no connections to them."
+        if any("orderer" in name for name in pods):
+            cause += " The ordering service can elect a leader only if more than half of the orderers can connect."
         yield make_finding(
             "NET-POLICY",
             snapshot,
             "NetworkPolicy",
             policy,
-            f"NetworkPolicy {get_name(policy)} isolates {', '.join(pods[:4])}{' ...' if len(pods) > 4 else ''}: it allows no connections to them."
-            + (
-                " The ordering service can elect a leader only if more than half of the orderers can connect."
-                if orderers
-                else ""
-            ),
+            cause,
             "Ask the policy's owner to add the ledger's ports to it, or to delete it.",
-            command=kubectl(get_namespace(policy), f"describe networkpolicy {get_name(policy)}"),
-            evidence=(f"made {policy['metadata'].get('creationTimestamp')}",),
+            command=kubectl(policy.namespace, f"describe networkpolicy {policy.name}"),
+            evidence=(f"made {policy.meta.text('creationTimestamp')}",),
         )
+
+
+def _find_isolating_policy(snapshot: ClusterSnapshot, pod: Pod) -> KubeObject | None:
+    policies = _list_policies(snapshot, pod, _restricts_ingress) if pod.phase == "Running" else []
+    if not policies or any(policy.spec.flag("ingress") for policy in policies):
+        return None
+    return policies[0] if find_selecting_service(snapshot, pod.namespace, pod.labels) else None
 
 
 def report_blocked_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
@@ -63,9 +49,9 @@ def report_blocked_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[
     for policy in snapshot.of("NetworkPolicy"):
         if not _restricts_egress(policy) or _allows_dns(policy):
             continue
-        policy_namespace, policy_name = get_namespace(policy), get_name(policy)
+        policy_namespace, policy_name = policy.namespace, policy.name
         rule = '{"ports":[{"port":53,"protocol":"UDP"},{"port":53,"protocol":"TCP"}]}'
-        path = "/spec/egress/-" if get_spec(policy).get("egress") else "/spec/egress"
+        path = "/spec/egress/-" if policy.spec.flag("egress") else "/spec/egress"
         patch = f'[{{"op":"add","path":"{path}","value":{rule if path.endswith("-") else f"[{rule}]"}}}]'
         yield make_finding(
             "NET-EGRESS",
@@ -75,32 +61,23 @@ def report_blocked_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[
             f"NetworkPolicy {policy_name} blocks DNS for the pods that it selects.",
             "Allow port 53 and the ledger's ports in the policy.",
             command=kubectl(policy_namespace, f"patch networkpolicy {policy_name} --type=json -p '{patch}'"),
-            evidence=(f"made {policy['metadata'].get('creationTimestamp')}",),
+            evidence=(f"made {policy.meta.text('creationTimestamp')}",),
         )
 
 
-def list_policies_blocking_dns(snapshot: ClusterSnapshot, pod: Object) -> Iterator[str]:
+def list_policies_blocking_dns(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[str]:
     """The policies that together block a pod's DNS queries. Empty if one of them allows them."""
-    holding = [
-        policy
-        for policy in snapshot.of("NetworkPolicy")
-        if get_namespace(policy) == get_namespace(pod)
-        and _restricts_egress(policy)
-        and matches_selector(get_spec(policy).get("podSelector") or {}, get_labels(pod))
-    ]
-    if not any(map(_allows_dns, holding)):
-        yield from map(get_name, holding)
+    policies = _list_policies(snapshot, pod, _restricts_egress)
+    if not any(map(_allows_dns, policies)):
+        yield from (policy.name for policy in policies)
 
 
-def report_blocked_gateway(snapshot: ClusterSnapshot, gateway_namespace: str, service: Object) -> Finding | None:
+def report_blocked_gateway(snapshot: ClusterSnapshot, gateway_namespace: str, service: KubeService) -> Finding | None:
     """Report NET-POLICY if the ready pods of a Service accept no connections from the gateway's namespace."""
-    source_labels = {
-        NAMESPACE_LABEL: gateway_namespace,
-        **get_labels(snapshot.find("Namespace", None, gateway_namespace) or {}),
-    }
-    selector = get_spec(service).get("selector") or {}
-    pods = filter(has_ready_condition, find_selected(snapshot, "Pod", get_namespace(service), selector))
-    policies_by_pod = [_list_ingress_policies(snapshot, pod) for pod in pods]
+    source = snapshot.find("Namespace", None, gateway_namespace) or KubeObject()
+    source_labels = {NAMESPACE_LABEL: gateway_namespace, **source.labels}
+    pods = [pod for pod in find_service_pods(snapshot, service) if pod.is_ready]
+    policies_by_pod = [_list_policies(snapshot, pod, _restricts_ingress) for pod in pods]
     for policies in policies_by_pod:
         if not policies or any(_accepts_namespace(policy, gateway_namespace, source_labels) for policy in policies):
             return None
@@ -112,87 +89,91 @@ def report_blocked_gateway(snapshot: ClusterSnapshot, gateway_namespace: str, se
         snapshot,
         "NetworkPolicy",
         policy,
-        f"NetworkPolicy {get_name(policy)} blocks connections from the gateway's pods in namespace {gateway_namespace} to the pods that it selects.",
+        f"NetworkPolicy {policy.name} blocks connections from the gateway's pods in namespace {gateway_namespace} to the pods that it selects.",
         f"Allow connections from namespace {gateway_namespace} in this policy.",
-        command=kubectl(get_namespace(policy), f"get networkpolicy {get_name(policy)} -o yaml"),
+        command=kubectl(policy.namespace, f"get networkpolicy {policy.name} -o yaml"),
     )
 
 
-def report_closed_peer_port(snapshot: ClusterSnapshot, service: Object) -> Finding | None:
+def report_closed_peer_port(snapshot: ClusterSnapshot, service: KubeService) -> Finding | None:
     """Report NET-POLICY if the policies for the pods of a node's Service allow connections, but none to its p2p port."""
-    spec = get_spec(service)
-    peer_ports = [port.get("targetPort") or port.get("port") for port in spec.get("ports") or () if _is_peer_port(port)]
+    peer_ports = [port.value("targetPort") or port.value("port") for port in service.ports if _is_peer_port(port)]
     for pod in find_service_pods(snapshot, service):
-        policies = _list_ingress_policies(snapshot, pod)
-        rules = [rule for policy in policies for rule in get_spec(policy).get("ingress") or ()]
-        if rules and peer_ports and not any(_may_allow_port(rule, port) for rule in rules for port in peer_ports):
+        policies = _list_policies(snapshot, pod, _restricts_ingress)
+        if peer_ports and _allows_only_other_ports(policies, peer_ports):
             return make_finding(
                 "NET-POLICY",
                 snapshot,
                 "NetworkPolicy",
                 policies[0],
-                f"The network policies for pod {get_name(pod)} ({', '.join(map(get_name, policies))}) allow no connections to its p2p port {peer_ports[0]}.",
+                f"The network policies for pod {pod.name} ({', '.join(policy.name for policy in policies)}) "
+                f"allow no connections to its p2p port {peer_ports[0]}.",
                 f"Allow port {peer_ports[0]} in one of these policies.",
-                command=kubectl(get_namespace(pod), "describe networkpolicies"),
+                command=kubectl(pod.namespace, "describe networkpolicies"),
             )
     return None
 
 
-def _is_peer_port(port: Mapping[str, Any]) -> bool:
-    return port.get("port") in _PEER_PORTS or port.get("name") in _PEER_PORT_NAMES
+def _is_peer_port(port: JsonView) -> bool:
+    return port.value("port") in _PEER_PORTS or port.text("name") in _PEER_PORT_NAMES
 
 
-def _may_allow_port(rule: Mapping[str, Any], target: int | str) -> bool:
+def _allows_only_other_ports(policies: list[KubeObject], ports: list[int | str]) -> bool:
+    rules = [rule for policy in policies for rule in policy.spec.parts("ingress")]
+    return bool(rules) and not any(_may_allow_port(rule, port) for rule in rules for port in ports)
+
+
+def _may_allow_port(rule: JsonView, target: int | str) -> bool:
     """Whether an ingress rule may include a port. A name and a number cannot be compared, so they may be the same port."""
-    for entry in rule.get("ports") or ():
+    for entry in rule.parts("ports"):
         first = entry.get("port")
         if not isinstance(first, int) or not isinstance(target, int):
             return True
         if first <= target <= (entry.get("endPort") or first):
             return True
-    return not rule.get("ports")
+    return not rule.flag("ports")
 
 
-def _list_ingress_policies(snapshot: ClusterSnapshot, pod: Object) -> list[Object]:
-    """The policies that restrict the connections to a pod."""
+def _list_policies(snapshot: ClusterSnapshot, pod: Pod, restricts: Callable[[KubeObject], bool]) -> list[KubeObject]:
+    """The policies that select a pod, and restrict one direction of its connections."""
     return [
         policy
         for policy in snapshot.of("NetworkPolicy")
-        if get_namespace(policy) == get_namespace(pod)
-        and _restricts_ingress(policy)
-        and matches_selector(get_spec(policy).get("podSelector") or {}, get_labels(pod))
+        if policy.namespace == pod.namespace
+        and restricts(policy)
+        and matches_selector(policy.spec.part("podSelector"), pod.labels)
     ]
 
 
-def _accepts_namespace(policy: Object, source: str, source_labels: Mapping[str, str]) -> bool:
+def _accepts_namespace(policy: KubeObject, source: str, source_labels: Mapping[str, str]) -> bool:
     """Whether a policy may accept connections from pods of a namespace. Rules for addresses count, because the gateway's
     address is not known."""
-    for rule in get_spec(policy).get("ingress") or ():
-        peers = rule.get("from") or ()
-        if not peers or source == get_namespace(policy):
+    for rule in policy.spec.parts("ingress"):
+        peers = rule.parts("from")
+        if not peers or source == policy.namespace:
             return True
         for peer in peers:
-            selector = peer.get("namespaceSelector")
+            selector = peer.value("namespaceSelector")
             if "ipBlock" in peer or (selector is not None and matches_selector(selector, source_labels)):
                 return True
     return False
 
 
-def _restricts_egress(policy: Object) -> bool:
-    spec = get_spec(policy)
-    return "Egress" in (spec.get("policyTypes") or (("Egress",) if spec.get("egress") else ()))
+def _restricts_egress(policy: KubeObject) -> bool:
+    types = policy.spec.texts("policyTypes")
+    return "Egress" in types if types else policy.spec.flag("egress")
 
 
-def _allows_dns(policy: Object) -> bool:
+def _allows_dns(policy: KubeObject) -> bool:
     """Whether a policy allows DNS queries, as far as its rules show. Rules for pods of the same namespace or for
     other ports do not."""
-    for rule in get_spec(policy).get("egress") or ():
-        ports = [port.get("port") for port in rule.get("ports") or ()]
-        inside = rule.get("to") and all(set(peer) == {"podSelector"} for peer in rule["to"])
+    for rule in policy.spec.parts("egress"):
+        ports = [port.value("port") for port in rule.parts("ports")]
+        inside = rule.value("to") and all(set(peer) == {"podSelector"} for peer in rule.value("to"))
         if not inside and (not ports or {53, "53", "dns", "dns-tcp", 5353, 8053} & set(ports)):
             return True
     return False
 
 
-def _restricts_ingress(policy: Object) -> bool:
-    return "Ingress" in (get_spec(policy).get("policyTypes") or ("Ingress",))
+def _restricts_ingress(policy: KubeObject) -> bool:
+    return "Ingress" in (policy.spec.value("policyTypes") or ("Ingress",))

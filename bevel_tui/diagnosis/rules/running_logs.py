@@ -8,9 +8,11 @@ ignored if a later line shows that it has ended.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from itertools import product
+from typing import NamedTuple
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
+from bevel_tui.diagnosis.finding import Pending, end_sentence, extend_cause, kubectl, make_finding
 from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, UNKNOWN, has_advice, list_placeholders
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table, match_entries
 from bevel_tui.diagnosis.logs.access_logs import FAILED_REQUEST, explain_response_flags
@@ -30,18 +32,17 @@ from bevel_tui.diagnosis.messages.failed_connections import states_failed_connec
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.log_topics import is_about_other_namespace
 from bevel_tui.diagnosis.messages.main_error import (
-    LOG_SHOWS,
     describe_other_errors,
     describe_single_warnings,
     find_main_error,
     quote_details,
 )
-from bevel_tui.diagnosis.object_fields import age, containers, find_service_pods, quote
+from bevel_tui.diagnosis.object_fields import age, find_service_pods, quote, read_log
 from bevel_tui.diagnosis.relations.rollouts import SETTLED, is_newly_ready, is_starting
 from bevel_tui.diagnosis.rules.log_patterns import list_objects_behind
 from bevel_tui.diagnosis.rules.storage import advise_on_full_disk, build_resize_arguments
 from bevel_tui.records.findings import Facts, Finding
-from bevel_tui.records.objects import Object, get_name, get_namespace, has_ready_condition
+from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: substrate: client/informant/src/display.rs
@@ -66,57 +67,72 @@ def select_known_lines(lines: Iterable[str], limit: int = 20) -> tuple[str, ...]
     of a chain, the first and the last line are sufficient."""
     lines = tuple(map(shorten_line, lines))
     progress = [line for line in lines if _FINAL.search(line)]
-    entries = load_table("running_logs")
+    return (*dict.fromkeys(progress[:1] + progress[-1:]), *_select_judged_lines(lines)[-limit:])
+
+
+def _select_judged_lines(lines: Sequence[str]) -> list[str]:
+    """The lines with a known problem, and the last line that ends each problem. All successes would displace the problems."""
     shapes = [_VARYING.sub("", line) for line in lines]
     # a busy node repeats a few messages, so only the last line of each is searched
-    last_numbers = {shape: number for number, shape in enumerate(shapes)}
-    known_shapes = {shape for shape, last in last_numbers.items() if any(e.search(lines[last]) for e in entries)}
-    # its many successes would displace its problems
-    numbers = sorted(last_numbers.values())
-    last_ends = {entry.id: number for number in numbers for entry in entries if entry.is_ended_by(lines[number])}
-    ends = set(last_ends.values())
-    judged = [line for number, line in enumerate(lines) if number in ends or shapes[number] in known_shapes][-limit:]
-    return (*dict.fromkeys(progress[:1] + progress[-1:]), *judged)
+    last_numbers = sorted({shape: number for number, shape in enumerate(shapes)}.values())
+    known_shapes, last_ends = set(), {}
+    for number, entry in product(last_numbers, load_table("running_logs")):
+        if entry.search(lines[number]):
+            known_shapes.add(shapes[number])
+        if entry.is_ended_by(lines[number]):
+            last_ends[entry.id] = number
+    return [line for number, line in enumerate(lines) if number in last_ends.values() or shapes[number] in known_shapes]
+
+
+class _KnownLine(NamedTuple):
+    """A line that an entry of the table matches, with the log that contains it."""
+
+    entry: Entry
+    line: str
+    log: tuple[str, ...]
 
 
 def report_running_logs(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report the problems in the logs of pods that are ready."""
-    shared: dict[tuple[str, str | None], tuple[Entry, Object, str, list[str], tuple[str, ...]]] = {}
-    for pod in snapshot.of("Pod") if snapshot.logs else ():
-        if not has_ready_condition(pod) or pod["metadata"].get("deletionTimestamp"):
-            continue
+    shared: dict[tuple[str, str | None], list[tuple[Pod, _KnownLine]]] = {}
+    for pod in _list_ready_pods(snapshot):
         complaints: dict[str, list[str]] = {}
-        for container, _ in containers(pod):
-            lines = snapshot.logs.get(f"{get_namespace(pod)}/{get_name(pod)}/{container}", ())
-            lines = tuple(line for line in lines if not _is_unrelated(snapshot, line))
-            log_pattern, line = _find_running_pattern(lines)
-            if log_pattern is None:
-                if container_complaints := _list_lasting_complaints(lines, snapshot.now):
-                    complaints[container] = container_complaints
-                continue
-            if log_pattern.is_shared:
-                shared_problem = shared.setdefault(
-                    (log_pattern.code, get_namespace(pod)), (log_pattern, pod, line, [], lines)
-                )
-                shared_problem[3].append(get_name(pod))
-            else:
-                yield _log_finding(snapshot, pod, log_pattern, line, lines, f"Container {container} is running, but ")
+        for container in pod.all_statuses:
+            log = _read_relevant_log(snapshot, pod, container.name)
+            known = _find_known_line(log)
+            if known and known.entry.is_shared:
+                shared.setdefault((known.entry.code, pod.namespace), []).append((pod, known))
+            elif known:
+                yield _log_finding(snapshot, pod, known, f"Container {container.name} is running, but ")
+            elif lasting_complaints := _list_lasting_complaints(log, snapshot.now):
+                complaints[container.name] = lasting_complaints
         if complaints:
             yield _report_complaints(snapshot, pod, complaints)
-    for log_pattern, pod, line, names, lines in shared.values():
-        yield _log_finding(snapshot, pod, log_pattern, line, lines, f"{', '.join(names[:4])}: ")
+    for reports in shared.values():
+        yield _log_finding(snapshot, *reports[0], f"{', '.join(pod.name for pod, _ in reports[:4])}: ")
+
+
+def _list_ready_pods(snapshot: ClusterSnapshot) -> list[Pod]:
+    return [pod for pod in snapshot.of("Pod") if snapshot.logs and pod.is_ready and not pod.is_being_deleted]
+
+
+def _read_relevant_log(snapshot: ClusterSnapshot, pod: Pod, container: str) -> tuple[str, ...]:
+    return tuple(line for line in read_log(snapshot, pod, container) if not _is_unrelated(snapshot, line))
 
 
 def _list_lasting_complaints(lines: tuple[str, ...], now: float) -> list[str]:
     """The complaints in a log. Warnings that have ended, entries of an access log, and connections that have failed only once, count
     if there is nothing else. A complaint that was not repeated counts unless a repeated one is as grave."""
-    complaints = list(filter(is_complaint, lines))
-    complaints = [line for line in complaints if not is_ended_warning(line, now)] or complaints
-    complaints = [line for line in complaints if not FAILED_REQUEST.search(line)] or complaints
+    complaints = _drop_unless_all(list(filter(is_complaint, lines)), lambda line: is_ended_warning(line, now))
+    complaints = _drop_unless_all(complaints, FAILED_REQUEST.search)
     repeated = [line for line in complaints if split_count(line)[1] > 1]
-    complaints = [line for line in complaints if line in repeated or not states_failed_connection(line)] or complaints
+    complaints = _drop_unless_all(complaints, lambda line: line not in repeated and states_failed_connection(line))
     gravest_level = min(map(read_level, repeated), default=CALM + 1)
     return [line for line in complaints if line in repeated or read_level(line) < gravest_level]
+
+
+def _drop_unless_all(lines: list[str], is_minor: Callable[[str], object]) -> list[str]:
+    return [line for line in lines if not is_minor(line)] or lines
 
 
 def _is_unrelated(snapshot: ClusterSnapshot, line: str) -> bool:
@@ -132,8 +148,8 @@ def _misses_newer_object(snapshot: ClusterSnapshot, line: str) -> bool:
     line_age = find_age(line, snapshot.now) if match else None
     if match is None or line_age is None:
         return False
-    namesakes = (obj for obj in snapshot.of(match["kind"]) if get_name(obj) == match["name"])
-    return any(age(snapshot, obj["metadata"].get("creationTimestamp")) < line_age for obj in namesakes)
+    namesakes = (obj for obj in snapshot.of(match["kind"]) if obj.name == match["name"])
+    return any(age(snapshot, obj.created_at) < line_age for obj in namesakes)
 
 
 def _is_early_lookup(snapshot: ClusterSnapshot, line: str) -> bool:
@@ -143,11 +159,11 @@ def _is_early_lookup(snapshot: ClusterSnapshot, line: str) -> bool:
     """
     match = _SERVICE_LOOKUP.search(line)
     service = snapshot.find("Service", match["namespace"], match["service"]) if match else None
-    pods = find_service_pods(snapshot, service or {})
+    pods = find_service_pods(snapshot, service)
     return any(is_newly_ready(snapshot, pod, RECENT + SETTLED) or is_starting(snapshot, pod) for pod in pods)
 
 
-def _report_complaints(snapshot: ClusterSnapshot, pod: Object, complaints: dict[str, list[str]]) -> Finding:
+def _report_complaints(snapshot: ClusterSnapshot, pod: Pod, complaints: dict[str, list[str]]) -> Finding:
     """Report POD-LOG for the warnings and errors of a running pod, which are by container. `diagnose` only uses it as a cause."""
     container, *other_containers = sorted(complaints, key=lambda each: min(map(read_level, complaints[each])))
     message = quote(find_main_error(complaints[container]))
@@ -158,15 +174,15 @@ def _report_complaints(snapshot: ClusterSnapshot, pod: Object, complaints: dict[
         remedy = UNKNOWN if has_advice(remedy, INSTRUCTION) else remedy
     if other_containers:
         others = f" Container {other_containers[0]} reports: {quote(find_main_error(complaints[other_containers[0]]))}"
-    quotation = f"{message.rstrip('.')}.{others}" if others else message
+    quotation = f"{end_sentence(message)}{others}" if others else message
     return make_finding(
         "POD-LOG",
         snapshot,
         "Pod",
         pod,
-        f"Container {container} in pod {get_name(pod)} is running, but reports: {quotation}",
+        f"Container {container} in pod {pod.name} is running, but reports: {quotation}",
         remedy,
-        command=kubectl(get_namespace(pod), f"logs {get_name(pod)} -c {container} --tail=100"),
+        command=kubectl(pod.namespace, f"logs {pod.name} -c {container} --tail=100"),
         evidence=complaints[container][-QUOTED:],
         facts=Facts(quotation=quotation, is_from_ready_pod=True),
     )
@@ -182,64 +198,67 @@ def _find_unfinalized_line(lines: tuple[str, ...]) -> str:
     return line if is_stalled and int(last["best"]) - int(last["final"]) >= _AHEAD else ""
 
 
-def _find_running_pattern(lines: tuple[str, ...]) -> tuple[Entry | None, str]:
+def _find_known_line(lines: tuple[str, ...]) -> _KnownLine | None:
     if line := _find_unfinalized_line(lines):
-        return load_table("finality")[0], line
+        return _KnownLine(load_table("finality")[0], line, lines)
     for log_pattern in load_table("running_logs") if lines else ():
         line_numbers = [number for number, line in enumerate(lines) if log_pattern.search(line)]
         over = [number for number, line in enumerate(lines) if log_pattern.is_ended_by(line)]
         if len(line_numbers) >= log_pattern.times and line_numbers[-1] > max(over, default=-1):
-            return log_pattern, lines[line_numbers[-1]]
-    return None, ""
+            return _KnownLine(log_pattern, lines[line_numbers[-1]], lines)
+    return None
 
 
 def _is_about(code: str, line: str) -> bool:
     return any(entry.code == code for entry, _ in match_entries(load_table("running_logs"), line))
 
 
-def _log_finding(
-    snapshot: ClusterSnapshot, pod: Object, log_pattern: Entry, line: str, lines: tuple[str, ...], introduction: str
-) -> Finding:
-    match = log_pattern.search(line)
-    parts = {key: value for key, value in (match.groupdict() if match else {}).items() if value}
-    host = parts.get("host") or parts.get("other") or ""
-    larger = build_resize_arguments(snapshot, pod) if log_pattern.code == "PVC-FULL" else ""
-    placeholders = {"ns": get_namespace(pod) or "default", "pod": get_name(pod), "names": "", **parts, "host": host}
-    remedy = advise_on_full_disk(pod) if log_pattern.code == "PVC-FULL" else log_pattern.remedy.fill(**placeholders)
-    quotation = quote_details(match, lines) if match else ""
-    if log_pattern.is_shared:  # the loss of a leader is the symptom of any other known problem
-        other_pattern, _ = _find_running_pattern(tuple(each for each in lines if not _is_about(log_pattern.code, each)))
-        if other_pattern is not None and not list_placeholders(other_pattern.remedy):
-            remedy = other_pattern.remedy
-    if log_pattern.code == "LEDGER-FINAL":  # the counters only show the symptom
-        quotation = quote(find_main_error(list(filter(is_complaint, lines))))
-        if quotation:
-            remedy = find_remedy(quotation) or UNKNOWN
-    if larger:
-        command = kubectl(placeholders["ns"], larger)
-    elif log_pattern.command:
-        command = kubectl(None, log_pattern.command.format(**placeholders))
-    else:
-        command = kubectl(placeholders["ns"], f"logs {get_name(pod)} --tail=100")
-    blames = [f"Host//{host}"] if host else []
-    if host and log_pattern.code == "POD-RESOLVE":  # a headless Service without endpoints has no record
-        blames = list(list_objects_behind(snapshot, pod, host))
-    problem = f"{introduction}{log_pattern.cause.format(**placeholders)}."
-    return make_finding(
-        log_pattern.code,
+def _log_finding(snapshot: ClusterSnapshot, pod: Pod, known: _KnownLine, introduction: str) -> Finding:
+    entry = known.entry
+    placeholders = _read_placeholders(pod, known)
+    quotation, remedy = _explain_line(pod, known, placeholders)
+    command = kubectl(placeholders["ns"], f"logs {pod.name} --tail=100")
+    if entry.code == "PVC-FULL" and (resize := build_resize_arguments(snapshot, pod)):
+        command = kubectl(placeholders["ns"], resize)
+    elif entry.command:
+        command = kubectl(None, entry.command.format(**placeholders))
+    blames = []
+    if host := placeholders["host"]:
+        # a headless Service without endpoints has no record
+        blames = list(list_objects_behind(snapshot, pod, host)) if entry.code == "POD-RESOLVE" else [f"Host//{host}"]
+    problem = f"{introduction}{entry.cause.format(**placeholders)}."
+    finding = make_finding(
+        entry.code,
         snapshot,
         "Pod",
         pod,
-        f"{problem}{LOG_SHOWS}{quotation}" if quotation else problem,
+        problem,
         remedy,
         command=command,
-        evidence=(line,),
+        evidence=(known.line,),
         blames=blames,
-        severity=log_pattern.severity,
-        facts=Facts(
-            quotation=quotation or quote(extract_message(line)),
-            problem=problem,
-            details=(f"{LOG_SHOWS}{quotation}".strip(),) if quotation else (),
-            is_from_ready_pod=True,
-        ),
+        severity=entry.severity,
+        facts=Facts(quotation=quotation or quote(extract_message(known.line)), problem=problem, is_from_ready_pod=True),
     )
+    return extend_cause(finding, f"Its log shows: {quotation}") if quotation else finding
+
+
+def _read_placeholders(pod: Pod, known: _KnownLine) -> dict[str, str]:
+    match = known.entry.search(known.line)
+    groups = {key: value for key, value in match.groupdict().items() if value} if match else {}
+    return {"ns": pod.namespace or "default", "pod": pod.name, "names": "", "host": groups.get("other", ""), **groups}
+
+
+def _explain_line(pod: Pod, known: _KnownLine, placeholders: dict[str, str]) -> tuple[str, str]:
+    """The quotation and the remedy."""
+    entry, line, log = known
+    remedy = advise_on_full_disk(pod) if entry.code == "PVC-FULL" else entry.remedy.fill(**placeholders)
+    if entry.is_shared:  # the loss of a leader is the symptom of any other known problem
+        other = _find_known_line(tuple(other_line for other_line in log if not _is_about(entry.code, other_line)))
+        if other and not list_placeholders(other.entry.remedy):
+            remedy = other.entry.remedy
+    if entry.code == "LEDGER-FINAL":  # the counters only show the symptom
+        error = quote(find_main_error(list(filter(is_complaint, log))))
+        return error, (find_remedy(error) or UNKNOWN) if error else remedy
+    match = entry.search(line)
+    return quote_details(match, log) if match else "", remedy

@@ -5,21 +5,26 @@ GW-RIVALS and DNS-OWNER: two programs of the same kind whose settings claim the 
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from itertools import combinations
+from math import inf
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding, may_come
+from bevel_tui.diagnosis.finding import Pending, end_sentence, kubectl, make_finding, may_come
 from bevel_tui.diagnosis.knowledge.advice import compose_advice
 from bevel_tui.diagnosis.object_fields import (
     age,
     events_about,
     find_selected,
+    find_service_pods,
     has_address,
     has_available_pod,
+    identify_object,
+    is_missing,
     read_scope_settings,
     selects,
+    split_key,
 )
-from bevel_tui.diagnosis.relations.awaited_controllers import ACTOR, find_program, list_filters
+from bevel_tui.diagnosis.relations.awaited_controllers import AwaitedProgram, find_program, list_actors, list_filters
 from bevel_tui.diagnosis.relations.rollouts import is_rolling_out
 from bevel_tui.diagnosis.rules.cluster_rules import ready_addresses
 from bevel_tui.diagnosis.rules.dependencies import list_backend_services
@@ -27,18 +32,7 @@ from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.gateways.external_dns_annotations import announced, has_common_domain
 from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES
 from bevel_tui.records.gateways.routes import advise_listener, describe_refusal, read_routes
-from bevel_tui.records.objects import (
-    Object,
-    find_condition,
-    get_annotations,
-    get_labels,
-    get_match_labels,
-    get_metadata,
-    get_name,
-    get_namespace,
-    get_spec,
-    get_status,
-)
+from bevel_tui.records.objects import KubeObject, KubeService, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
 #: seconds for which a Service may have no endpoint, and a route no backend
@@ -60,56 +54,49 @@ def report_missing_endpoints(snapshot: ClusterSnapshot, pending: Pending) -> Ite
     if not snapshot.knows("EndpointSlice") or not snapshot.knows("Pod"):
         return
     for service in snapshot.of("Service"):
-        selector = get_spec(service).get("selector")
-        service_namespace, service_name = get_namespace(service) or "", get_name(service)
-        if not selector or service_namespace == "kube-system":
+        namespace = service.namespace or ""
+        if not service.selector or namespace == "kube-system" or age(snapshot, service.created_at) < _UNSELECTED:
             continue
-        old = age(snapshot, service["metadata"].get("creationTimestamp"))
-        if old < _UNSELECTED:
-            continue
-        if ready_addresses(snapshot, service_namespace, service_name) or is_rolling_out(
-            snapshot, service_namespace, service_name
+        if not ready_addresses(snapshot, namespace, service.name) and not is_rolling_out(
+            snapshot, namespace, service.name
         ):
-            continue
-        pods = find_selected(snapshot, "Pod", service_namespace, selector)
-        if not pods and not _selects_workload(snapshot, service_namespace, selector):
-            selector_text = ", ".join(f"{k}={v}" for k, v in sorted(selector.items()))
-            yield make_finding(
-                "SVC-SELECTOR",
-                snapshot,
-                "Service",
-                service,
-                f"Service {service_name} does not select any pods ({selector_text}).",
-                "Install the release that creates its pods, or correct the labels.",
-                command=kubectl(service_namespace, "get pods --show-labels"),
-            )
-            continue
-        if old < _ENDPOINTS:
-            continue
-        since = [age(snapshot, (find_condition(p, "Ready") or {}).get("lastTransitionTime")) for p in pods]
-        if pods and min(since) < _ENDPOINTS:
-            continue
-        states = [f"pod {get_name(p)} is {get_status(p).get('phase')}, not ready" for p in pods]
+            yield from _report_unserved_service(snapshot, service)
+
+
+def _report_unserved_service(snapshot: ClusterSnapshot, service: KubeService) -> Iterator[Finding]:
+    pods = find_service_pods(snapshot, service)
+    changes = (service.created_at, *(pod.condition("Ready").changed_at for pod in pods))
+    if not pods and not _selects_workload(snapshot, service.namespace, service.selector):
+        labels = ", ".join(f"{key}={value}" for key, value in sorted(service.selector.items()))
+        yield make_finding(
+            "SVC-SELECTOR",
+            snapshot,
+            "Service",
+            service,
+            f"Service {service.name} does not select any pods ({labels}).",
+            "Install the release that creates its pods, or correct the labels.",
+            command=kubectl(service.namespace, "get pods --show-labels"),
+        )
+    elif min(age(snapshot, time) for time in changes) >= _ENDPOINTS:
         yield make_finding(
             "SVC-NOEP",
             snapshot,
             "Service",
             service,
-            f"Service {service_name} has no ready endpoint.",
+            f"Service {service.name} has no ready endpoint.",
             "Check its pods.",
-            command=kubectl(service_namespace, f"get endpointslices -l kubernetes.io/service-name={service_name}"),
-            evidence=states[:3] or ("there is no pod",),
-            blames=[f"Pod/{service_namespace}/{get_name(p)}" for p in pods],
+            command=kubectl(service.namespace, f"get endpointslices -l kubernetes.io/service-name={service.name}"),
+            evidence=[f"pod {pod.name} is {pod.phase}, not ready" for pod in pods[:3]] or ("there is no pod",),
+            blames=[identify_object("Pod", pod) for pod in pods],
         )
 
 
-def _selects_workload(snapshot: ClusterSnapshot, service_namespace: str, selector: dict[str, str]) -> bool:
-    """Whether the selector matches the pods of a workload."""
+def _selects_workload(snapshot: ClusterSnapshot, service_namespace: str | None, selector: Mapping[str, str]) -> bool:
     for kind in ("StatefulSet", "Deployment", "DaemonSet", "ReplicaSet"):
         if find_selected(snapshot, kind, service_namespace, selector):
             return True
         for obj in snapshot.of(kind):
-            if get_namespace(obj) == service_namespace and selects(get_match_labels(obj), selector):
+            if obj.namespace == service_namespace and selects(obj.match_labels, selector):
                 return True
     return not all(snapshot.knows(kind) for kind in ("StatefulSet", "Deployment"))
 
@@ -118,27 +105,32 @@ def report_dead_gateways(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
     """Report GW-DOWN for gateways without an available pod."""
     for kind in ("Deployment", "DaemonSet"):
         for workload in snapshot.of(kind):
-            gateway_names = {get_name(workload), get_labels(workload).get("app.kubernetes.io/name", "")}
-            if not gateway_names & _GATEWAYS:
-                continue
-            available = find_condition(workload, "Available") or {}
-            down = available.get("status") == "False" or (
-                kind == "DaemonSet"
-                and int(get_status(workload).get("desiredNumberScheduled") or 0)
-                and not int(get_status(workload).get("numberAvailable") or 0)
-            )
-            since = available.get("lastTransitionTime") or workload["metadata"].get("creationTimestamp")
-            if down and not has_available_pod(workload) and age(snapshot, since) >= _ENDPOINTS:
+            gateway_names = {workload.name, workload.labels.get("app.kubernetes.io/name", "")}
+            if (
+                gateway_names & _GATEWAYS
+                and _is_down(workload)
+                and _time_since_change(snapshot, workload) >= _ENDPOINTS
+            ):
                 yield make_finding(
                     "GW-DOWN",
                     snapshot,
                     kind,
                     workload,
-                    f"The gateway {get_name(workload)} has no available pod.",
+                    f"The gateway {workload.name} has no available pod.",
                     "No connection enters this cluster until one is ready. The events of the pods say why they are not:",
-                    command=kubectl(get_namespace(workload), "describe pods"),
-                    evidence=(available.get("message"),),
+                    command=kubectl(workload.namespace, "describe pods"),
+                    evidence=(workload.condition("Available").message,),
                 )
+
+
+def _is_down(workload: KubeObject) -> bool:
+    status = workload.status  # a DaemonSet has numbers, and a Deployment has a condition
+    lacks_pods = status.flag("desiredNumberScheduled") and not status.flag("numberAvailable")
+    return (lacks_pods or workload.condition("Available").is_false) and not has_available_pod(workload)
+
+
+def _time_since_change(snapshot: ClusterSnapshot, workload: KubeObject) -> float:
+    return age(snapshot, workload.condition("Available").changed_at or workload.created_at)
 
 
 #: by role of a program: the code for an object that it does not serve, and what it does for the object
@@ -148,18 +140,17 @@ _STOPPED = {"ingress": ("GW-DOWN", "serves"), "records": ("DNS-EXTERNAL", "creat
 def report_stopped_programs(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report GW-DOWN and DNS-EXTERNAL if the program that serves the network's routes or names runs elsewhere in the cluster, and
     has had no ready pod for longer than a normal start."""
-    for actor in snapshot.of(ACTOR):
-        if actor["spec"]["role"] not in _STOPPED:
+    for actor in list_actors(snapshot):
+        if actor.role not in _STOPPED:
             continue
-        code, serves = _STOPPED[actor["spec"]["role"]]
-        kind, object_namespace, object_name = actor["spec"]["waiting"][0].split("/")
-        program = find_program(snapshot, actor["spec"]["waiting"][0], actor["spec"]["role"])
+        code, serves = _STOPPED[actor.role]
+        kind, object_namespace, object_name = actor.waiting[0].split("/")
+        program = find_program(snapshot, actor.waiting[0], actor.role)
         if program is None or program.is_ready or not program.workloads:
             continue
         workload_kind, workload_namespace, workload_name = program.workloads[0].split("/")
-        workload = snapshot.find(workload_kind, workload_namespace, workload_name) or {}
-        since = find_condition(workload, "Available") or get_metadata(workload)
-        if age(snapshot, since.get("lastTransitionTime") or since.get("creationTimestamp")) < _ENDPOINTS:
+        workload = snapshot.find(workload_kind, workload_namespace, workload_name)
+        if workload is None or _time_since_change(snapshot, workload) < _ENDPOINTS:
             continue
         yield make_finding(
             code,
@@ -170,28 +161,28 @@ def report_stopped_programs(snapshot: ClusterSnapshot, pending: Pending) -> Iter
             "Check its pods and their logs.",
             where=object_namespace,
             command=kubectl(workload_namespace, "get pods"),
-            evidence=(f"{len(actor['spec']['waiting'])} objects need it",),
+            evidence=(f"{len(actor.waiting)} objects need it",),
         )
 
 
 def report_ingress_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report ING-CLASS and ING-BACKEND."""
-    classes = {get_name(entry) for entry in snapshot.of("IngressClass")}
+    classes = {entry.name for entry in snapshot.of("IngressClass")}
     for route in snapshot.of("Ingress"):
-        if age(snapshot, route["metadata"].get("creationTimestamp")) < _ROUTE:
+        if age(snapshot, route.created_at) < _ROUTE:
             continue
-        class_name = get_spec(route).get("ingressClassName")
+        class_name = route.spec.text("ingressClassName")
         if class_name and snapshot.knows("IngressClass") and class_name not in classes:
             yield make_finding(
                 "ING-CLASS",
                 snapshot,
                 "Ingress",
                 route,
-                f"Ingress {get_name(route)} refers to class {class_name}, which does not exist.",
+                f"Ingress {route.name} refers to class {class_name}, which does not exist.",
                 "Install the gateway, or correct the class. If the gateway is running, create its IngressClass.",
                 command=kubectl(None, "get ingressclass"),
                 evidence=(f"classes: {', '.join(sorted(classes)) or 'none'}",),
-                facts=Facts(ingress_class=str(class_name)),
+                facts=Facts(ingress_class=class_name),
             )
         yield from _report_missing_backends(snapshot, pending, route, "Ingress", "ING-BACKEND")
 
@@ -202,33 +193,33 @@ _HAPROXY_CONTROLLER = "haproxy-ingress.github.io/controller"
 
 def report_unserved_classes(snapshot: Snapshot) -> Iterator[Finding]:
     """Report ING-CONTROLLER for the IngressClass of a network's gateway, if it names another controller."""
-    for network in snapshot.networks:
-        for step in network.steps:
-            classes = [key.removeprefix("IngressClass//") for key in step.renders if key.startswith("IngressClass//")]
-            cluster = snapshot.cluster(step.cluster) if classes else None
-            if cluster is None or not _has_haproxy_ingress(cluster, step.namespace):
-                continue
-            for class_name in classes:
-                controller = get_spec(cluster.find("IngressClass", None, class_name) or {}).get("controller")
-                if not controller or str(controller).startswith(_HAPROXY_CONTROLLER):
-                    continue
-                yield make_finding(
-                    "ING-CONTROLLER",
-                    cluster,
-                    "IngressClass",
-                    class_name,
-                    f"IngressClass {class_name} names controller {controller}, so the network's gateway does not serve its Ingresses.",
-                    "Find out who has replaced the class. If another controller needs it, give that controller a class with another name. "
-                    f"Then delete IngressClass {class_name}, because its controller cannot be changed, and deploy again.",
-                    command=kubectl(None, f"get ingressclass {class_name} -o yaml"),
-                    evidence=(f"the gateway's controller: {_HAPROXY_CONTROLLER}",),
-                )
+    for cluster, ingress_class in _list_haproxy_classes(snapshot):
+        name, controller = ingress_class.name, ingress_class.spec.text("controller")
+        if controller and not controller.startswith(_HAPROXY_CONTROLLER):
+            yield make_finding(
+                "ING-CONTROLLER",
+                cluster,
+                "IngressClass",
+                name,
+                f"IngressClass {name} names controller {controller}, so the network's gateway does not serve its Ingresses.",
+                "Find out who has replaced the class. If another controller needs it, give that controller a class with another name. "
+                f"Then delete IngressClass {name}, because its controller cannot be changed, and deploy again.",
+                command=kubectl(None, f"get ingressclass {name} -o yaml"),
+                evidence=(f"the gateway's controller: {_HAPROXY_CONTROLLER}",),
+            )
+
+
+def _list_haproxy_classes(snapshot: Snapshot) -> Iterator[tuple[ClusterSnapshot, KubeObject]]:
+    for step in (step for network in snapshot.networks for step in network.steps):
+        for key in step.renders:
+            cluster = snapshot.cluster(step.cluster) if key.startswith("IngressClass/") else None
+            if cluster and _has_haproxy_ingress(cluster, step.namespace) and (obj := cluster.find(*split_key(key))):
+                yield cluster, obj
 
 
 def _has_haproxy_ingress(snapshot: ClusterSnapshot, gateway_namespace: str | None) -> bool:
     return any(
-        get_namespace(workload) == gateway_namespace
-        and get_labels(workload).get("app.kubernetes.io/name") == "haproxy-ingress"
+        workload.namespace == gateway_namespace and workload.labels.get("app.kubernetes.io/name") == "haproxy-ingress"
         for kind in ("DaemonSet", "Deployment")
         for workload in snapshot.of(kind)
     )
@@ -238,97 +229,101 @@ def report_ignored_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
     """Report ING-IGNORED for Ingresses without an address that have no class, or whose controller was searched.
     `diagnose` only uses it as a cause."""
     for route in snapshot.of("Ingress"):
-        program = find_program(snapshot, f"Ingress/{get_namespace(route)}/{get_name(route)}", "ingress")
         if has_address(route):
             continue
-        class_name = get_spec(route).get("ingressClassName")
-        if not class_name and "kubernetes.io/ingress.class" not in get_annotations(route):
+        class_name = route.spec.text("ingressClassName")
+        if not class_name and "kubernetes.io/ingress.class" not in route.annotations:
             yield make_finding(
                 "ING-IGNORED",
                 snapshot,
                 "Ingress",
                 route,
-                f"Ingress {get_name(route)} has no class, and no controller has given it an address.",
+                f"Ingress {route.name} has no class, and no controller has given it an address.",
                 "Set ingressClassName to the gateway's class. Most controllers ignore an Ingress without a class.",
                 command=kubectl(None, "get ingressclass"),
             )
-        if program is None or _has_controller_event(snapshot, route):
-            continue
-        workload = program.workloads[0] if program.workloads else ""
-        filters = " ".join(list_filters(snapshot, program))
-        yield make_finding(
-            "ING-IGNORED",
-            snapshot,
-            "Ingress",
-            route,
-            f"No controller is serving Ingress {get_name(route)} of class {class_name}: {program.described_state}."
-            + (f" It runs with {filters}." if filters else ""),
-            f"Compare the class {class_name} and the namespace with the options of {workload} (--ingress.class, "
+        program = find_program(snapshot, identify_object("Ingress", route), "ingress")
+        if program and not _has_controller_event(snapshot, route):
+            yield _report_unserved_route(snapshot, route, program)
+
+
+def _report_unserved_route(snapshot: ClusterSnapshot, route: KubeObject, program: AwaitedProgram) -> Finding:
+    class_name, filters = route.spec.text("ingressClassName"), " ".join(list_filters(snapshot, program))
+    cause = f"No controller is serving Ingress {route.name} of class {class_name}: {program.described_state}."
+    remedy = f"Install the controller for class {class_name}, or use the class of a running controller."
+    command = kubectl(None, f"get ingressclass {class_name} -o yaml")
+    if program.workloads:
+        kind, namespace, name = split_key(program.workloads[0])
+        remedy = (
+            f"Compare the class {class_name} and the namespace with the options of {program.workloads[0]} (--ingress.class, "
             "--controller-class, and its list of namespaces)."
-            if workload
-            else f"Install the controller for class {class_name}, or use the class of a running controller.",
-            command=kubectl(
-                workload.split("/")[1], f"get {workload.split('/')[0].lower()} {workload.split('/')[2]} -o yaml"
-            )
-            if workload
-            else kubectl(None, f"get ingressclass {class_name} -o yaml"),
-            evidence=(f"controller for the class: {program.title}",),
-            # many controllers never write an address
-            facts=Facts(is_guess=bool(workload) and not filters, ingress_class=str(class_name or "")),
         )
+        command = kubectl(namespace, f"get {kind.lower()} {name} -o yaml")
+    is_guess = bool(program.workloads) and not filters  # many controllers never write an address
+    return make_finding(
+        "ING-IGNORED",
+        snapshot,
+        "Ingress",
+        route,
+        f"{cause} It runs with {filters}." if filters else cause,
+        remedy,
+        command=command,
+        evidence=(f"controller for the class: {program.title}",),
+        facts=Facts(is_guess=is_guess, ingress_class=class_name),
+    )
 
 
 def report_unpublished_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report ING-IGNORED for Ingresses without an address if external-dns was searched for a domain, because no Service names it.
     `diagnose` only uses it as a cause."""
-    actors = (actor for actor in snapshot.of(ACTOR) if actor["spec"]["role"] == "records")
-    if not any(actor["status"]["workloads"] and actor["spec"]["waiting"][0].startswith("Domain/") for actor in actors):
+    actors = (actor for actor in list_actors(snapshot) if actor.role == "records")
+    if not any(actor.workloads and actor.waiting[0].startswith("Domain/") for actor in actors):
         return
     for route in snapshot.of("Ingress"):
         if has_address(route) or _has_controller_event(snapshot, route):
             continue
-        if get_spec(route).get("ingressClassName"):
+        if route.spec.flag("ingressClassName"):
             yield make_finding(
                 "ING-IGNORED",
                 snapshot,
                 "Ingress",
                 route,
-                f"Ingress {get_name(route)} has no address in its status, so external-dns has no target for its record.",
+                f"Ingress {route.name} has no address in its status, so external-dns has no target for its record.",
                 "Check that the gateway's Service has an address, and that the controller publishes it (--publish-service).",
-                command=kubectl(get_namespace(route), f"get ingress {get_name(route)}"),
+                command=kubectl(route.namespace, f"get ingress {route.name}"),
             )
 
 
-def _has_controller_event(snapshot: ClusterSnapshot, ingress: Object) -> bool:
+def _has_controller_event(snapshot: ClusterSnapshot, ingress: KubeObject) -> bool:
     """Whether a controller has accepted or rejected an Ingress. cert-manager writes events about it too."""
-    return any("Certificate" not in str(event.get("reason")) for event in events_about(snapshot, ingress, "Ingress"))
+    return any("Certificate" not in event.reason for event in events_about(snapshot, ingress, "Ingress"))
 
 
 def report_mapping_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report GW-BACKEND and GW-CONFLICT for Mappings."""
-    routes_by_port: dict[tuple[str, str], Object] = {}
     for kind in ("Mapping", "TCPMapping"):
         for route in snapshot.of(kind):
-            if age(snapshot, route["metadata"].get("creationTimestamp")) >= _ROUTE:
+            if age(snapshot, route.created_at) >= _ROUTE:
                 yield from _report_missing_backends(snapshot, pending, route, kind, "GW-BACKEND")
-            spec = get_spec(route)
-            if kind != "TCPMapping" or not spec.get("port"):
-                continue
-            key = (str(spec.get("port")), str(spec.get("host") or ""))
-            first_route = routes_by_port.setdefault(key, route)
-            if first_route is not route and spec.get("service") != get_spec(first_route).get("service"):
-                own_route = route if snapshot.covers(get_namespace(route)) else first_route
-                yield make_finding(
-                    "GW-CONFLICT",
-                    snapshot,
-                    kind,
-                    own_route,
-                    f"TCPMappings {get_namespace(first_route)}/{get_name(first_route)} and "
-                    f"{get_namespace(route)}/{get_name(route)} use the same port {key[0]}.",
-                    "Set a different port for each release in the preset.",
-                    command=kubectl(None, "get tcpmappings -A"),
-                    evidence=(f"host {key[1] or '(any)'}",),
-                )
+    yield from _report_port_conflicts(snapshot)
+
+
+def _report_port_conflicts(snapshot: ClusterSnapshot) -> Iterator[Finding]:
+    first_routes: dict[tuple[str, str], KubeObject] = {}
+    for route in snapshot.of("TCPMapping"):
+        port, host = route.spec.text("port"), route.spec.text("host")
+        first = first_routes.setdefault((port, host), route)
+        if route.spec.flag("port") and route.spec.text("service") != first.spec.text("service"):
+            yield make_finding(
+                "GW-CONFLICT",
+                snapshot,
+                "TCPMapping",
+                route if snapshot.covers(route.namespace) else first,
+                f"TCPMappings {first.namespace}/{first.name} and {route.namespace}/{route.name} use the same port {port}.",
+                "Set a different port for each release in the preset.",
+                command=kubectl(None, "get tcpmappings -A"),
+                evidence=(f"host {host or '(any)'}",),
+            )
 
 
 def report_refused_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
@@ -336,7 +331,7 @@ def report_refused_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
     for kind in GATEWAY_API_ROUTES:
         for obj in snapshot.of(kind):
             route = next(read_routes(kind, [obj]), None)
-            if route is None or age(snapshot, obj["metadata"].get("creationTimestamp")) < _ROUTE:
+            if route is None or age(snapshot, obj.created_at) < _ROUTE:
                 continue
             yield from _report_missing_backends(snapshot, pending, obj, kind, "GW-BACKEND")
             if refusal := describe_refusal(obj):
@@ -345,55 +340,55 @@ def report_refused_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
                     snapshot,
                     kind,
                     obj,
-                    f"Gateway {route.gateway} has not accepted {kind} {get_name(obj)}: {refusal.rstrip('.')}.",
+                    f"Gateway {route.gateway} has not accepted {kind} {obj.name}: {end_sentence(refusal)}",
                     advise_listener(route),
-                    command=kubectl(get_namespace(obj), f"describe {kind.lower()} {get_name(obj)}"),
+                    command=kubectl(obj.namespace, f"describe {kind.lower()} {obj.name}"),
                 )
 
 
 def report_host_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report GW-CONFLICT if two Ingresses of one class lead the same host and path to different Services, in any
     namespaces. Most controllers use the older one."""
-    routes_by_path: dict[tuple[str, str, str], tuple[Object, str]] = {}
-    for route in sorted(snapshot.of("Ingress"), key=lambda o: str(o["metadata"].get("creationTimestamp"))):
-        served = str(get_spec(route).get("ingressClassName") or "")
-        for rule in get_spec(route).get("rules") or ():
-            for path in (rule.get("http") or {}).get("paths") or ():
-                key = served, str(rule.get("host") or ""), str(path.get("path") or "/")
-                target = f"{get_namespace(route)}/{((path.get('backend') or {}).get('service') or {}).get('name')}"
-                first_route, first_target = routes_by_path.setdefault(key, (route, target))
-                if (
-                    not key[1]
-                    or first_target == target
-                    or not (_is_own_route(snapshot, first_route) or _is_own_route(snapshot, route))
-                ):
-                    continue
-                own_route, foreign_route = (
-                    (route, first_route) if _is_own_route(snapshot, route) else (first_route, route)
-                )
-                place, foreign_name = get_namespace(foreign_route), get_name(foreign_route)
-                yield make_finding(
-                    "GW-CONFLICT",
-                    snapshot,
-                    "Ingress",
-                    own_route,
-                    f"Ingress {place}/{foreign_name} also has a route for host {key[1]}, to Service {first_target if foreign_route is first_route else target}"
-                    + (". The gateway uses that Ingress because it is older." if foreign_route is first_route else "."),
-                    f"Ask the owner of Ingress {place}/{foreign_name} to delete it, or to change its host.",
-                    command=kubectl(place, f"describe ingress {foreign_name}"),
-                    evidence=(
-                        f"{place}/{foreign_name}: made {foreign_route['metadata'].get('creationTimestamp')}",
-                        f"{get_namespace(own_route)}/{get_name(own_route)}: made {own_route['metadata'].get('creationTimestamp')}",
-                    ),
-                )
+    first_routes: dict[tuple[str, str, str], tuple[KubeObject, str]] = {}
+    for route in sorted(snapshot.of("Ingress"), key=lambda route: route.created_at or inf):
+        for host, path, target in _list_paths(route):
+            key = route.spec.text("ingressClassName"), host, path
+            first_route, first_target = first_routes.setdefault(key, (route, target))
+            if not host or first_target == target:
+                continue
+            if snapshot.covers(route.namespace):
+                yield _report_host_conflict(snapshot, route, first_route, host, first_target, is_older=True)
+            elif snapshot.covers(first_route.namespace):
+                yield _report_host_conflict(snapshot, first_route, route, host, target, is_older=False)
 
 
-def _is_own_route(snapshot: ClusterSnapshot, route: Object) -> bool:
-    return snapshot.covers(get_namespace(route))
+def _list_paths(ingress: KubeObject) -> Iterator[tuple[str, str, str]]:
+    """Yield the host, the path and the Service (``namespace/name``) of each rule."""
+    for rule in ingress.spec.parts("rules"):
+        for path in rule.parts("http", "paths"):
+            service = path.text("backend", "service", "name")
+            yield rule.text("host"), path.text("path") or "/", f"{ingress.namespace}/{service}"
+
+
+def _report_host_conflict(
+    snapshot: ClusterSnapshot, own: KubeObject, rival: KubeObject, host: str, target: str, *, is_older: bool
+) -> Finding:
+    """`target` and `is_older` describe the rival."""
+    cause = f"Ingress {rival.namespace}/{rival.name} also has a route for host {host}, to Service {target}."
+    return make_finding(
+        "GW-CONFLICT",
+        snapshot,
+        "Ingress",
+        own,
+        f"{cause} The gateway uses that Ingress because it is older." if is_older else cause,
+        f"Ask the owner of Ingress {rival.namespace}/{rival.name} to delete it, or to change its host.",
+        command=kubectl(rival.namespace, f"describe ingress {rival.name}"),
+        evidence=[f"{obj.namespace}/{obj.name}: made {obj.meta.text('creationTimestamp')}" for obj in (rival, own)],
+    )
 
 
 def _report_missing_backends(
-    snapshot: ClusterSnapshot, pending: Pending, route: Object, kind: str, code: str
+    snapshot: ClusterSnapshot, pending: Pending, route: KubeObject, kind: str, code: str
 ) -> Iterator[Finding]:
     for target in list_backend_services(route, kind):
         service_namespace, _, service_name = target.partition("/")
@@ -409,7 +404,7 @@ def _report_missing_backends(
             snapshot,
             kind,
             route,
-            f"{kind} {get_name(route)} points to Service {service_name or '(no name)'} in namespace {service_namespace or '(none)'}, which does not exist.",
+            f"{kind} {route.name} points to Service {service_name or '(no name)'} in namespace {service_namespace or '(none)'}, which does not exist.",
             compose_advice("Install the release that creates it, or correct <<chart-values>>."),
             command=kubectl(service_namespace, "get services"),
             blames=(f"Service/{service_namespace}/{service_name}",),
@@ -417,15 +412,10 @@ def _report_missing_backends(
         return
 
 
-def _is_namespace_visible(snapshot: ClusterSnapshot, service_namespace: str) -> bool:
+def _is_namespace_visible(snapshot: ClusterSnapshot, namespace: str) -> bool:
     """Whether the snapshot contains the namespace's objects, or the namespace does not exist."""
-    if any(
-        get_namespace(o) == service_namespace
-        for kind in ("Pod", "Service", "ServiceAccount")
-        for o in snapshot.of(kind)
-    ):
-        return True
-    return snapshot.knows("Namespace") and snapshot.find("Namespace", None, service_namespace) is None
+    objects = (obj for kind in ("Pod", "Service", "ServiceAccount") for obj in snapshot.of(kind))
+    return any(obj.namespace == namespace for obj in objects) or is_missing(snapshot, "Namespace", None, namespace)
 
 
 def report_missing_external_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
@@ -434,28 +424,30 @@ def report_missing_external_dns(snapshot: ClusterSnapshot, pending: Pending) -> 
     asking = [
         service
         for service in snapshot.of("Service")
-        if announced(service) and age(snapshot, service["metadata"].get("creationTimestamp")) >= _ROUTE
+        if announced(service) and age(snapshot, service.created_at) >= _ROUTE
     ]
     # a wait of a deployment only sees one namespace, and external-dns is in another one
     if not asking or not snapshot.knows("Deployment") or not snapshot.knows("Namespace"):
         return
     if snapshot.external_dns:
         return  # the sandbox simulates it outside its clusters, unless its fault external-dns-missing is on
-    for kind in ("Deployment", "StatefulSet"):
-        for workload in snapshot.of(kind):
-            if "external-dns" in {get_name(workload), get_labels(workload).get("app.kubernetes.io/name")}:
-                return
+    if any(map(_is_external_dns, (*snapshot.of("Deployment"), *snapshot.of("StatefulSet")))):
+        return
     service = asking[0]
     yield make_finding(
         "DNS-NOEXT",
         snapshot,
         "Service",
         service,
-        f"Service {get_name(service)} requests DNS records from external-dns, which is not running in cluster {snapshot.cluster}.",
+        f"Service {service.name} requests DNS records from external-dns, which is not running in cluster {snapshot.cluster}.",
         "Install external-dns, or create the record yourself (dns.mode: manual).",
         command=kubectl(None, "get deployments -A -l app.kubernetes.io/name=external-dns"),
         evidence=(",".join(announced(service)),),
     )
+
+
+def _is_external_dns(workload: Workload) -> bool:
+    return "external-dns" in {workload.name, workload.labels.get("app.kubernetes.io/name")}
 
 
 _ROUTERS = {"edge-stack", "emissary-ingress", "ambassador"}
@@ -467,12 +459,12 @@ _ANY_ID = "_automatic_"
 
 def report_rival_gateways(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report GW-RIVALS if two running Deployments of Emissary or the Edge Stack have the same ambassador_id."""
-    first: dict[str, Object] = {}
-    for deployment in sorted(snapshot.of("Deployment"), key=lambda o: (get_namespace(o) or "", get_name(o))):
+    first: dict[str, Workload] = {}
+    for deployment in sorted(snapshot.of("Deployment"), key=lambda o: (o.namespace or "", o.name)):
         program = _find_router(deployment)
-        if not program or not int(get_status(deployment).get("readyReplicas") or 0):
+        if not program or not deployment.ready_replicas:
             continue
-        ambassador_id = read_scope_settings(deployment).get("AMBASSADOR_ID") or _DEFAULT
+        ambassador_id = _read_id(deployment, "AMBASSADOR_ID")
         first_deployment = first.setdefault(ambassador_id, deployment)
         if first_deployment is deployment:
             continue
@@ -481,8 +473,8 @@ def report_rival_gateways(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
             snapshot,
             "Deployment",
             deployment,
-            f"Deployments {get_namespace(first_deployment)}/{get_name(first_deployment)} and "
-            f"{get_namespace(deployment)}/{get_name(deployment)} both serve the routes for "
+            f"Deployments {first_deployment.namespace}/{first_deployment.name} and "
+            f"{deployment.namespace}/{deployment.name} both serve the routes for "
             f"ambassador_id {ambassador_id}.",
             "Remove the Deployment that the network does not use, or set a different AMBASSADOR_ID for it.",
             command=kubectl(None, "get deployments -A -l app.kubernetes.io/name=" + program),
@@ -492,9 +484,8 @@ def report_rival_gateways(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
 
 def report_foreign_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report ING-IGNORED for the objects of Emissary whose ambassador_id no gateway has. `diagnose` only uses it as a cause."""
-    gateways = [deployment for deployment in snapshot.of("Deployment") if _find_router(deployment)]
-    served_ids = {read_scope_settings(gateway).get("AMBASSADOR_ID") or _DEFAULT for gateway in gateways}
-    for kind in ("Listener", "Mapping", "TCPMapping") if gateways else ():
+    served_ids = {_read_id(obj, "AMBASSADOR_ID") for obj in snapshot.of("Deployment") if _find_router(obj)}
+    for kind in ("Listener", "Mapping", "TCPMapping") if served_ids else ():
         ignored = [obj for obj in snapshot.of(kind) if {*served_ids, _ANY_ID}.isdisjoint(_list_ambassador_ids(obj))]
         if kind == "Listener" and len(ignored) < len(snapshot.of(kind)):
             continue  # the others may serve the port
@@ -504,21 +495,25 @@ def report_foreign_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
                 snapshot,
                 kind,
                 obj,
-                f"The gateway ignores {kind} {get_name(obj)}: its ambassador_id is {', '.join(_list_ambassador_ids(obj))}, but the gateway's "
+                f"The gateway ignores {kind} {obj.name}: its ambassador_id is {', '.join(_list_ambassador_ids(obj))}, but the gateway's "
                 f"AMBASSADOR_ID is {', '.join(sorted(served_ids))}.",
                 f"Add the gateway's ID to ambassador_id in the {kind}, or change the gateway's ID. Bevel's routes have the ID default.",
-                command=kubectl(get_namespace(obj), f"get {kind.lower()} {get_name(obj)} -o yaml"),
+                command=kubectl(obj.namespace, f"get {kind.lower()} {obj.name} -o yaml"),
             )
 
 
-def _list_ambassador_ids(obj: Object) -> list[str]:
-    return list(get_spec(obj).get("ambassador_id") or [_DEFAULT])
+def _list_ambassador_ids(obj: KubeObject) -> tuple[str, ...]:
+    return obj.spec.texts("ambassador_id") or (_DEFAULT,)
 
 
-def _find_router(deployment: Object) -> str:
+def _read_id(deployment: Workload, setting: str) -> str:
+    return read_scope_settings(deployment).get(setting) or _DEFAULT
+
+
+def _find_router(deployment: Workload) -> str:
     """The name of the program, if a Deployment runs Emissary or the Edge Stack. Their other Deployments (redis, the agent, apiext)
     have different names."""
-    program = get_labels(deployment).get("app.kubernetes.io/name", get_name(deployment))
+    program = deployment.labels.get("app.kubernetes.io/name", deployment.name)
     return program if program in _ROUTERS else ""
 
 
@@ -528,22 +523,16 @@ def report_shared_owners(snapshot: Snapshot) -> Iterator[Finding]:
         (cluster, deployment)
         for cluster in snapshot.clusters
         for deployment in cluster.of("Deployment")
-        if "external-dns" in {get_name(deployment), get_labels(deployment).get("app.kubernetes.io/name")}
-        and "told" in get_spec(deployment)
+        if _is_external_dns(deployment) and "told" in deployment.spec
     ]
     reported_clusters: set[str] = set()
     for (here, deployment), (other_cluster, other_deployment) in combinations(makers, 2):
-        owner = read_scope_settings(deployment).get("--txt-owner-id") or _DEFAULT
-        own_domains, other_domains = (
-            read_scope_settings(o).get("--domain-filter", "") for o in (deployment, other_deployment)
-        )
-        is_same_owner = owner == (read_scope_settings(other_deployment).get("--txt-owner-id") or _DEFAULT)
-        if (
-            here.cluster == other_cluster.cluster
-            or not is_same_owner
-            or not has_common_domain(own_domains, other_domains)
-            or other_cluster.cluster in reported_clusters
-        ):
+        if here.cluster == other_cluster.cluster or other_cluster.cluster in reported_clusters:
+            continue
+        owner, other_owner = _read_id(deployment, "--txt-owner-id"), _read_id(other_deployment, "--txt-owner-id")
+        own_domains = read_scope_settings(deployment).get("--domain-filter", "")
+        other_domains = read_scope_settings(other_deployment).get("--domain-filter", "")
+        if owner != other_owner or not has_common_domain(own_domains, other_domains):
             continue
         reported_clusters.add(other_cluster.cluster)
         yield make_finding(
@@ -554,6 +543,6 @@ def report_shared_owners(snapshot: Snapshot) -> Iterator[Finding]:
             f"The external-dns instances in clusters {here.cluster} and {other_cluster.cluster} have the same "
             f"owner ID, {owner}, so each deletes the other's records.",
             "Set a different --txt-owner-id for each instance. The instances then recreate their records.",
-            command=kubectl(get_namespace(other_deployment), f"get deployment {get_name(other_deployment)} -o yaml"),
+            command=kubectl(other_deployment.namespace, f"get deployment {other_deployment.name} -o yaml"),
             evidence=(f"--txt-owner-id={owner}", f"--domain-filter={other_domains or '(all)'}"),
         )

@@ -18,9 +18,9 @@ from bevel_tui.diagnosis.logs.log_lines import (
 )
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.main_error import find_main_error
-from bevel_tui.diagnosis.object_fields import age, has_ended, quote
+from bevel_tui.diagnosis.object_fields import age, quote, read_log
 from bevel_tui.records.findings import Facts, Finding
-from bevel_tui.records.objects import Object, find_owner, get_name, get_namespace, get_status
+from bevel_tui.records.objects import ContainerStatus, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: seconds after which the log of a container that should finish is read
@@ -33,22 +33,20 @@ _RETRY = re.compile(r"\b(?:retry|attempt|back-?off|fail|unable)", re.IGNORECASE)
 _SCRIPT_ERROR = re.compile(r": (?:command not found|not found|Permission denied)$|^curl: \(\d+\) ")
 
 
-def find_overdue_containers(snapshot: ClusterSnapshot) -> Iterator[tuple[Object, str]]:
+def find_overdue_containers(snapshot: ClusterSnapshot) -> Iterator[tuple[Pod, str]]:
     """Yield (pod, container) for init containers and containers of Jobs that have been running for many minutes."""
     for pod in snapshot.of("Pod"):
-        if has_ended(pod) or not snapshot.covers(get_namespace(pod)):
-            continue
-        owner = find_owner(pod)
-        if get_status(pod).get("phase") == "Pending":  # sidecars are init containers too, but they become ready
-            entries = [entry for entry in get_status(pod).get("initContainerStatuses") or () if not entry.get("ready")]
-        elif owner is not None and owner[0] == "Job":
-            entries = get_status(pod).get("containerStatuses") or []
-        else:
-            continue
-        for entry in entries:
-            running = (entry.get("state") or {}).get("running") or {}
-            if age(snapshot, running.get("startedAt")) >= OVERDUE:
-                yield pod, str(entry.get("name"))
+        for container in _list_finite_containers(pod):
+            if age(snapshot, container.running.started_at) >= OVERDUE and snapshot.covers(pod.namespace):
+                yield pod, container.name
+
+
+def _list_finite_containers(pod: Pod) -> Sequence[ContainerStatus]:
+    if pod.has_ended:
+        return ()
+    if pod.phase == "Pending":  # sidecars are init containers too, but they become ready
+        return [container for container in pod.init_statuses if not container.is_ready]
+    return pod.statuses if pod.owner.kind == "Job" else ()
 
 
 def select_failing_loop(lines: Sequence[str]) -> tuple[str, ...]:
@@ -76,11 +74,11 @@ def _find_repeated_error(counted_lines: Sequence[str]) -> str:
 def report_stalled_containers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report POD-STALLED for overdue containers that keep logging the same error."""
     for pod, container in find_overdue_containers(snapshot):
-        lines = snapshot.logs.get(f"{get_namespace(pod)}/{get_name(pod)}/{container}", ())
+        lines = read_log(snapshot, pod, container)
         error = quote(_find_repeated_error(lines))
         if not error:
             continue
-        may_be_waiting = any(ref.namespace == get_namespace(pod) for ref in pending)
+        may_be_waiting = any(ref.namespace == pod.namespace for ref in pending)
         yield make_finding(
             "POD-STALLED",
             snapshot,
@@ -88,8 +86,8 @@ def report_stalled_containers(snapshot: ClusterSnapshot, pending: Pending) -> It
             pod,
             f"Container {container} has not finished after {OVERDUE / 60:.0f} minutes, and keeps reporting: {error}",
             find_remedy(error) or UNKNOWN,
-            command=kubectl(get_namespace(pod), f"logs {get_name(pod)} -c {container} --tail=100"),
+            command=kubectl(pod.namespace, f"logs {pod.name} -c {container} --tail=100"),
             evidence=lines[-QUOTED:],
             facts=Facts(quotation=error),
-            severity="info" if may_be_waiting and get_status(pod).get("phase") == "Pending" else None,
+            severity="info" if may_be_waiting and pod.phase == "Pending" else None,
         )

@@ -17,21 +17,11 @@ from bevel_tui.diagnosis.knowledge.files import expand_pattern
 from bevel_tui.diagnosis.messages.admission_refusals import AdmissionRefusal, explain_refusal, find_refusal
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message
-from bevel_tui.diagnosis.object_fields import age, events_about, last_seen, quote, selects
+from bevel_tui.diagnosis.object_fields import age, events_about, find_selecting_service, identify_object, quote
 from bevel_tui.diagnosis.relations.awaited_controllers import find_stopped_component
-from bevel_tui.diagnosis.rules.cluster_rules import has_no_ready_endpoint
+from bevel_tui.diagnosis.rules.cluster_rules import WEBHOOK_KINDS, has_no_ready_endpoint
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.objects import (
-    Object,
-    find_condition,
-    get_labels,
-    get_metadata,
-    get_name,
-    get_namespace,
-    get_pod_spec,
-    get_spec,
-    get_status,
-)
+from bevel_tui.records.objects import KubeEvent, KubeObject, ObjectReference, Pod, Workload, WorkloadKind
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ClusterSnapshot
 
@@ -44,107 +34,87 @@ def report_stuck_workloads(snapshot: ClusterSnapshot, pending: Pending) -> Itera
     """Report STS-STUCK if a pod that is not ready blocks the next ones, and DEP-STUCK from the controller's
     condition."""
     for workload in snapshot.of("StatefulSet"):
-        desired_replicas = _desired_replicas(workload)
-        if desired_replicas < 2 or int(get_status(workload).get("readyReplicas") or 0) >= desired_replicas:
-            continue
-        if get_spec(workload).get("podManagementPolicy") == "Parallel":
-            continue
-        for ordinal in range(desired_replicas):
-            pod = snapshot.find("Pod", get_namespace(workload), f"{get_name(workload)}-{ordinal}")
-            ready = find_condition(pod, "Ready") if pod is not None else None
-            if pod is None or (ready or {}).get("status") == "True":
-                continue
-            if ready is None or age(snapshot, ready.get("lastTransitionTime")) < _STUCK:
-                break
+        if pod := _find_blocking_pod(snapshot, workload):
             yield make_finding(
                 "STS-STUCK",
                 snapshot,
                 "StatefulSet",
                 workload,
-                f"StatefulSet {get_name(workload)} is waiting for its pod {get_name(pod)}. "
+                f"StatefulSet {workload.name} is waiting for its pod {pod.name}. "
                 "Until this pod is ready, the remaining pods are neither started nor updated.",
                 "Repair that pod. If the pod has an outdated template, delete it.",
-                command=kubectl(get_namespace(workload), f"describe pod {get_name(pod)}"),
-                blames=(f"Pod/{get_namespace(pod)}/{get_name(pod)}",),
-                evidence=(f"{get_status(workload).get('readyReplicas') or 0} of {desired_replicas} ready",),
+                command=kubectl(workload.namespace, f"describe pod {pod.name}"),
+                blames=(identify_object("Pod", pod),),
+                evidence=(f"{workload.ready_replicas} of {workload.replicas} ready",),
             )
-            break
     for workload in snapshot.of("Deployment"):
-        progress = find_condition(workload, "Progressing") or {}
-        if progress.get("reason") == "ProgressDeadlineExceeded" and progress.get("status") == "False":
+        progress = workload.condition("Progressing")
+        if progress.reason == "ProgressDeadlineExceeded" and progress.is_false:
             yield make_finding(
                 "DEP-STUCK",
                 snapshot,
                 "Deployment",
                 workload,
-                f"Deployment {get_name(workload)} exceeded its progress deadline.",
+                f"Deployment {workload.name} exceeded its progress deadline.",
                 "Check the Deployment's latest pods.",
-                command=kubectl(
-                    get_namespace(workload), f"rollout status deployment {get_name(workload)} --timeout=1s"
-                ),
-                evidence=(progress.get("message"),),
+                command=kubectl(workload.namespace, f"rollout status deployment {workload.name} --timeout=1s"),
+                evidence=(progress.message,),
             )
+
+
+def _find_blocking_pod(snapshot: ClusterSnapshot, stateful_set: Workload) -> Pod | None:
+    """The first pod that is not ready, if it has kept the others waiting for too long."""
+    if stateful_set.replicas < 2 or stateful_set.ready_replicas >= stateful_set.replicas:
+        return None
+    if stateful_set.spec.text("podManagementPolicy") == "Parallel":
+        return None
+    for pod in _list_ordinal_pods(snapshot, stateful_set):
+        if pod and not pod.is_ready:
+            return pod if age(snapshot, pod.condition("Ready").changed_at) >= _STUCK else None
+    return None
+
+
+def _list_ordinal_pods(snapshot: ClusterSnapshot, stateful_set: Workload) -> Iterator[Pod | None]:
+    for ordinal in range(stateful_set.replicas):
+        yield snapshot.find("Pod", stateful_set.namespace, f"{stateful_set.name}-{ordinal}")
 
 
 def report_zero_replicas(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report WL-ZERO and JOB-SUSPENDED for workloads from Helm that were stopped."""
     for kind in ("StatefulSet", "Deployment"):
         for workload in snapshot.of(kind):
-            if _desired_replicas(workload) != 0:
-                continue
-            service = _served_by(snapshot, workload)
-            if service or get_labels(workload).get(_HELM) == "Helm":
-                behind = f": Service {service} has no ready pod" if service else ""
-                change = next(
-                    (
-                        c
-                        for c in snapshot.changed
-                        if (c.kind, c.namespace, c.name) == (kind, get_namespace(workload), get_name(workload))
-                    ),
-                    None,
-                )
-                yield make_finding(
-                    "WL-ZERO",
-                    snapshot,
-                    kind,
-                    workload,
-                    f"{kind} {get_name(workload)} is scaled to 0 replicas{behind}.",
-                    "Scale up the workload, or deploy again.",
-                    command=kubectl(get_namespace(workload), f"scale {kind.lower()} {get_name(workload)} --replicas=1"),
-                    evidence=(f"changed with {change.by} {change.when}",) if change and change.by else (),
-                    # a tool such as Fabric's CLI has no Service and may rest
-                    severity=None if service or kind == "StatefulSet" else "warning",
-                )
+            if workload.replicas == 0:
+                yield from _report_stopped_workload(snapshot, kind, workload)
     for job in snapshot.of("Job"):
-        if get_spec(job).get("suspend") and get_labels(job).get(_HELM) == "Helm":
-            patch = '{"spec":{"suspend":false}}'
-            yield make_finding(
-                "JOB-SUSPENDED",
-                snapshot,
-                "Job",
-                job,
-                f"Job {get_name(job)} is suspended, so it is not starting any pods.",
-                "Resume it.",
-                command=kubectl(get_namespace(job), f"patch job {get_name(job)} -p '{patch}'"),
-            )
+        if job.spec.flag("suspend") and job.labels.get(_HELM) == "Helm":
+            cause = f"Job {job.name} is suspended, so it is not starting any pods."
+            command = kubectl(job.namespace, f"""patch job {job.name} -p '{{"spec":{{"suspend":false}}}}'""")
+            yield make_finding("JOB-SUSPENDED", snapshot, "Job", job, cause, "Resume it.", command=command)
 
 
-def _served_by(snapshot: ClusterSnapshot, workload: Object) -> str:
-    """The Service that selects the pods of a workload."""
-    template = (get_spec(workload).get("selector") or {}).get("matchLabels") or {}
-    for service in snapshot.of("Service"):
-        selector = get_spec(service).get("selector")
-        if selector and get_namespace(service) == get_namespace(workload) and selects(selector, template):
-            return get_name(service)
-    return ""
+def _report_stopped_workload(snapshot: ClusterSnapshot, kind: str, workload: Workload) -> Iterator[Finding]:
+    service = find_selecting_service(snapshot, workload.namespace, workload.match_labels)
+    if service is None and workload.labels.get(_HELM) != "Helm":
+        return
+    consequence = f": Service {service.name} has no ready pod" if service else ""
+    changes = (
+        c for c in snapshot.changed if (c.kind, c.namespace, c.name) == (kind, workload.namespace, workload.name)
+    )
+    yield make_finding(
+        "WL-ZERO",
+        snapshot,
+        kind,
+        workload,
+        f"{kind} {workload.name} is scaled to 0 replicas{consequence}.",
+        "Scale up the workload, or deploy again.",
+        command=kubectl(workload.namespace, f"scale {kind.lower()} {workload.name} --replicas=1"),
+        evidence=[f"changed with {change.by} {change.when}" for change in changes if change.by],
+        # a tool such as Fabric's CLI has no Service and may rest
+        severity=None if service or kind == "StatefulSet" else "warning",
+    )
 
 
-def _desired_replicas(workload: Object) -> int:
-    replicas = get_spec(workload).get("replicas")
-    return 1 if replicas is None else int(replicas)
-
-
-_CREATORS = ("Job", "StatefulSet", "ReplicaSet", "DaemonSet")
+_CREATORS: tuple[WorkloadKind, ...] = ("Job", "StatefulSet", "ReplicaSet", "DaemonSet")
 
 
 #: messages that other rules evaluate, or that are temporary
@@ -163,30 +133,25 @@ _PATIENCE = 30.0
 _TEMPORARY_PATIENCE = 300.0
 
 
-def _creation_time(obj: Object) -> object:
-    return get_metadata(obj).get("creationTimestamp")
-
-
 def report_refused_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report workloads that lack pods because of FailedCreate events (QUOTA, LIMIT, POD-SECURITY and others)."""
     for kind in _CREATORS:
         for obj in snapshot.of(kind):
-            if not _lacks_pods(snapshot, kind, obj):
-                continue
-            refusal_events = [e for e in events_about(snapshot, obj, kind) if e.get("reason") == "FailedCreate"]
-            for event in reversed(refusal_events):
-                message = " ".join(str(event.get("message")).split())
-                refusal = find_refusal(message)
-                if (
-                    refusal is None
-                    and not _ELSEWHERE.search(message)
-                    and age(snapshot, _creation_time(obj))
-                    >= (_TEMPORARY_PATIENCE if _TEMPORARY.search(message) else _PATIENCE)
-                ):
-                    refusal = _OTHER
-                if refusal is not None:
-                    yield _refusal_finding(snapshot, kind, obj, refusal, message)
-                    break
+            if _lacks_pods(snapshot, kind, obj) and (refused := _find_last_refusal(snapshot, kind, obj)):
+                yield _refusal_finding(snapshot, kind, obj, *refused)
+
+
+def _find_last_refusal(snapshot: ClusterSnapshot, kind: str, workload: Workload) -> tuple[AdmissionRefusal, str] | None:
+    for event in reversed(events_about(snapshot, workload, kind)):
+        if event.reason != "FailedCreate":
+            continue
+        message = " ".join(event.message.split())
+        if refusal := find_refusal(message):
+            return refusal, message
+        patience = _TEMPORARY_PATIENCE if _TEMPORARY.search(message) else _PATIENCE
+        if not _ELSEWHERE.search(message) and age(snapshot, workload.created_at) >= patience:
+            return _OTHER, message
+    return None
 
 
 def report_unmanaged_workloads(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
@@ -194,13 +159,13 @@ def report_unmanaged_workloads(snapshot: ClusterSnapshot, pending: Pending) -> I
     managers = find_stopped_component(snapshot, "kube-controller-manager")
     for kind in (*_CREATORS, "Deployment") if managers else ():
         for workload in snapshot.of(kind):
-            if _lacks_pods(snapshot, kind, workload) and age(snapshot, _creation_time(workload)) >= _PATIENCE:
+            if _lacks_pods(snapshot, kind, workload) and age(snapshot, workload.created_at) >= _PATIENCE:
                 yield make_finding(
                     "WL-CREATE",
                     snapshot,
                     kind,
                     workload,
-                    f"{kind} {get_name(workload)} is missing pods, and kube-controller-manager is not ready.",
+                    f"{kind} {workload.name} is missing pods, and kube-controller-manager is not ready.",
                     "Check the pods and logs of kube-controller-manager.",
                     command=kubectl("kube-system", "get pods"),
                     blames=managers,
@@ -208,12 +173,12 @@ def report_unmanaged_workloads(snapshot: ClusterSnapshot, pending: Pending) -> I
 
 
 def _refusal_finding(
-    snapshot: ClusterSnapshot, kind: str, obj: Object, refusal: AdmissionRefusal, message: str
+    snapshot: ClusterSnapshot, kind: str, obj: Workload, refusal: AdmissionRefusal, message: str
 ) -> Finding:
-    object_namespace = get_namespace(obj) or ""
+    object_namespace = obj.namespace or ""
     quotas = _describe_quotas(snapshot, object_namespace) if refusal.code == "QUOTA" else ()
     # a snapshot keeps the account in the workload's own spec
-    account = str(get_spec(obj).get("serviceAccountName") or get_pod_spec(obj).get("serviceAccountName") or "default")
+    account = obj.spec.text("serviceAccountName") or obj.pod_spec.service_account or "default"
     explanation = explain_refusal(refusal, message, object_namespace, account)
     why, remedy, command = explanation.cause, explanation.remedy, explanation.command
     if refusal is _OTHER:
@@ -226,7 +191,7 @@ def _refusal_finding(
         snapshot,
         kind,
         obj,
-        f"{kind} {get_name(obj)} cannot create its pods: {why}.",
+        f"{kind} {obj.name} cannot create its pods: {why}.",
         remedy,
         evidence=(quote(message), *quotas),
         command=kubectl(object_namespace, command),
@@ -237,10 +202,10 @@ def _refusal_finding(
 
 def _find_webhook_configs(snapshot: ClusterSnapshot, message: str) -> Iterator[tuple[str, str]]:
     """(kind, name) of the webhook configurations in a message."""
-    for kind in ("ValidatingWebhookConfiguration", "MutatingWebhookConfiguration"):
+    for kind in WEBHOOK_KINDS:
         for config in snapshot.of(kind):
-            if any(hook.get("name") and f'"{hook["name"]}"' in message for hook in config.get("webhooks") or ()):
-                yield kind, get_name(config)
+            if any(hook.flag("name") and f'"{hook.text("name")}"' in message for hook in config.parts("webhooks")):
+                yield kind, config.name
 
 
 def _describe_webhook_config(snapshot: ClusterSnapshot, hook: str) -> str:
@@ -300,9 +265,9 @@ def explain_failed_call(message: str, hook: str, config: str = "") -> Problem:
 def report_failed_webhook_calls(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report WH-TRUST and WH-TIMEOUT for the webhook's configuration, because it may affect several workloads."""
     for event in snapshot.of("Event"):
-        message = str(event.get("message"))
-        match = _HOOK.search(message) if event.get("reason") == "FailedCreate" else None
-        if match is None or snapshot.now - (last_seen(event) or 0.0) > _FRESH or _is_resolved(snapshot, event):
+        message = event.message
+        match = _HOOK.search(message) if event.reason == "FailedCreate" else None
+        if match is None or snapshot.now - (event.last_seen_at or 0.0) > _FRESH or _is_resolved(snapshot, event):
             continue
         for kind, config_name in _find_webhook_configs(snapshot, message):
             call = explain_failed_call(message, match["webhook"])
@@ -323,48 +288,35 @@ def report_failed_webhook_calls(snapshot: ClusterSnapshot, pending: Pending) -> 
 
 def _has_dead_webhook(snapshot: ClusterSnapshot, kind: str, config_name: str) -> bool:
     """Whether a webhook of the configuration has no ready endpoint, which WH-DOWN reports."""
-    config = snapshot.find(kind, None, config_name) or {}
-    services = [hook.get("service") for hook in config.get("webhooks") or () if hook.get("service")]
-    return any(has_no_ready_endpoint(snapshot, service) for service in services)
+    hooks = KubeObject(snapshot.find(kind, None, config_name)).parts("webhooks")
+    return any(has_no_ready_endpoint(snapshot, hook.part_as(ObjectReference, "service")) for hook in hooks)
 
 
-def _is_resolved(snapshot: ClusterSnapshot, event: Object) -> bool:
+def _is_resolved(snapshot: ClusterSnapshot, event: KubeEvent) -> bool:
     """Whether the workload of an event has all its pods now, or no longer exists."""
-    involved_object = event.get("involvedObject") or {}
-    obj = snapshot.find(
-        str(involved_object.get("kind")), involved_object.get("namespace"), str(involved_object.get("name"))
-    )
-    return obj is None or not _lacks_pods(snapshot, str(involved_object.get("kind")), obj)
+    subject = event.subject
+    obj = snapshot.find(subject.kind, subject.namespace, subject.name)
+    return obj is None or not _lacks_pods(snapshot, subject.kind, obj)
 
 
-def _lacks_pods(snapshot: ClusterSnapshot, kind: str, obj: Object) -> bool:
+def _lacks_pods(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> bool:
     """Whether a controller has fewer pods than desired. Its status may still count a deleted pod."""
-    workload_status = get_status(obj)
+    workload, status = Workload(obj), obj.status
     if kind == "Job":
-        return not any(int(workload_status.get(field) or 0) for field in ("active", "succeeded"))
+        return not (status.number("active") or status.number("succeeded"))
     if kind == "DaemonSet":
-        return int(workload_status.get("currentNumberScheduled") or 0) < int(
-            workload_status.get("desiredNumberScheduled") or 0
-        )
-    desired_replicas = _desired_replicas(obj)
-    if (
-        int(workload_status.get("replicas") or 0) < desired_replicas
-        or kind != "StatefulSet"
-        or not snapshot.knows("Pod")
-    ):
-        return int(workload_status.get("replicas") or 0) < desired_replicas
-    return any(
-        snapshot.find("Pod", get_namespace(obj), f"{get_name(obj)}-{number}") is None
-        for number in range(desired_replicas)
-    )
+        return status.number("currentNumberScheduled") < status.number("desiredNumberScheduled")
+    if status.number("replicas") < workload.replicas:
+        return True
+    return kind == "StatefulSet" and snapshot.knows("Pod") and not all(_list_ordinal_pods(snapshot, workload))
 
 
 def _describe_quotas(snapshot: ClusterSnapshot, quota_namespace: str | None) -> tuple[str, ...]:
     lines = []
     for quota in snapshot.of("ResourceQuota"):
-        if get_namespace(quota) != quota_namespace:
+        if quota.namespace != quota_namespace:
             continue
-        used, hard = get_status(quota).get("used") or {}, get_status(quota).get("hard") or {}
+        used, hard = quota.status.part("used"), quota.status.part("hard")
         full = ", ".join(f"{key} {used.get(key, '0')} of {limit}" for key, limit in sorted(hard.items()))
-        lines.append(f"quota {get_name(quota)}: {full}")
+        lines.append(f"quota {quota.name}: {full}")
     return tuple(lines)
