@@ -10,9 +10,10 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator, Mapping
 from pathlib import Path
-from typing import Annotated, Any, Literal
+from typing import Annotated, Literal
 
 from pydantic import Field, ValidationError
+from pydantic_core import ErrorDetails
 
 from bevel_tui import locations
 from bevel_tui.key_bindings import ACTIONS, collide, complete_keymap, is_key, normalize_key
@@ -116,7 +117,7 @@ def _check_spelling(action: str, keys: list[str]) -> Iterator[PresetProblem]:
             yield error("value", ("keymap", action), message)
 
 
-def _translate_problem(e: Mapping[str, Any], texts: Mapping[YamlPath, str]) -> PresetProblem:
+def _translate_problem(e: ErrorDetails, texts: Mapping[YamlPath, str]) -> PresetProblem:
     """Report a problem as for presets, without their schema."""
     path = tuple(e["loc"])
     if e["type"] == "extra_forbidden":
