@@ -23,9 +23,9 @@ from bevel_tui.plan.pod_settings import apply_pod_settings, without_placement
 from bevel_tui.plan.policy_chart import plan_policies
 from bevel_tui.plan.route_chart import replace_chart_routes
 from bevel_tui.plan.stated_variables import add_stated_variables
+from bevel_tui.plan.step_queries import list_founder_ids, select_releases
 from bevel_tui.plan.storage import assign_storage
 from bevel_tui.platforms.common.monitoring import monitoring_chart
-from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.step_ids import (
     address_step_id,
@@ -33,11 +33,9 @@ from bevel_tui.platforms.common.step_ids import (
     dns_step_id,
     gateway_crds_id,
     gateway_ready_id,
-    release_id,
 )
 from bevel_tui.platforms.common.vault_binding import omit_vault_bindings
 from bevel_tui.platforms.common.versions import version_facts
-from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import PresetProblem, error, format_path
@@ -69,7 +67,7 @@ def build(network: Network, past: PermanentFacts | None = None) -> Plan:
         declared = record.steps(network, past, grown_ports(network, past.ports))
     declared = mark_existing_releases(network, mark_founding_genesis(network, declared))
     declared = omit_vault_bindings(network, assign_storage(network, declared))
-    endpoints = tuple(e for step in declared if isinstance(step, ReleaseStep) for e in step.endpoints)
+    endpoints = tuple(endpoint for step in select_releases(declared) for endpoint in step.endpoints)
     module = gateway(network.gateway.type)
     by_cluster: dict[str, list[Endpoint]] = {cluster.name: [] for cluster in network.clusters}
     for endpoint in endpoints:
@@ -97,7 +95,7 @@ def build(network: Network, past: PermanentFacts | None = None) -> Plan:
             *notes,
             *version_facts.describe_maintenance(network),
             *record.list_notes(network),
-            *filter(None, (record.notice, gateway_facts.notice)),
+            *(notice for notice in (record.notice, gateway_facts.notice) if notice),
             *describe_bundles(network, declared),
         ),
     )
@@ -139,13 +137,8 @@ def mark_founding_genesis(network: Network, steps: Iterable[Step]) -> list[Step]
 
     A new genesis would separate its nodes from all others.
     """
-    founding_organization = founder(network)
-    names = {
-        release_id(founding_organization.cluster, namespace_of(network, founding_organization), release.name)
-        for release in releases(network, founding_organization)
-        if release.role == "genesis"
-    }
-    return [replace(step, once=True) if isinstance(step, ReleaseStep) and step.id in names else step for step in steps]
+    ids = list_founder_ids(network, "genesis")
+    return [replace(step, once=True) if isinstance(step, ReleaseStep) and step.id in ids else step for step in steps]
 
 
 def mark_release_forms(network: Network, steps: Iterable[Step]) -> list[Step]:
@@ -169,11 +162,7 @@ def mark_existing_releases(network: Network, steps: Iterable[Step]) -> list[Step
     if not existing or adoption is None:
         return list(steps)
     return [
-        replace(
-            step,
-            decided=tuple(adoption.DECIDED.get(step.chart, ())),
-            endpoints=adoption.endpoints(step),
-        )
+        replace(step, decided=tuple(adoption.DECIDED.get(step.chart, ())), endpoints=adoption.endpoints(step))
         if isinstance(step, ReleaseStep) and step.organization in existing and step.release != monitoring_chart.RELEASE
         else step
         for step in steps
@@ -209,22 +198,17 @@ def order_lanes(steps: Sequence[Step]) -> list[Step]:
 
     The order is that of their declaration, as far as their other needs allow. This prevents cycles.
     """
-    if not any(isinstance(step, ReleaseStep) and step.lane is not None for step in steps):
+    if all(step.lane is None for step in select_releases(steps)):
         return list(steps)
     position = {step.id: index for index, step in enumerate(steps)}
     last: dict[str, str] = {}
     previous: dict[str, str] = {}
-    for step in sort_steps(steps, rank=lambda s: position[s.id]):
-        if isinstance(step, ReleaseStep) and step.lane is not None:
-            if step.lane in last:
-                previous[step.id] = last[step.lane]
-            last[step.lane] = step.id
-    return [
-        replace(step, needs=(*step.needs, previous[step.id]))
-        if step.id in previous and previous[step.id] not in step.needs
-        else step
-        for step in steps
-    ]
+    for release in select_releases(sort_steps(steps, rank=lambda step: position[step.id])):
+        if release.lane is not None:
+            if release.lane in last and last[release.lane] not in release.needs:
+                previous[release.id] = last[release.lane]
+            last[release.lane] = release.id
+    return [replace(step, needs=(*step.needs, previous[step.id])) if step.id in previous else step for step in steps]
 
 
 def plan_checks(network: Network, steps: Iterable[Step], endpoints: dict[str, list[Endpoint]]) -> list[CheckStep]:
@@ -235,23 +219,22 @@ def plan_checks(network: Network, steps: Iterable[Step], endpoints: dict[str, li
     """
     # a handoff from this cluster concerns the cluster that receives it
     standing = [step for step in steps if not isinstance(step, HandoffStep)]
-    cluster_of = {step.id: step.cluster for step in standing}
-    followed = {need for step in standing for need in step.needs if cluster_of.get(need) == step.cluster}
-    check_steps = []
-    for cluster in network.clusters:
-        cluster_endpoints = endpoints[cluster.name]
-        if not cluster_endpoints:
-            continue
-        check_steps.append(
-            CheckStep(
-                id=check_step_id(cluster.name),
-                cluster=cluster.name,
-                managed=any(o.managed for o in network.organizations if o.cluster == cluster.name),
-                # the steps that no other step of the cluster needs; all other steps are done before them
-                needs=tuple(sorted(s.id for s in standing if s.cluster == cluster.name and s.id not in followed)),
-                estimate=CHECK_SECONDS,
-                endpoints=tuple(cluster_endpoints),
-                domain=cluster.domain if network.gateway.type != "none" else None,
-            )
+    return [
+        CheckStep(
+            id=check_step_id(cluster.name),
+            cluster=cluster.name,
+            managed=any(org.managed for org in network.organizations if org.cluster == cluster.name),
+            needs=_list_last_ids(standing, cluster.name),
+            estimate=CHECK_SECONDS,
+            endpoints=tuple(endpoints[cluster.name]),
+            domain=cluster.domain if network.gateway.type != "none" else None,
         )
-    return check_steps
+        for cluster in network.clusters
+        if endpoints[cluster.name]
+    ]
+
+
+def _list_last_ids(steps: Iterable[Step], cluster: str) -> tuple[str, ...]:
+    """Return the steps of a cluster that none of its other steps needs. All others are done before them."""
+    own_steps = [step for step in steps if step.cluster == cluster]
+    return tuple(sorted({step.id for step in own_steps}.difference(*(step.needs for step in own_steps))))

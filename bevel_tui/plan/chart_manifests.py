@@ -41,19 +41,23 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     if step.chart == route_chart.NAME:
         return route_chart.manifests(step)
     rendered = _find_module(step.chart, step.origin).manifests(step)
-    if NO_CHART_ROUTES in step.patches:
-        rendered = tuple(each for each in rendered if not is_chart_route(each["apiVersion"], each["kind"]))
+    return tuple(_apply_patches(step, manifest) for manifest in rendered if not _is_patched_away(step, manifest))
+
+
+def _is_patched_away(step: ReleaseStep, manifest: Object) -> bool:
+    if manifest["kind"] == "ClusterRoleBinding":
+        return EXISTING_BINDING in step.patches
+    if manifest["kind"] == "StorageClass":
+        return EXISTING_STORAGE_CLASS in step.patches or CLUSTER_CLASS in step.patches
+    return NO_CHART_ROUTES in step.patches and is_chart_route(manifest["apiVersion"], manifest["kind"])
+
+
+def _apply_patches(step: ReleaseStep, manifest: Object) -> Object:
     if container_changes.CONTAINER_CHANGES in step.patches:
-        rendered = tuple(container_changes.change_manifest(manifest, step.values) for manifest in rendered)
+        manifest = container_changes.change_manifest(manifest, step.values)
     if POD_POLICY in step.patches:
-        rendered = tuple(change_manifest(manifest, step.values) for manifest in rendered)
-    if EXISTING_BINDING in step.patches:
-        rendered = tuple(manifest for manifest in rendered if manifest["kind"] != "ClusterRoleBinding")
-    if CLUSTER_CLASS in step.patches:
-        rendered = tuple(with_cluster_class(manifest, step.values) for manifest in rendered)
-    if EXISTING_STORAGE_CLASS in step.patches or CLUSTER_CLASS in step.patches:
-        return tuple(manifest for manifest in rendered if manifest["kind"] != "StorageClass")
-    return rendered
+        manifest = change_manifest(manifest, step.values)
+    return with_cluster_class(manifest, step.values) if CLUSTER_CLASS in step.patches else manifest
 
 
 def _ledger_charts() -> Iterator[ReleasePlanner]:

@@ -17,7 +17,7 @@ from bevel_tui.records.steps import Correction, ReleaseStep
 #: by the name of a patch or a correction
 Revisions = Mapping[str, int]
 
-_ABSENT: Any = object()
+_ABSENT = object()
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,7 +90,7 @@ def take_back_corrections(step: ReleaseStep, stored: Revisions) -> ReleaseStep:
     return replace(step, values=values, patches=patches, corrections=kept)
 
 
-def _take_back(current: Any, before: Any, after: Any) -> Any:
+def _take_back(current: object, before: object, after: object) -> Any:
     """Undo the change from `before` to `after`, and keep what the plan has changed since."""
     if current == after:
         return before

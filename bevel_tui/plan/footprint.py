@@ -14,9 +14,10 @@ from functools import cache
 
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.graph import Plan
+from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.pod_policy import LONG_RUNNING, WORKLOADS, has_host_path, read_policy
 from bevel_tui.platforms.registry import PLATFORMS
-from bevel_tui.records.objects import Object, get_pod_spec, get_spec
+from bevel_tui.records.objects import Workload
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.text.quantities import quantity
 
@@ -72,8 +73,8 @@ def footprint(plan: Plan) -> Mapping[str, Footprint]:
     fixed_size_charts = {chart for record in PLATFORMS.values() for chart in record.fixed_size_charts}
     fixed_counts: dict[tuple[str, str], list[tuple[str, int]]] = {}
     totals: dict[str, Counter[str]] = {cluster: Counter() for cluster in plan.clusters}
-    for step in plan.steps:
-        if isinstance(step, ReleaseStep) and step.managed:
+    for step in select_releases(plan.steps):
+        if step.managed:
             counts = fixed_counts.get((step.cluster, step.chart)) or list(_count_release(step))
             if step.chart in fixed_size_charts:
                 fixed_counts[step.cluster, step.chart] = counts
@@ -87,48 +88,39 @@ def _count_release(step: ReleaseStep) -> Iterator[tuple[str, int]]:
     yield "releases", 1
     kinds = [item.ref.kind for item in step.expects]
     rules = read_policy(step.values).get("rules", ())
-    if step.organization and any(kind in WORKLOADS for kind in kinds):
+    if step.organization and list_rendered(step, *WORKLOADS):
         yield "unrestricted", not rules or any("security" not in rule for rule in rules)
     if _COUNTED_BY_KIND.issuperset(kinds):
         yield "jobs", kinds.count("Job")
         return
-    for manifest in manifests(step):
+    is_sized = any("resources" in rule for rule in rules if not rule["job"])
+    for manifest in map(Workload, manifests(step)):
         yield from _count_objects(manifest)
-        if manifest["kind"] in LONG_RUNNING:
-            yield from _sum_requests(
-                step.chart, manifest, is_sized=any("resources" in rule for rule in rules if not rule["job"])
-            )
-            yield "privileged", bool(step.organization) and has_host_path(get_pod_spec(manifest))
+        if manifest.kind in LONG_RUNNING:
+            yield from _sum_requests(step.chart, manifest, is_sized=is_sized)
+            yield "privileged", bool(step.organization) and has_host_path(manifest.pod_spec)
 
 
-def _count_objects(manifest: Object) -> Iterator[tuple[str, int]]:
-    kind, spec = manifest["kind"], get_spec(manifest)
-    replicas = int(spec.get("replicas", 1))
-    if kind in ("StatefulSet", "Deployment", "DaemonSet", "Pod"):
-        yield "pods", replicas
-    elif kind == "Job":
+def _count_objects(manifest: Workload) -> Iterator[tuple[str, int]]:
+    if manifest.kind in ("StatefulSet", "Deployment", "DaemonSet", "Pod"):
+        yield "pods", manifest.replicas
+    elif manifest.kind == "Job":
         yield "jobs", 1
-    elif kind == "Service" and spec.get("type") == "LoadBalancer":
+    elif manifest.kind == "Service" and manifest.spec.text("type") == "LoadBalancer":
         yield "balancers", 1
-    claims = spec.get("volumeClaimTemplates") or ()
-    if kind == "PersistentVolumeClaim":
-        claims, replicas = (manifest,), 1
-    for claim in claims:
-        size = ((claim["spec"].get("resources") or {}).get("requests") or {}).get("storage", "0")
-        yield "volumes", replicas
-        yield "storage", replicas * int(quantity(size))
+    for claim in (manifest,) if manifest.kind == "PersistentVolumeClaim" else manifest.claim_templates:
+        yield "volumes", manifest.replicas
+        yield "storage", manifest.replicas * int(quantity(claim.spec.text("resources", "requests", "storage") or "0"))
 
 
-def _sum_requests(chart: str, manifest: Object, *, is_sized: bool) -> Iterator[tuple[str, int]]:
+def _sum_requests(chart: str, workload: Workload, *, is_sized: bool) -> Iterator[tuple[str, int]]:
     """`is_sized`: the pod policy has written the requests into the manifest. Otherwise they are the chart's."""
-    replicas, chart_requests = int(get_spec(manifest).get("replicas", 1)), requests_by_chart().get(chart, {})
-    cores, memory = next(
-        (pod_requests for part, pod_requests in chart_requests.items() if part in manifest["metadata"]["name"]), (0, 0)
-    )
+    chart_requests = requests_by_chart().get(chart, {})
+    cores, memory = next((requests for part, requests in chart_requests.items() if part in workload.name), (0, 0))
     if is_sized:
-        requests = [(one.get("resources") or {}).get("requests", {}) for one in get_pod_spec(manifest)["containers"]]
-        cores = int(1000 * sum(quantity(amounts.get("cpu", 0)) for amounts in requests)) or cores
-        memory = int(sum(quantity(amounts.get("memory", 0)) for amounts in requests)) or memory
-    yield "millicores", replicas * cores
-    yield "memory", replicas * memory
-    yield "silent", 0 if memory else replicas
+        containers = workload.pod_spec.containers
+        cores = int(1000 * sum(quantity(container.requests.get("cpu", 0)) for container in containers)) or cores
+        memory = int(sum(quantity(container.requests.get("memory", 0)) for container in containers)) or memory
+    yield "millicores", workload.replicas * cores
+    yield "memory", workload.replicas * memory
+    yield "silent", 0 if memory else workload.replicas

@@ -13,20 +13,19 @@ import json
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
-from typing import Any
 
 from bevel_tui.plan import masked_json
 from bevel_tui.records.steps import Endpoint, Step
 
 #: sort key for steps that are ready at the same time
-Rank = Callable[[Step], Any]
+Rank = Callable[[Step], str | int]
 
 
 class PlanError(Exception):
     """The steps do not form a valid graph, because of a bug in a platform or gateway module."""
 
 
-def by_id(step: Step) -> Any:
+def by_id(step: Step) -> str:
     """Return a rank that does not depend on the order in which the steps were declared."""
     return step.id
 
@@ -130,7 +129,6 @@ class Plan:
     @cached_property
     def id(self) -> str:
         """Twelve hexadecimal digits, equal for equal plans."""
-
         return digest(self)
 
     @cached_property
@@ -184,7 +182,7 @@ def digest(plan: Plan) -> str:
     encode = json.JSONEncoder(sort_keys=True, separators=(",", ":"), ensure_ascii=True, check_circular=False).encode
     content_hash = hashlib.sha256()
 
-    def add_list(items: Iterable[Mapping[str, Any]]) -> None:
+    def add_list(items: Iterable[Mapping[str, object]]) -> None:
         separator = b"["
         for item in items:  # one by one: a large plan has millions of values
             content_hash.update(separator + encode(item).encode())

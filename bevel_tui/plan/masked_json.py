@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import functools
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 from bevel_tui.records.steps import (
@@ -35,7 +35,7 @@ from bevel_tui.records.steps import (
 
 MASK = "***"
 #: results of `masked` by the `id` of their mappings, which must live as long as this cache
-MaskedTrees = dict[int, dict[str, Any]]
+MaskedTrees = dict[int, dict[str, object]]
 
 #: key names whose strings are treated as secrets...
 SECRET_KEY = re.compile(r"passw(or)?d|passphrase|secret|token|credential|private_?key|api_?key|license_?key", re.I)
@@ -50,13 +50,13 @@ def reference(value: SecretValue) -> str:
     return f"<env:{value.env}>" if value.env else f"<file:{value.file}>"
 
 
-def masked(value: Any, key: str = "", cache: MaskedTrees | None = None) -> Any:
+def masked(value: object, key: str = "", cache: MaskedTrees | None = None) -> Any:
     """Return a tree of values as JSON.
 
     References are shown by name, and strings under keys that look secret as ``***``. With a `cache`, a mapping
     that occurs in many trees is converted once.
     """
-    if type(value) is dict:  # the usual cases come first: a large plan has millions of values
+    if isinstance(value, Mapping):
         return _mask_mapping(value, {} if cache is None else cache)
     if isinstance(value, list | tuple):
         return [masked(item, key, cache) for item in value]
@@ -66,18 +66,14 @@ def masked(value: Any, key: str = "", cache: MaskedTrees | None = None) -> Any:
         return f"<{str(value).strip('{}')}>"
     if isinstance(value, ObjectValue):
         return str(value)
-    if isinstance(value, Mapping):
-        return _mask_mapping(value, {} if cache is None else cache)
-    if isinstance(value, str) and value and is_secret_key(key):
-        return MASK
-    return value
+    return MASK if isinstance(value, str) and value and is_secret_key(key) else value
 
 
-def _mask_mapping(mapping: Mapping[Any, Any], cache: MaskedTrees) -> dict[str, Any]:
+def _mask_mapping(mapping: Mapping[str, object], cache: MaskedTrees) -> dict[str, object]:
     if id(mapping) in cache:
         return cache[id(mapping)]
-    result: dict[str, Any] = {}
-    for key, item in mapping.items():
+    result: dict[str, object] = {}
+    for key, item in mapping.items():  # the usual types come first: a large plan has millions of values
         name = str(key)
         if type(item) is str:
             result[name] = MASK if item and is_secret_key(name) else item
@@ -88,8 +84,8 @@ def _mask_mapping(mapping: Mapping[Any, Any], cache: MaskedTrees) -> dict[str, A
         else:
             result[name] = masked(item, name, cache)
     # an entry of a pod's environment: the entry's name shows whether its value is secret
-    if "value" in mapping and isinstance(mapping.get("name"), str) and is_secret_key(mapping["name"]):
-        result["value"] = masked(mapping["value"], mapping["name"], cache)
+    if "value" in mapping and isinstance(variable := mapping.get("name"), str) and is_secret_key(variable):
+        result["value"] = masked(mapping["value"], variable, cache)
     cache[id(mapping)] = result
     return result
 
@@ -100,12 +96,12 @@ def is_secret_key(key: str) -> bool:
     return bool(SECRET_KEY.search(key)) and not NOT_SECRET_KEY.search(key)
 
 
-def object_ref(ref: ObjectRef) -> dict[str, Any]:
+def object_ref(ref: ObjectRef) -> dict[str, object]:
     """Return the reference of an object as JSON."""
     return {"apiVersion": ref.api_version, "kind": ref.kind, "namespace": ref.namespace, "name": ref.name}
 
 
-def endpoint(item: Endpoint) -> dict[str, Any]:
+def endpoint(item: Endpoint) -> dict[str, object]:
     """Return an endpoint as JSON."""
     return {
         "id": item.id,
@@ -120,19 +116,26 @@ def endpoint(item: Endpoint) -> dict[str, Any]:
         "exposed": item.exposed,
         "trust": None if item.trust is None else {**object_ref(item.trust[0]), "key": item.trust[1]},
         "certificate_names": list(item.certificate_names),
-        # set for Indy only; left out elsewhere, so that the ids of other plans stay the same
-        **({} if item.address is None else {"address": masked(item.address)}),
-        **({"node_port": True} if item.node_port else {}),
-        **({} if item.recorded is None else {"recorded": _convert_recorded(item.recorded)}),
+        **_if_set(address=masked(item.address), node_port=item.node_port),
+        **_if_set(recorded=item.recorded and _convert_recorded(item.recorded)),
     }
 
 
-def _convert_recorded(item: Recorded) -> dict[str, Any]:
+def _if_set(**fields: object) -> dict[str, object]:
+    """Fields that few plans use are left out elsewhere, so that the ids of other plans stay the same."""
+    return {name: value for name, value in fields.items() if value}
+
+
+def _convert_refs(refs: Iterable[ObjectRef]) -> list[dict[str, object]]:
+    return [object_ref(ref) for ref in refs]
+
+
+def _convert_recorded(item: Recorded) -> dict[str, object]:
     """Return the place where a ledger records an address."""
     return {**object_ref(item.ref), "key": item.key, "entry": item.name, "address_at": item.address_at}
 
 
-def step(item: Step, cache: MaskedTrees | None = None) -> dict[str, Any]:
+def step(item: Step, cache: MaskedTrees | None = None) -> dict[str, object]:
     """Return a step as JSON. All kinds have the same keys; the data of a particular kind is under ``detail``."""
     release = item if isinstance(item, ReleaseStep) else None
     return {
@@ -154,24 +157,20 @@ def step(item: Step, cache: MaskedTrees | None = None) -> dict[str, Any]:
         "expects": [{**object_ref(e.ref), "hook": e.hook} for e in (release.expects if release else ())],
         "estimate": item.estimate,
         # `waits` lists the needs that are met before the other step ends
-        "detail": {
-            **_convert_detail(item),
-            **({"waits": [_convert_need(need) for need in item.waits]} if item.waits else {}),
-        },
+        "detail": {**_convert_detail(item), **_if_set(waits=[_convert_need(need) for need in item.waits])},
     }
 
 
-def _convert_need(item: StepNeed) -> dict[str, Any]:
+def _convert_need(item: StepNeed) -> dict[str, object]:
     """Return the condition on another step that a step waits for."""
     return {
         "step": item.step,
         "until": item.until,
-        **({"objects": [object_ref(ref) for ref in item.objects]} if item.objects else {}),
-        **({"names": list(item.names)} if item.names else {}),
+        **_if_set(objects=_convert_refs(item.objects), names=list(item.names)),
     }
 
 
-def _convert_detail(item: Step) -> dict[str, Any]:
+def _convert_detail(item: Step) -> dict[str, object]:
     if isinstance(item, NamespaceStep):
         return {"labels": dict(item.labels)}
     if isinstance(item, SecretStep):
@@ -179,57 +178,49 @@ def _convert_detail(item: Step) -> dict[str, Any]:
     if isinstance(item, PasswordsStep):
         return {"name": item.name, "keys": item.keys, "password": None, "entries": [p.key for p in item.passwords]}
     if isinstance(item, KeysStep):
-        return {
-            "name": item.name,
-            "keys": item.keys,
-            "password": None if item.password is None else masked(item.password),
-        }
+        return {"name": item.name, "keys": item.keys, "password": masked(item.password)}
     if isinstance(item, ReleaseStep):
-        return {
-            "origin": item.origin,
-            "files": list(item.files),
-            "patches": list(item.patches),
-            "lane": item.lane,
-            "endpoints": [e.id for e in item.endpoints],
-            # set for some Fabric releases only; left out elsewhere, so that the ids of other plans stay the same
-            **({"rerun": True} if item.rerun else {}),
-            **({"later": [object_ref(ref) for ref in item.later]} if item.later else {}),
-            **({"awaits": [object_ref(ref) for ref in item.awaits]} if item.awaits else {}),
-        }
+        return _convert_release(item)
     if isinstance(item, HandoffStep):
-        target = item.target_object
-        return {
-            "source": object_ref(item.source),
-            "key": item.key,
-            "keep": list(item.keep),
-            "keep_base64": item.keep_base64,
-            **({} if item.member is None else {"member": item.member}),
-            **({"keep_fields": list(item.keep_fields)} if item.keep_fields else {}),
-            **({} if item.log is None else {"log": item.log.container}),
-            "target_cluster": item.target_cluster,
-            "target_step": item.target_step,
-            "target_file": item.target_file,
-            "target_object": None if target is None else object_ref(target),
-            "policy": item.policy,
-            **({} if item.crossing is None else {"crossing": item.crossing, "receivers": list(item.receivers)}),
-        }
+        return _convert_handoff(item)
     if isinstance(item, AddressStep):
         return {"service": object_ref(item.service), "ports": list(item.ports)}
     if isinstance(item, DnsStep):
-        return {
-            "domain": item.domain,
-            "hosts": list(item.hosts),
-            "mode": item.mode,
-            "address_step": item.address_step,
-            **({"annotate": True} if item.annotate else {}),
-            **({} if item.update is None else {"update": _convert_update(item.update)}),
-        }
+        names = {"domain": item.domain, "hosts": list(item.hosts), "mode": item.mode, "address_step": item.address_step}
+        return {**names, **_if_set(annotate=item.annotate, update=item.update and _convert_update(item.update))}
     if isinstance(item, CheckStep):
         return {"domain": item.domain, "endpoints": [e.id for e in item.endpoints]}
     raise TypeError(f"unknown kind of step: {type(item).__name__}")
 
 
-def _convert_update(update: DnsUpdate) -> dict[str, Any]:
+def _convert_release(item: ReleaseStep) -> dict[str, object]:
+    return {
+        "origin": item.origin,
+        "files": list(item.files),
+        "patches": list(item.patches),
+        "lane": item.lane,
+        "endpoints": [e.id for e in item.endpoints],
+        **_if_set(rerun=item.rerun, later=_convert_refs(item.later), awaits=_convert_refs(item.awaits)),
+    }
+
+
+def _convert_handoff(item: HandoffStep) -> dict[str, object]:
+    return {
+        "source": object_ref(item.source),
+        "key": item.key,
+        "keep": list(item.keep),
+        "keep_base64": item.keep_base64,
+        **_if_set(member=item.member, keep_fields=list(item.keep_fields), log=item.log and item.log.container),
+        "target_cluster": item.target_cluster,
+        "target_step": item.target_step,
+        "target_file": item.target_file,
+        "target_object": None if item.target_object is None else object_ref(item.target_object),
+        "policy": item.policy,
+        **({} if item.crossing is None else {"crossing": item.crossing, "receivers": list(item.receivers)}),
+    }
+
+
+def _convert_update(update: DnsUpdate) -> dict[str, object]:
     return {
         "server": update.server,
         "key_name": update.key_name,

@@ -18,6 +18,7 @@ from bevel_tui.plan.corrections import list_missing_corrections
 from bevel_tui.plan.decide.proposal import Planner
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.running.stored_records import read_facts
+from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.snapshot import ListedVoters, NetworkFacts, PlannedEndpoint, SnapshotStep, object_key
@@ -67,40 +68,38 @@ def _describe_preset(network: Network, document: str) -> NetworkFacts:
 def describe_network(network: Network, document: str, plan: Plan, past: PermanentFacts | None) -> NetworkFacts:
     """Like `build_network_facts`, for a caller that has the plan."""
     gateways = {step.cluster: step.service for step in plan.steps if isinstance(step, AddressStep)}
-    namespaces: dict[str, set[str]] = {}
-    for step in plan.steps:
-        if step.namespace:
-            namespaces.setdefault(step.cluster, set()).add(step.namespace)
-    for cluster, service in gateways.items():
-        if service.namespace:
-            namespaces.setdefault(cluster, set()).add(service.namespace)
-    endpoints = tuple(
-        PlannedEndpoint(
-            endpoint.id,
-            endpoint.cluster,
-            endpoint.organization,
-            endpoint.release,
-            endpoint.host,
-            endpoint.port,
-            endpoint.service,
-            _name_service(gateways.get(endpoint.cluster)),
-        )
-        for step in plan.steps
-        if isinstance(step, CheckStep)
-        for endpoint in step.endpoints
-    )
     passwords = {
         step.id: object_key("Secret", step.namespace, step.name)
         for step in plan.steps
         if isinstance(step, PasswordsStep) and step.protects_keys
     }
-    steps = tuple(summary for step in plan.steps if (summary := _summarize_step(step, passwords)) is not None)
     return replace(
         _describe_preset(network, document),
-        namespaces={cluster: tuple(sorted(cluster_namespaces)) for cluster, cluster_namespaces in namespaces.items()},
-        steps=steps,
-        endpoints=endpoints,
+        namespaces=_list_namespaces(plan, gateways),
+        steps=tuple(summary for step in plan.steps if (summary := _summarize_step(step, passwords)) is not None),
+        endpoints=_list_endpoints(plan, gateways),
         voters=list_voters(network, past) if past else (),
+    )
+
+
+def _list_namespaces(plan: Plan, gateways: Mapping[str, ObjectRef]) -> dict[str, tuple[str, ...]]:
+    places = [(step.cluster, step.namespace) for step in plan.steps]
+    places += [(cluster, service.namespace) for cluster, service in gateways.items()]
+    namespaces: dict[str, set[str]] = {}
+    for cluster, namespace in places:
+        if namespace:
+            namespaces.setdefault(cluster, set()).add(namespace)
+    return {cluster: tuple(sorted(names)) for cluster, names in namespaces.items()}
+
+
+def _list_endpoints(plan: Plan, gateways: Mapping[str, ObjectRef]) -> tuple[PlannedEndpoint, ...]:
+    checked = [endpoint for step in plan.steps if isinstance(step, CheckStep) for endpoint in step.endpoints]
+    services = {name: f"{ref.namespace}/{ref.name}" for name, ref in gateways.items() if ref.kind == "Service"}
+    return tuple(
+        PlannedEndpoint(
+            e.id, e.cluster, e.organization, e.release, e.host, e.port, e.service, services.get(e.cluster, "")
+        )
+        for e in checked
     )
 
 
@@ -157,26 +156,26 @@ def read_past(network: Network, founding: Mapping[str, str] | None) -> Permanent
         return None
 
 
-def _name_service(service: ObjectRef | None) -> str:
-    return f"{service.namespace}/{service.name}" if service is not None and service.kind == "Service" else ""
-
-
 def _make_key(ref: ObjectRef) -> str:
     return object_key(ref.kind, ref.namespace, ref.name)
 
 
+def _list_release_objects(step: ReleaseStep, passwords: Mapping[str, str]) -> tuple[tuple[str, ...], tuple[str, ...]]:
+    """Return what a release renders, and what it produces. Passwords count as products, because their loss is a loss of keys."""
+    # only the values of an adopted release say whether it has a class of its own
+    rendered = (ref for ref in list_rendered(step) if step.decided is None or ref.kind != "StorageClass")
+    produced = [_make_key(product.ref) for product in step.produces]
+    return tuple(map(_make_key, rendered)), (*produced, *(passwords[need] for need in step.needs if need in passwords))
+
+
 def _summarize_step(step: Step, passwords: Mapping[str, str]) -> SnapshotStep | None:
-    """`passwords` are the Secrets that protect keys, by step. They count as products, because their loss is a loss of keys."""
+    """`passwords` are the Secrets that protect keys, by step."""
     renders: tuple[str, ...] = ()
     produces: tuple[str, ...] = ()
     cluster, release = step.cluster, None
     if isinstance(step, ReleaseStep):
         release = step.release
-        # only the values of an adopted release say whether it has a class of its own
-        refs = (item.ref for item in step.expects if step.decided is None or item.ref.kind != "StorageClass")
-        renders = tuple(map(_make_key, refs))
-        produces = tuple(_make_key(produced.ref) for produced in step.produces)
-        produces += tuple(passwords[need] for need in step.needs if need in passwords)
+        renders, produces = _list_release_objects(step, passwords)
     elif isinstance(step, SecretStep | KeysStep):
         renders = (object_key("Secret", step.namespace, step.name),)
     elif isinstance(step, NamespaceStep):

@@ -9,10 +9,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
-from typing import Any
 
 from bevel_tui.platforms.common.pod_policy import NODE_ROLE, extend_policy, read_policy
 from bevel_tui.records.corrections import Correction, mark_correction
+from bevel_tui.records.objects import JsonView
 from bevel_tui.records.pods import Role
 from bevel_tui.records.steps import ReleaseStep
 
@@ -37,37 +37,34 @@ def spread_pods(step: ReleaseStep, role: Role, *, is_voter: bool) -> ReleaseStep
     # it remains if the preset has an anti-affinity of its own
     constraint = {**selector, "maxSkew": 1, "topologyKey": _HOST, "whenUnsatisfiable": "ScheduleAnyway"}
 
-    def change_rule(rule: Mapping[str, Any]) -> dict[str, Any]:
-        node_labels, spec = {**rule.get("node", {}).get("labels", {}), **labels}, rule.get("spec", {})
+    def change_rule(rule: JsonView) -> dict[str, object]:
+        node_labels, spec = {**rule.mapping("node", "labels"), **labels}, rule.part("spec")
         return {
             **rule,
             "node": {"labels": node_labels, "spec": {"topologySpreadConstraints": [constraint]}},
-            "spec": {**spec, "affinity": {**affinity, **spec.get("affinity", {})}},
+            "spec": {**spec, "affinity": {**affinity, **spec.part("affinity")}},
         }
 
-    rules = [change_rule(rule) if _is_for_nodes(rule) else rule for rule in read_policy(step.values)["rules"]]
+    rules = [change_rule(JsonView(rule)) if _is_for_nodes(rule) else rule for rule in read_policy(step.values)["rules"]]
     return _mark_rules(SPREAD, step, rules)
 
 
 def add_second_server(step: ReleaseStep, *, is_small: bool) -> ReleaseStep:
     """Return a chaincode's server with two pods, except at the small size. Peers reach either one through its Service."""
     rules = read_policy(step.values)["rules"]
-    return _mark_rules(
-        SECOND_SERVER,
-        step,
-        [{**rule, "replicas": 2} if _is_for_nodes(rule) and not is_small else rule for rule in rules],
-    )
+    doubled = [{**rule, "replicas": 2} if _is_for_nodes(rule) else rule for rule in rules]
+    return _mark_rules(SECOND_SERVER, step, rules if is_small else doubled)
 
 
-def _is_for_nodes(rule: Mapping[str, Any]) -> bool:
+def _is_for_nodes(rule: Mapping[str, object]) -> bool:
     return not rule["job"] and "prefix" not in rule
 
 
-def _mark_rules(correction: Correction, step: ReleaseStep, rules: list[Mapping[str, Any]]) -> ReleaseStep:
+def _mark_rules(correction: Correction, step: ReleaseStep, rules: list[Mapping[str, object]]) -> ReleaseStep:
     return mark_correction(correction, step, replace(step, values=extend_policy(step.values, rules=_sort_keys(rules))))
 
 
-def _sort_keys(tree: Any) -> Any:
+def _sort_keys(tree: object) -> object:
     """Sort as in Helm's records, so that the installed rules generate the installed chart again."""
     if isinstance(tree, Mapping):
         return {key: _sort_keys(tree[key]) for key in sorted(tree)}

@@ -13,7 +13,7 @@ On the sending side these are handoffs to export, and steps that are *owed*. The
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Literal
 
@@ -36,18 +36,11 @@ def assign_operators(network: Network, steps: Iterable[Step]) -> list[Step]:
             assigned_steps.append(step if step.managed == sending else replace(step, managed=sending))
             continue
         receivers = _find_receivers(network, step, by_id, steps)
-        receiving = bool(receivers & ours)
-        crossing: Crossing | None = (
-            "export" if sending and not receiving else "import" if receiving and not sending else None
-        )
-        assigned_steps.append(
-            replace(
-                step,
-                managed=sending or receiving,
-                crossing=crossing,
-                receivers=tuple(sorted(receivers)) if crossing else (),
-            )
-        )
+        if sending == bool(receivers & ours):
+            assigned_steps.append(replace(step, managed=sending, crossing=None, receivers=()))
+        else:
+            crossing: Crossing = "export" if sending else "import"
+            assigned_steps.append(replace(step, managed=True, crossing=crossing, receivers=tuple(sorted(receivers))))
     return assigned_steps
 
 
@@ -68,24 +61,25 @@ def _find_receivers(
     if target is not None:
         return owners_of(network, target)
     target_namespace = handoff.target_object.namespace if handoff.target_object is not None else None
+    target_place = (handoff.target_cluster, target_namespace)
     for step in steps:
-        if not isinstance(step, HandoffStep) and (step.cluster, step.namespace) == (
-            handoff.target_cluster,
-            target_namespace,
-        ):
+        if not isinstance(step, HandoffStep) and (step.cluster, step.namespace) == target_place:
             return owners_of(network, step)
     return frozenset(o.name for o in network.organizations if o.cluster == handoff.target_cluster)
 
 
 def acting_in(step: Step) -> tuple[str, ...]:
     """Return the clusters that this operator must reach to perform a managed step."""
-    if not isinstance(step, HandoffStep):
-        return (step.cluster,)
-    if step.crossing == "export":
+    if not isinstance(step, HandoffStep) or step.crossing == "export":
         return (step.cluster,)
     if step.crossing == "import":
         return (step.target_cluster,)
     return (step.cluster, step.target_cluster)
+
+
+def select_reachable(steps: Iterable[Step], clusters: Collection[str]) -> list[Step]:
+    """Return the steps that act only in these clusters."""
+    return [step for step in steps if all(name in clusters for name in acting_in(step))]
 
 
 def _is_import(step: Step) -> bool:
@@ -172,35 +166,37 @@ def facts_of(steps: Iterable[Step], clusters: Iterable[str]) -> dict[ClusterFact
 def describe_bundles(network: Network, steps: Iterable[Step]) -> tuple[str, ...]:
     """Return notes for the plan: the bundles that this operator waits for or must export, with their content."""
     steps = tuple(steps)
-    expected_content: dict[str, dict[str, None]] = {}
-    owed_content: dict[str, dict[str, None]] = {}
-    for step in steps:
-        if isinstance(step, HandoffStep) and step.crossing == "import":
-            for name in senders(network, step):
-                expected_content.setdefault(name, {})[_content_of(step)] = None
-        if isinstance(step, HandoffStep) and step.crossing == "export":
-            for name in step.receivers:
-                owed_content.setdefault(name, {})[_content_of(step)] = None
+    notes = []
+    for name, content in _join_by_operator(_list_expected_content(network, steps)).items():
+        notes.append(f"This side waits for a bundle from {name} ({content}): bevel-tui handoff import FILE")
+    for name, content in _join_by_operator(_list_owed_content(network, steps)).items():
+        notes.append(f"{name} waits for a bundle from this side ({content}): bevel-tui handoff export --for {name}")
+    return tuple(notes)
+
+
+def _list_expected_content(network: Network, steps: Sequence[Step]) -> Iterator[tuple[Iterable[str], str]]:
     by_id = {step.id: step for step in steps}
-    for step_id in awaited_steps(steps):
-        for name in senders(network, by_id[step_id]):
-            expected_content.setdefault(name, {})[f"{step_id} to finish"] = None
-    for step_id, dependants in owed_steps(steps).items():
-        for dependant in dependants:
-            for name in senders(network, dependant):
-                owed_content.setdefault(name, {})[f"{step_id} to finish"] = None
-    return (
-        *(
-            f"This side waits for a bundle from {name} ({join_names(bundle_parts, most=4)}): bevel-tui handoff import FILE"
-            for name, bundle_parts in expected_content.items()
-        ),
-        *(
-            f"{name} waits for a bundle from this side ({join_names(bundle_parts, most=4)}): bevel-tui handoff export --for {name}"
-            for name, bundle_parts in owed_content.items()
-        ),
-    )
+    yield from ((senders(network, step), _content_of(step)) for step in steps if _is_import(step))
+    yield from ((senders(network, by_id[name]), f"{name} to finish") for name in awaited_steps(steps))
 
 
-def _content_of(step: HandoffStep) -> str:
+def _list_owed_content(network: Network, steps: Sequence[Step]) -> Iterator[tuple[Iterable[str], str]]:
+    for step in steps:
+        if isinstance(step, HandoffStep) and step.crossing == "export":
+            yield step.receivers, _content_of(step)
+    for name, dependants in owed_steps(steps).items():
+        yield from ((senders(network, dependant), f"{name} to finish") for dependant in dependants)
+
+
+def _join_by_operator(contents: Iterable[tuple[Iterable[str], str]]) -> dict[str, str]:
+    """`contents` are the parts of bundles, each with the organizations on the other side."""
+    parts: dict[str, dict[str, None]] = {}
+    for names, content in contents:
+        for name in names:
+            parts.setdefault(name, {})[content] = None
+    return {name: join_names(own, most=4) if len(own) > 4 else ", ".join(own) for name, own in parts.items()}
+
+
+def _content_of(step: Step) -> str:
     """Return the name of a handoff's content from the handoff's id: ``handoff/<what>/<from>-><to>``."""
     return step.id.split("/")[1] if step.id.count("/") >= 2 else step.id

@@ -7,7 +7,7 @@ values and patches unless `pods` says something about its pods. So a running net
 from __future__ import annotations
 
 import json
-from collections.abc import Container, Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import cache, partial
 from typing import Any
@@ -15,6 +15,7 @@ from typing import Any
 from bevel_tui.network.fatal_losses import has_second_server
 from bevel_tui.plan.node_failure import add_second_server, spread_pods
 from bevel_tui.plan.stated_values import add_stated_values
+from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common import pod_policy
 from bevel_tui.platforms.common.pod_policy import LONG_RUNNING, NODE_ROLE, POD_POLICY, WORKLOADS
 from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX, find_roles
@@ -65,41 +66,45 @@ def apply_pod_settings(network: Network, steps: Iterable[Step]) -> list[Step]:
 
     Releases of adopted organizations get only what the preset states, and only if bevel-tui installs them.
     """
-    if not network.has_current_defaults and all(
-        pods == Pods() for pods in (network.pods, *(one.pods for one in network.clusters))
-    ):
+    has_settings = network.pods != Pods() or any(cluster.pods != Pods() for cluster in network.clusters)
+    if not network.has_current_defaults and not has_settings:
         return list(steps)
     roles = find_roles(network)
     list_rules, find_settings = cache(partial(_list_rules, network)), cache(network.pod_settings)
     list_stated_rules = cache(partial(_list_rules, network.model_copy(update={"defaults": BEVEL_DEFAULTS})))
-    changed_steps: list[Step] = []
     pull_secrets: dict[str, SecretStep] = {}
-    for step in steps:
-        kinds = {item.ref.kind for item in step.expects} if isinstance(step, ReleaseStep) else set()
-        if not isinstance(step, ReleaseStep) or kinds.isdisjoint(WORKLOADS):
-            changed_steps.append(step)
-            continue
-        role: Role = "job" if kinds.isdisjoint(LONG_RUNNING) else roles.get(step.id, "job")
-        if step.organization is None:
-            role = "external-dns" if step.id == external_dns_id(step.cluster) else "gateway"
-        has_manager = role == "member" and any(item.ref.name.startswith(MANAGER_PREFIX) for item in step.expects)
-        rules = (list_rules if step.decided is None else list_stated_rules)(step.cluster, role, has_manager)
-        changed_step = _add_rules(step, rules) if rules else step
+
+    def apply(step: ReleaseStep) -> ReleaseStep:
+        role, has_manager = _classify_pods(step, roles)
         if step.decided is None:
-            changed_step = _prepare_for_node_failure(network, changed_step, role, kinds)
+            rules = list_rules(step.cluster, role, has_manager)
+            step = _prepare_for_node_failure(network, _add_rules(step, rules), role)
+        else:
+            rules = list_stated_rules(step.cluster, role, has_manager)
+            step = _add_rules(step, rules)
         if role != "gateway" or step.id == gateway_ready_id(step.cluster):
-            changed_step = add_stated_values(changed_step, role, find_settings(step.cluster, role).values)
+            step = add_stated_values(step, role, find_settings(step.cluster, role).values)
         if role in GATEWAY_ROLES and (secret := _plan_pull_secret(network, step, rules)):
             pull_secrets[secret.id] = secret
-            changed_step = replace(changed_step, needs=(*step.needs, secret.id))
-        changed_steps.append(changed_step)
-    return [*pull_secrets.values(), *changed_steps]
+            step = replace(step, needs=(*step.needs, secret.id))
+        return step
+
+    changed = [apply(s) if isinstance(s, ReleaseStep) and list_rendered(s, *WORKLOADS) else s for s in steps]
+    return [*pull_secrets.values(), *changed]
 
 
-def _prepare_for_node_failure(network: Network, step: ReleaseStep, role: Role, kinds: Container[str]) -> ReleaseStep:
+def _classify_pods(step: ReleaseStep, roles: Mapping[str, Role]) -> tuple[Role, bool]:
+    """Return the role of a release's pods, and whether it also has a transaction manager."""
+    if step.organization is None:
+        return "external-dns" if step.id == external_dns_id(step.cluster) else "gateway", False
+    role: Role = roles.get(step.id, "job") if list_rendered(step, *LONG_RUNNING) else "job"
+    return role, role == "member" and any(ref.name.startswith(MANAGER_PREFIX) for ref in list_rendered(step))
+
+
+def _prepare_for_node_failure(network: Network, step: ReleaseStep, role: Role) -> ReleaseStep:
     """Spread the pods that can replace each other. A gateway that is a DaemonSet runs on every Kubernetes node already."""
     defaults = platform(network.platform.type).pod_defaults
-    is_replicated_gateway = step.id == gateway_ready_id(step.cluster) and "Deployment" in kinds
+    is_replicated_gateway = step.id == gateway_ready_id(step.cluster) and list_rendered(step, "Deployment")
     if defaults is None or not network.has_current_defaults or not (role in _SPREAD_ROLES or is_replicated_gateway):
         return step
     step = spread_pods(step, role, is_voter=role == defaults.voters[0])
@@ -141,22 +146,20 @@ def is_enabled(network: Network, cluster: str, field: str) -> bool:
     """Whether a cluster gets the ``network_policy`` or the ``disruption_budget``."""
     if platform(network.platform.type).pod_defaults is None:
         return False
-    choices = (
-        getattr(network.cluster(cluster).pods, field),
-        getattr(network.pods, field),
-        network.has_current_defaults,
-    )
-    return next(bool(choice) for choice in choices if choice is not None)
+    choices = (getattr(pods, field) for pods in (network.cluster(cluster).pods, network.pods))
+    return next((bool(choice) for choice in choices if choice is not None), network.has_current_defaults)
 
 
 def _add_rules(step: ReleaseStep, rules: list[Rule]) -> ReleaseStep:
+    if not rules:
+        return step
     has_policy = POD_POLICY in step.patches
     return replace(
         step,
         values=pod_policy.extend_policy(step.values, rules=rules, **({} if has_policy else {"keepsToken": True})),
         patches=step.patches if has_policy else (*step.patches, POD_POLICY),
         # earlier forms lack the rules, which only matters for pods that still run
-        earlier=() if any(item.ref.kind in LONG_RUNNING for item in step.expects) else step.earlier,
+        earlier=() if list_rendered(step, *LONG_RUNNING) else step.earlier,
     )
 
 
@@ -231,16 +234,16 @@ def _build_rule(network: Network, cluster: str, role: Role, *, is_restricted: bo
     return _without_empty(rule)
 
 
-def _without_empty(tree: Mapping[str, Any]) -> dict[str, Any]:
+def _without_empty(tree: Mapping[str, object]) -> dict[str, object]:
     return {key: value for key, value in tree.items() if value}
 
 
-def _describe_images(network: Network, settings: RoleSettings) -> dict[str, Any]:
+def _describe_images(network: Network, settings: RoleSettings) -> dict[str, object]:
     """Images of the user's own registries and replacements are not moved to the mirror."""
     replacements = {
         pod_policy.qualify_image(old): pod_policy.qualify_image(new) for old, new in settings.images.items()
     }
-    images: dict[str, Any] = {"qualified": True, "replacements": replacements}
+    images: dict[str, object] = {"qualified": True, "replacements": replacements}
     if settings.mirror:
         hosts = {settings.mirror.partition("/")[0], network.registry.server if network.registry else None}
         repositories = {pod_policy.split_image(image)[0] for image in replacements.values()}
@@ -249,17 +252,15 @@ def _describe_images(network: Network, settings: RoleSettings) -> dict[str, Any]
     return _without_empty(images)
 
 
-def _choose_resources(network: Network, role: Role, settings: RoleSettings) -> dict[str, Any]:
+def _choose_resources(network: Network, role: Role, settings: RoleSettings) -> dict[str, object]:
     defaults = platform(network.platform.type).pod_defaults
     size = settings.size or ("production" if network.has_current_defaults else None)
     resources: dict[str, Resources] = {purpose: getattr(settings, field) for purpose, field in RESOURCE_FIELDS.items()}
     if defaults is not None and size is not None:
         default = _DEFAULT_RESOURCES.get(role, _SIDECAR)
-        sized = (
-            {"main": defaults.resources[role][size], "database": defaults.database_resources[size]}
-            if role in defaults.resources
-            else {}
-        )
+        sized = {}
+        if role in defaults.resources:
+            sized = {"main": defaults.resources[role][size], "database": defaults.database_resources[size]}
         resources = {
             purpose: merge_resources(sized.get(purpose, default), stated)
             for purpose, stated in resources.items()
@@ -271,7 +272,7 @@ def _choose_resources(network: Network, role: Role, settings: RoleSettings) -> d
     return _without_empty({purpose: one.model_dump(exclude_defaults=True) for purpose, one in resources.items()})
 
 
-def _build_security(network: Network, cluster: str) -> dict[str, Any]:
+def _build_security(network: Network, cluster: str) -> dict[str, object]:
     """The security contexts for Pod Security ``restricted``. OpenShift refuses a pod that chooses its user."""
     user = {"runAsUser": _USER, "runAsGroup": _USER, "fsGroup": _USER}
     return {
@@ -286,7 +287,7 @@ def _build_security(network: Network, cluster: str) -> dict[str, Any]:
     }
 
 
-def _describe_node(network: Network, cluster: str, role: Role) -> dict[str, Any] | None:
+def _describe_node(network: Network, cluster: str, role: Role) -> dict[str, object] | None:
     """The label of a node's pod, and its spread without the correction in `node_failure`."""
     labels = {NODE_ROLE: role}
     if has_restricted_pods(network):

@@ -9,10 +9,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Any
 
 from bevel_tui.plan.node_failure import SERVER_LABEL
 from bevel_tui.plan.pod_settings import is_enabled
+from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common import manifest_builders, release_steps
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -42,30 +42,33 @@ def plan_policies(network: Network, steps: Sequence[Step]) -> Iterator[ReleaseSt
     defaults = platform(network.platform.type).pod_defaults
     if defaults is None:
         return
-    voter_role, fewest_nodes = defaults.voters
     roles = find_roles(network)
-    voter_ids = {step_id for step_id, role in roles.items() if role == voter_role}
     gateways = {step.cluster: str(step.service.namespace) for step in steps if isinstance(step, AddressStep)}
     if platform(network.platform.type).has_own_routes(network.gateway.type):
         gateways = {}  # its rule comes and goes with its routes
-    releases: dict[str | None, list[ReleaseStep]] = {}
-    for step in steps:
-        if isinstance(step, ReleaseStep):
-            releases.setdefault(step.organization, []).append(step)
     for organization in network.organizations:
-        cluster, own_releases = organization.cluster, releases.get(organization.name, [])
-        values: dict[str, Any] = {}
+        cluster, releases = organization.cluster, select_releases(steps, organization.name)
+        values: dict[str, object] = {}
+        budgets = {}
         if is_enabled(network, cluster, "network_policy"):
-            values["ingress"] = list(_list_ingress_rules(network, organization, own_releases, gateways.get(cluster)))
-        voter_count = sum(step.id in voter_ids for step in own_releases)
-        if voter_count and len(voter_ids) >= fewest_nodes and is_enabled(network, cluster, "disruption_budget"):
-            # Each node is its own StatefulSet, so `maxUnavailable` would not count a node whose pod does not exist.
-            values["budget"] = {"role": voter_role, "minAvailable": voter_count - 1}
+            values["ingress"] = list(_list_ingress_rules(network, organization, releases, gateways.get(cluster)))
+        if is_enabled(network, cluster, "disruption_budget"):
+            values |= _plan_voter_budget(releases, roles, *defaults.voters)
+            budgets = _list_budgets(releases, roles)
         if values and organization.state == "new":
             step = _build_step(network, organization, values)
-            budgets = _list_budgets(own_releases, roles) if is_enabled(network, cluster, "disruption_budget") else {}
             corrected = _build_step(network, organization, {**values, "budgets": budgets}) if budgets else step
             yield mark_correction(_MORE_BUDGETS, step, corrected)
+
+
+def _plan_voter_budget(
+    releases: Sequence[ReleaseStep], roles: Mapping[str, str], voter_role: str, fewest_voters: int
+) -> dict[str, object]:
+    """Each node is its own StatefulSet, so `maxUnavailable` would not count a node whose pod does not exist."""
+    own_count = sum(roles.get(step.id) == voter_role for step in releases)
+    if not own_count or list(roles.values()).count(voter_role) < fewest_voters:
+        return {}
+    return {"budget": {"role": voter_role, "minAvailable": own_count - 1}}
 
 
 def _list_budgets(releases: Sequence[ReleaseStep], roles: Mapping[str, str]) -> dict[str, Object]:
@@ -75,7 +78,7 @@ def _list_budgets(releases: Sequence[ReleaseStep], roles: Mapping[str, str]) -> 
         if (count := sum(roles.get(step.id) == role for step in releases)) > 1:
             budgets[f"{role}s"] = {"minAvailable": count - 1, "selector": {"matchLabels": {NODE_ROLE: role}}}
     for step in releases:
-        if roles.get(step.id) == "chaincode" and any(item.ref.kind == "Deployment" for item in step.expects):
+        if roles.get(step.id) == "chaincode" and list_rendered(step, "Deployment"):
             budgets[step.release] = {"maxUnavailable": 1, "selector": {"matchLabels": {SERVER_LABEL: step.release}}}
     return budgets
 
@@ -97,7 +100,7 @@ def lift_budgets(step: ReleaseStep) -> ReleaseStep:
     return replace(lifted, expects=release_steps.expected_objects(manifests(lifted)))
 
 
-def _build_step(network: Network, organization: Organization, values: dict[str, Any]) -> ReleaseStep:
+def _build_step(network: Network, organization: Organization, values: dict[str, object]) -> ReleaseStep:
     namespace = namespace_of(network, organization)
     step = ReleaseStep(
         id=release_id(organization.cluster, namespace, NAME),
@@ -128,21 +131,28 @@ def _list_ingress_rules(
         probe_pods = {"podSelector": {"matchLabels": {_NETWORK_LABEL: network.name}}}
         yield {"from": [{**_select_namespaces([namespace_of(network, probe_host)]), **probe_pods}]}
 
-    endpoints = [endpoint for step in releases for endpoint in step.endpoints]
-    ports = _list_ports({_read_port(endpoint) for endpoint in endpoints})
-    # nodes discover each other at the same port
-    ports += _list_ports({_read_port(endpoint) for endpoint in endpoints if endpoint.id.endswith("/p2p")}, "UDP")
-    clients = _find_clients(network, organization.cluster)
-    if ports and clients is None and not any(endpoint.exposed for endpoint in endpoints):
-        yield {"from": [{"namespaceSelector": {}}], "ports": ports}
-    elif ports:
-        namespaces = {*(namespace_of(network, other) for other in neighbours), *(clients or ())}
-        yield {"from": [_select_namespaces(sorted({*namespaces, *filter(None, [gateway_namespace])}))], "ports": ports}
-
+    if endpoints := [endpoint for step in releases for endpoint in step.endpoints]:
+        yield _build_client_rule(network, neighbours, endpoints, gateway_namespace)
     for step in releases:
         if step.release == monitoring_chart.RELEASE:  # the preset does not say where Prometheus runs
             metrics_ports = {target["port"] for target in step.values["targets"]}
             yield {"from": [{"namespaceSelector": {}}], "ports": _list_ports(metrics_ports)}
+
+
+def _build_client_rule(
+    network: Network, neighbours: Sequence[Organization], endpoints: Sequence[Endpoint], gateway_namespace: str | None
+) -> Object:
+    """`neighbours` are all organizations of the cluster."""
+    ports = _list_ports(set(map(_read_port, endpoints)))
+    # nodes discover each other at the same port
+    ports += _list_ports({_read_port(endpoint) for endpoint in endpoints if endpoint.id.endswith("/p2p")}, "UDP")
+    clients = _find_clients(network, neighbours[0].cluster)
+    if clients is None and not any(endpoint.exposed for endpoint in endpoints):
+        return {"from": [{"namespaceSelector": {}}], "ports": ports}
+    namespaces = {*(namespace_of(network, other) for other in neighbours), *(clients or ())}
+    if gateway_namespace:
+        namespaces.add(gateway_namespace)
+    return {"from": [_select_namespaces(sorted(namespaces))], "ports": ports}
 
 
 def build_gateway_rule(network: Network, gateway: AddressStep, endpoints: Sequence[Endpoint]) -> Object:

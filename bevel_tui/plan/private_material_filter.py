@@ -7,14 +7,15 @@ that may be transferred. Their values are also searched for private keys, and re
 from __future__ import annotations
 
 import base64
-import binascii
+import contextlib
 import json
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Container, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.objects import JsonView, KubeObject, Object
 from bevel_tui.records.steps import HandoffStep
 
 _PEM = re.compile(rb"-----BEGIN [A-Z0-9 ]*PRIVATE KEY")
@@ -59,54 +60,27 @@ def looks_private(content: bytes, depth: int = _DEPTH) -> str | None:
     if depth and _BASE64.fullmatch(content):
         try:
             inner = base64.b64decode(b"".join(content.split()), validate=True)
-        except (binascii.Error, ValueError):
+        except ValueError:
             return None
         return looks_private(inner, depth - 1)
     return None
 
 
-def extract(step: HandoffStep, source: Mapping[str, Any], private: Iterable[str] = ()) -> Material:
+def extract(step: HandoffStep, source: Object, private: Iterable[str] = ()) -> Material:
     """Return the part of the source object that `step` may transfer.
 
     `private` are data keys that are declared private. Raises BevelError(STEP_FAILED) if a key is missing, if a private
     key is requested, or if a value looks like a private key.
     """
+    source = KubeObject(source)
     removed_fields: tuple[str, ...] = ()
     if step.keep_fields:
         # The key may be private as a whole; only the fields in `keep_fields` are transferred.
         source, removed_fields = _reduce_source(step, source)
         private = ()
-    data: dict[str, str] = {**(source.get("data") or {}), **(source.get("binaryData") or {})}
-    encoded = source.get("kind") == "Secret"
-    binary = set(source.get("binaryData") or ())
-    wanted_keys = (
-        (step.key,) if step.key is not None else (step.keep or tuple(sorted(data)) if not encoded else step.keep)
-    )
-    source_name = f"{step.source.kind} {step.source.namespace}/{step.source.name}"
-    for key in wanted_keys:
-        if key in set(private):
-            raise _transfer_error(step, source_name, key, "the plan declares it private")
-    missing = [key for key in wanted_keys if key not in data]
-    if step.key is not None and missing:
-        raise BevelError(
-            Code.STEP_FAILED,
-            f"{source_name} has no key {step.key}, which {step.id} must copy.",
-            remedy=f"Check the Job that created the object: kubectl --context CONTEXT -n {step.source.namespace} describe "
-            f"{step.source.kind.lower()} {step.source.name}",
-        )
-    kept_data = {key: data[key] for key in wanted_keys if key in data}
-    for key, value in kept_data.items():
-        private_kind = next(_find_private_kinds(value, encoded or key in binary), None)
-        if private_kind:
-            raise _transfer_error(step, source_name, key, f"it looks like {private_kind}")
-    stripped = tuple(sorted(set(data) - set(kept_data))) if step.key is None else removed_fields
-    if step.key is not None:
-        value = kept_data[step.key]
-        raw = encoded or step.key in binary
-        content = base64.b64decode(value) if raw and not step.keep_base64 else value.encode()
-        if step.member is not None:
-            content = _extract_member(step, source_name, content)
-    else:
+    data = {**source.data, **source.mapping("binaryData")}
+    kept_data = _select_data(step, source, data, set(private))
+    if step.key is None:
         # Only the data: annotations may contain the whole object (kubectl's last-applied-configuration).
         reduced = {
             "apiVersion": source.get("apiVersion", "v1"),
@@ -114,8 +88,40 @@ def extract(step: HandoffStep, source: Mapping[str, Any], private: Iterable[str]
             "metadata": {"name": step.source.name, "namespace": step.source.namespace},
             "data": kept_data,
         }
-        content = json.dumps(reduced, sort_keys=True).encode()
-    return Material(content, kept_data, stripped)
+        return Material(json.dumps(reduced, sort_keys=True).encode(), kept_data, tuple(sorted(data.keys() - kept_data)))
+    value = kept_data[step.key]
+    content = base64.b64decode(value) if _is_encoded(source, step.key) and not step.keep_base64 else value.encode()
+    return Material(content if step.member is None else _extract_member(step, content), kept_data, removed_fields)
+
+
+def _select_data(
+    step: HandoffStep, source: KubeObject, data: Mapping[str, str], private: Container[str]
+) -> dict[str, str]:
+    """Return the entries that the step names, if all are public. Of a Secret, it must name each."""
+    wanted_keys = step.keep if step.key is None else (step.key,)
+    if not wanted_keys and source.kind != "Secret":
+        wanted_keys = tuple(sorted(data))
+    for key in wanted_keys:
+        if key in private:
+            raise _transfer_error(step, key, "the plan declares it private")
+    if step.key is not None and step.key not in data:
+        command = f"describe {step.source.kind.lower()} {step.source.name}"
+        raise _lack_error(step, f"{_name_source(step)} has no key {step.key}", command)
+    kept_data = {key: data[key] for key in wanted_keys if key in data}
+    for key, value in kept_data.items():
+        _refuse_private(step, key, _decode_value(source, key, value))
+    return kept_data
+
+
+def _is_encoded(source: KubeObject, key: str) -> bool:
+    return source.kind == "Secret" or key in source.mapping("binaryData")
+
+
+def _decode_value(source: KubeObject, key: str, value: str) -> bytes:
+    if _is_encoded(source, key):
+        with contextlib.suppress(ValueError):
+            return base64.b64decode(value, validate=True)
+    return value.encode()
 
 
 def recode_data(data: Mapping[str, str], source: str, target: str) -> dict[str, str]:
@@ -129,44 +135,35 @@ def recode_data(data: Mapping[str, str], source: str, target: str) -> dict[str, 
     return dict(data)
 
 
-def _reduce_source(step: HandoffStep, source: Mapping[str, Any]) -> tuple[Mapping[str, Any], tuple[str, ...]]:
+def _reduce_source(step: HandoffStep, source: KubeObject) -> tuple[KubeObject, tuple[str, ...]]:
     """Return the source with only `keep_fields` in the JSON of its key, and the names of the removed fields.
 
     Raises BevelError(STEP_FAILED) if the value is not a JSON object or lacks one of the fields.
     """
-    key, encoded = str(step.key), source.get("kind") == "Secret"
-    value = (source.get("data") or {}).get(key)
+    key, encoded = str(step.key), source.kind == "Secret"
+    value = source.data.get(key)
     if value is None:
         return source, ()
-    source_name = f"{step.source.kind} {step.source.namespace}/{step.source.name}"
     try:
-        document = json.loads(base64.b64decode(value) if encoded else value)
-    except (ValueError, binascii.Error):
-        document = None
-    leaves = dict(_list_leaves(document))
-    lacking = [field for field in step.keep_fields if field not in leaves]
-    if lacking:
-        raise BevelError(
-            Code.STEP_FAILED,
-            f"Key {key} of {source_name} is missing {' and '.join(lacking)}, which {step.id} must copy.",
-            remedy=f"Check the Job that created the object: kubectl --context CONTEXT -n {step.source.namespace} get jobs,pods",
-        )
+        leaves = dict(_list_leaves(json.loads(base64.b64decode(value) if encoded else value)))
+    except ValueError:
+        leaves = {}
+    if lacking := [field for field in step.keep_fields if field not in leaves]:
+        raise _lack_error(step, f"Key {key} of {_name_source(step)} is missing {' and '.join(lacking)}")
     reduced: dict[str, Any] = {}
     for field in step.keep_fields:
+        _refuse_private(step, f"{key} ({field})", str(leaves[field]).encode())
         *path, last = field.split(".")
         node = reduced
         for part in path:
             node = node.setdefault(part, {})
         node[last] = leaves[field]
-        private_kind = looks_private(str(leaves[field]).encode())
-        if private_kind:
-            raise _transfer_error(step, source_name, f"{key} ({field})", f"it looks like {private_kind}")
     text = json.dumps(reduced, sort_keys=True)
-    data = {**source["data"], key: base64.b64encode(text.encode()).decode() if encoded else text}
-    return {**source, "data": data}, tuple(sorted(set(leaves) - set(step.keep_fields)))
+    data = {**source.data, key: base64.b64encode(text.encode()).decode() if encoded else text}
+    return KubeObject({**source, "data": data}), tuple(sorted(set(leaves) - set(step.keep_fields)))
 
 
-def _list_leaves(document: Any, path: str = "") -> Iterator[tuple[str, Any]]:
+def _list_leaves(document: object, path: str = "") -> Iterator[tuple[str, object]]:
     """Yield the dotted path and the value of every scalar in nested JSON objects."""
     if isinstance(document, dict):
         for name, value in document.items():
@@ -175,40 +172,35 @@ def _list_leaves(document: Any, path: str = "") -> Iterator[tuple[str, Any]]:
         yield path, document
 
 
-def _extract_member(step: HandoffStep, source_name: str, content: bytes) -> bytes:
+def _extract_member(step: HandoffStep, content: bytes) -> bytes:
     """Return the member `step.member` of a JSON object as JSON, after a search for private keys."""
     try:
-        document = json.loads(content)
-        member = document[step.member] if isinstance(document, dict) else None
-    except (ValueError, KeyError):
+        member = JsonView(json.loads(content)).value(str(step.member))
+    except ValueError:
         member = None
     if member is None:
-        raise BevelError(
-            Code.STEP_FAILED,
-            f"Key {step.key} of {source_name} has no member {step.member}, which {step.id} must copy.",
-            remedy=f"Check the Job that created the object: kubectl --context CONTEXT -n {step.source.namespace} get jobs,pods",
-        )
-    private_kind = looks_private(str(member).encode())
-    if private_kind:
-        raise _transfer_error(step, source_name, str(step.member), f"it looks like {private_kind}")
+        raise _lack_error(step, f"Key {step.key} of {_name_source(step)} has no member {step.member}")
+    _refuse_private(step, str(step.member), str(member).encode())
     return json.dumps(member).encode()
 
 
-def _find_private_kinds(value: str, encoded: bool) -> Iterator[str]:
-    content = value.encode()
-    if encoded:
-        try:
-            content = base64.b64decode(value, validate=True)
-        except (binascii.Error, ValueError):
-            content = value.encode()
-    private_kind = looks_private(content)
-    if private_kind:
-        yield private_kind
+def _refuse_private(step: HandoffStep, key: str, content: bytes) -> None:
+    if private_kind := looks_private(content):
+        raise _transfer_error(step, key, f"it looks like {private_kind}")
 
 
-def _transfer_error(step: HandoffStep, source_name: str, key: str, reason: str) -> BevelError:
+def _name_source(step: HandoffStep) -> str:
+    return f"{step.source.kind} {step.source.namespace}/{step.source.name}"
+
+
+def _lack_error(step: HandoffStep, lack: str, command: str = "get jobs,pods") -> BevelError:
+    remedy = f"Check the Job that created the object: kubectl --context CONTEXT -n {step.source.namespace} {command}"
+    return BevelError(Code.STEP_FAILED, f"{lack}, which {step.id} must copy.", remedy=remedy)
+
+
+def _transfer_error(step: HandoffStep, key: str, reason: str) -> BevelError:
     return BevelError(
         Code.STEP_FAILED,
-        f"{step.id} would transfer key {key} of {source_name} to {step.target_cluster}, but {reason}. Nothing was sent.",
+        f"{step.id} would transfer key {key} of {_name_source(step)} to {step.target_cluster}, but {reason}. Nothing was sent.",
         remedy="Private keys never leave their cluster. Check the content of the object. If the content is public, please report this as a bug.",
     )

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+from itertools import product
 
+from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.steps import (
     DnsStep,
     HandoffStep,
@@ -47,59 +50,53 @@ def removal_needs(steps: Iterable[Step]) -> dict[str, tuple[str, ...]]:
     """
     steps = tuple(steps)
     order = removal_order(steps)
-    # a Secret outlasts the releases of its namespace, even if it was created after them
-    removable_ids = {step.id for step in order if not (isinstance(step, SecretStep) and step.too_late_at)}
-    dependants: dict[str, set[str]] = {step.id: set() for step in steps}
-    for step in reversed(steps):
-        for need in step.needs:
-            if need in dependants:
-                dependants[need] |= {step.id} | dependants[step.id]
-    cluster = {step.id: cluster_of(step) for step in steps}
-    removed_before: dict[str, set[str]] = {
-        step.id: {name for name in dependants[step.id] & removable_ids if cluster[name] == cluster[step.id]}
-        for step in order
-    }
-    releases = [step for step in order if isinstance(step, ReleaseStep)]
-    firsts: dict[tuple[str, str | None], str] = {}
-    for step in reversed(releases):
-        if step.origin == "ledger":
-            firsts.setdefault((step.cluster, step.namespace), step.id)
+    releases = select_releases(order)
+    removed_before = _find_removed_dependants(steps, order)
     for step in order:
-        place = (cluster_of(step), step.namespace)
-        ids_in_place = {
-            other_release.id for other_release in releases if (other_release.cluster, other_release.namespace) == place
-        } - {step.id}
-        if isinstance(step, NamespaceStep | SecretStep | KeysStep):
-            removed_before[step.id] |= ids_in_place
-        elif firsts.get(place) == step.id:
-            removed_before[step.id] |= {
-                other_release.id
-                for other_release in releases
-                if other_release.id in ids_in_place and other_release.origin == "ledger"
-            }
-    for gateway in releases:
-        if gateway.origin != "gateways":
+        removed_before[step.id].update(release.id for release in _select_outlasted(step, releases))
+    gateways = [step for step in releases if step.origin == "gateways"]
+    for gateway, release in product(gateways, releases):
+        if (release.origin, release.cluster) != ("ledger", gateway.cluster):
             continue
-        for other_release in releases:
-            # Except for a release that is removed after this gateway, because the gateway was installed later.
-            ledger = other_release.cluster == gateway.cluster and other_release.origin == "ledger"
-            if ledger and not _waits_for(other_release.id, gateway.id, removed_before):
-                removed_before[gateway.id].add(other_release.id)
+        # Except for a release that is removed after this gateway, because the gateway was installed later.
+        if gateway.id not in add_earlier_removals([release.id], removed_before):
+            removed_before[gateway.id].add(release.id)
     return {name: tuple(sorted(earlier_ids)) for name, earlier_ids in removed_before.items()}
 
 
-def _waits_for(step: str, earlier_step: str, removed_before: Mapping[str, set[str]]) -> bool:
-    """Whether `step` is removed only after `wanted`, directly or indirectly."""
+def _find_removed_dependants(steps: Sequence[Step], order: Sequence[Step]) -> dict[str, set[str]]:
+    """Return for each step in `order` the others of its cluster that depended on it."""
+    dependants: defaultdict[str, set[str]] = defaultdict(set)
+    for step in reversed(steps):
+        for need in step.needs:
+            dependants[need] |= {step.id} | dependants[step.id]
+    ids_by_cluster: defaultdict[str, set[str]] = defaultdict(set)
+    for step in order:
+        # a Secret outlasts the releases of its namespace, even if it was created after them
+        if not (isinstance(step, SecretStep) and step.too_late_at):
+            ids_by_cluster[cluster_of(step)].add(step.id)
+    return {step.id: dependants[step.id] & ids_by_cluster[cluster_of(step)] for step in order}
+
+
+def _select_outlasted(step: Step, releases: Sequence[ReleaseStep]) -> list[ReleaseStep]:
+    """Return the releases of a step's namespace that it outlasts. `releases` are in the order of their removal."""
+    neighbours = [other for other in releases if (other.cluster, other.namespace) == (step.cluster, step.namespace)]
+    if isinstance(step, NamespaceStep | SecretStep | KeysStep):
+        return neighbours
+    ledger = [other for other in neighbours if other.origin == "ledger"]
+    return ledger[:-1] if ledger and ledger[-1] is step else []
+
+
+def add_earlier_removals(ids: Iterable[str], removed_before: Mapping[str, Iterable[str]]) -> set[str]:
+    """Return the ids with those of all steps that must be removed before them, also indirectly."""
     visited: set[str] = set()
-    open_ends = [step]
+    open_ends = list(ids)
     while open_ends:
         name = open_ends.pop()
-        if name == earlier_step:
-            return True
         if name not in visited:
             visited.add(name)
             open_ends.extend(removed_before[name])
-    return False
+    return visited
 
 
 def cluster_of(step: Step) -> str:

@@ -9,10 +9,11 @@ from __future__ import annotations
 import json
 import textwrap
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from itertools import pairwise
+from itertools import groupby, pairwise
 
 from bevel_tui.plan import masked_json
 from bevel_tui.plan.graph import Plan
+from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.steps import (
     AddressStep,
     CheckStep,
@@ -67,22 +68,13 @@ def text(plan: Plan) -> str:
 
 
 def _render_lines(plan: Plan) -> Iterator[str]:
-    releases = sum(isinstance(step, ReleaseStep) for step in plan.steps)
+    counts = {"cluster": len(plan.clusters), "step": len(plan.steps), "release": len(select_releases(plan.steps))}
     yield f"Plan {plan.id} for network {plan.network_name} ({plan.platform})"
-    yield ", ".join(
-        (
-            _count_noun(len(plan.clusters), "cluster"),
-            _count_noun(len(plan.steps), "step"),
-            _count_noun(releases, "release"),
-        )
-    )
+    yield ", ".join(_count_noun(number, noun) for noun, number in counts.items())
     yield f"gateway: {plan.gateway}"
     for note in plan.notes:
         yield from _wrap_text(note, "  note: ", "        ")
-    handed: dict[str, list[str]] = {}
-    for step in plan.steps:
-        if isinstance(step, HandoffStep) and step.target_step and step.target_file:
-            handed.setdefault(step.target_step, []).append(step.target_file)
+    handed = _list_handed_files(plan)
     for cluster in plan.clusters:
         yield ""
         yield from _render_cluster(plan, cluster, handed)
@@ -94,20 +86,29 @@ def _render_lines(plan: Plan) -> Iterator[str]:
         )
 
 
+def _list_handed_files(plan: Plan) -> dict[str, list[str]]:
+    files: dict[str, list[str]] = {}
+    for step in plan.steps:
+        if isinstance(step, HandoffStep) and step.target_step and step.target_file:
+            files.setdefault(step.target_step, []).append(step.target_file)
+    return files
+
+
 def _render_cluster(plan: Plan, cluster: str, handed: Mapping[str, Sequence[str]]) -> Iterator[str]:
     critical = frozenset(plan.critical_path())
     cluster_steps = [step for step in plan.steps if step.cluster == cluster]
     domain = next((step.domain for step in cluster_steps if isinstance(step, DnsStep)), None)
     yield f"Cluster {cluster}" + (f", domain {domain}" if domain else "")
-    stages: dict[str, list[Step]] = {}
-    for step in sorted(cluster_steps, key=_stage_rank):
-        stages.setdefault(_name_stage(step), []).append(step)
-    for stage, steps in stages.items():
+    for stage, steps in groupby(sorted(cluster_steps, key=_stage_rank), key=_name_stage):
         yield f"  {stage}"
         for step in steps:
             yield from _render_step(plan, step, CRITICAL if step.id in critical else " ")
             if step.id in handed:
                 yield from _wrap_text(", ".join(handed[step.id]), f"{' ' * 8}handed in: ", " " * 10)
+    yield from _render_endpoints(plan, cluster)
+
+
+def _render_endpoints(plan: Plan, cluster: str) -> Iterator[str]:
     names = sorted({(e.host, e.port, e.protocol) for e in plan.endpoints if e.cluster == cluster and e.exposed})
     if names:
         yield "  External endpoints"
@@ -135,43 +136,47 @@ def _stage_rank(step: Step) -> tuple[int, str]:
 
 
 def _render_step(plan: Plan, step: Step, mark: str) -> Iterator[str]:
-    lead = f"    {mark} "
     indent = " " * 8
-    if isinstance(step, NamespaceStep):
-        yield from _wrap_text(f"namespace {step.namespace}", lead, indent)
-    elif isinstance(step, SecretStep):
-        yield from _wrap_text(f"Secret {step.name} in {step.namespace}", lead, indent)
-    elif isinstance(step, PasswordsStep):
-        yield from _wrap_text(f"passwords {step.name} in {step.namespace}", lead, indent)
-    elif isinstance(step, KeysStep):
-        yield from _wrap_text(f"keys {step.name} in {step.namespace}", lead, indent)
-    elif isinstance(step, ReleaseStep):
-        yield from _wrap_text(f"{step.release}  ({step.chart} {step.chart_version} in {step.namespace})", lead, indent)
-    elif isinstance(step, HandoffStep):
-        yield from _wrap_text(_describe_handoff(step) + _describe_border(step), lead, indent)
-    elif isinstance(step, AddressStep):
-        ports = ", ".join(_group_ports(step.ports)) or "none"
-        yield from _wrap_text(f"address of {step.title}", lead, indent)
-        yield from _wrap_text(ports, f"{indent}ports: ", indent)
-    elif isinstance(step, DnsStep):
-        name = f"*.{step.domain}" if step.domain else _count_noun(len(step.hosts), "name")
-        server_note = f" ({step.update.server})" if step.update is not None else ""
-        way = (
-            "the host names contain its address" if _has_address_name(step) else f"{DNS_WORDS[step.mode]}{server_note}"
-        )
-        yield from _wrap_text(f"DNS {name} -> this gateway: {way}", lead, indent)
-    elif isinstance(step, CheckStep):
-        reached = sum(endpoint.exposed for endpoint in step.endpoints)
-        inside = len(step.endpoints) - reached
-        parts = [_count_noun(reached, "endpoint") + " through the gateway"] if reached else []
-        parts += [_count_noun(inside, "endpoint") + " inside the cluster"] if inside else []
-        yield from _wrap_text("probe " + " and ".join(parts), lead, indent)
+    yield from _wrap_text(_describe_step(step), f"    {mark} ", indent)
+    if isinstance(step, AddressStep):
+        yield from _wrap_text(", ".join(_group_ports(step.ports)) or "none", f"{indent}ports: ", indent)
     # every step needs its namespace, so the text does not repeat it
     needs = [
         _shorten_id(plan, need, step.cluster) for need in step.needs if not isinstance(plan.step(need), NamespaceStep)
     ]
     if needs:
         yield from _wrap_text(", ".join(needs), f"{indent}after: ", f"{indent}  ")
+
+
+def _describe_step(step: Step) -> str:
+    if isinstance(step, SecretStep):
+        return f"Secret {step.name} in {step.namespace}"
+    if isinstance(step, KeysStep):
+        return f"{'passwords' if isinstance(step, PasswordsStep) else 'keys'} {step.name} in {step.namespace}"
+    if isinstance(step, ReleaseStep):
+        return f"{step.release}  ({step.chart} {step.chart_version} in {step.namespace})"
+    if isinstance(step, HandoffStep):
+        return _describe_handoff(step) + _describe_border(step)
+    if isinstance(step, AddressStep):
+        return f"address of {step.title}"
+    if isinstance(step, DnsStep):
+        return _describe_dns(step)
+    if isinstance(step, CheckStep):
+        return _describe_check(step)
+    return f"namespace {step.namespace}"
+
+
+def _describe_dns(step: DnsStep) -> str:
+    name = f"*.{step.domain}" if step.domain else _count_noun(len(step.hosts), "name")
+    server_note = f" ({step.update.server})" if step.update is not None else ""
+    way = "the host names contain its address" if _has_address_name(step) else DNS_WORDS[step.mode] + server_note
+    return f"DNS {name} -> this gateway: {way}"
+
+
+def _describe_check(step: CheckStep) -> str:
+    exposed = sum(endpoint.exposed for endpoint in step.endpoints)
+    counts = {"through the gateway": exposed, "inside the cluster": len(step.endpoints) - exposed}
+    return "probe " + " and ".join(f"{_count_noun(count, 'endpoint')} {way}" for way, count in counts.items() if count)
 
 
 def _has_address_name(step: DnsStep) -> bool:

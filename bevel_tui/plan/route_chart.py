@@ -9,12 +9,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import asdict, replace
-from typing import Any
 
 from bevel_tui.gateways.common import exposed_endpoints, without_dns_names
 from bevel_tui.gateways.registry import load_route_writer
 from bevel_tui.plan import policy_chart
 from bevel_tui.plan.pod_settings import is_enabled
+from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common import manifest_builders, release_steps
 from bevel_tui.platforms.common.patches.routes import NO_CHART_ROUTES, is_chart_route
 from bevel_tui.platforms.common.step_ids import gateway_ready_id, namespace_id, release_id
@@ -42,18 +42,21 @@ def replace_chart_routes(network: Network, steps: list[Step], *, is_moved: bool)
     record = platform(network.platform.type)
     if not record.has_own_routes(network.gateway.type):
         return steps
-    nodes = {step.id: step for step in steps if isinstance(step, ReleaseStep) and exposed_endpoints(step.endpoints)}
-    gateways = {step.cluster: step for step in steps if isinstance(step, AddressStep)}
+    nodes = {step.id: step for step in select_releases(steps) if exposed_endpoints(step.endpoints)}
     added = [_plan_routes(network, node) for node in nodes.values()]
-    added += _plan_access(network, list(nodes.values()), gateways)
+    added += _plan_access(network, list(nodes.values()), steps)
     planned: list[Step] = [*added]
     for step in steps:
         if isinstance(step, DnsStep):
-            route_ids = [each.id for each in added if (each.cluster, each.managed) == (step.cluster, step.managed)]
-            planned.append(replace(step, needs=(*step.needs, *route_ids)))
+            planned.append(_await_routes(step, added))
         else:
             planned.append(_drop_routes(nodes[step.id]) if step.id in nodes else step)
     return _keep_former_gateway(planned) if is_moved else planned
+
+
+def _await_routes(step: DnsStep, routes: Sequence[ReleaseStep]) -> DnsStep:
+    route_ids = [route.id for route in routes if (route.cluster, route.managed) == (step.cluster, step.managed)]
+    return replace(step, needs=(*step.needs, *route_ids))
 
 
 def _drop_routes(node: ReleaseStep) -> ReleaseStep:
@@ -89,18 +92,14 @@ def _plan_routes(network: Network, node: ReleaseStep) -> ReleaseStep:
     return _build_step(node, f"{node.release}-{kind}", values, f"the routes to {node.release}")
 
 
-def _plan_access(
-    network: Network, nodes: Sequence[ReleaseStep], gateways: Mapping[str, AddressStep]
-) -> Iterator[ReleaseStep]:
+def _plan_access(network: Network, nodes: Sequence[ReleaseStep], steps: Sequence[Step]) -> Iterator[ReleaseStep]:
     """Yield for each organization the release with what its routes share."""
+    gateways = {step.cluster: step for step in steps if isinstance(step, AddressStep)}
     for any_node in {node.organization: node for node in nodes}.values():
         gateway = gateways[any_node.cluster]
-        values: dict[str, Any] = {}
-        has_policies = platform(network.platform.type).pod_defaults is not None
-        if has_policies and is_enabled(network, any_node.cluster, "network_policy"):
-            own = [
-                endpoint for node in nodes if node.organization == any_node.organization for endpoint in node.endpoints
-            ]
+        values: dict[str, object] = {}
+        if is_enabled(network, any_node.cluster, "network_policy"):
+            own = [endpoint for node in select_releases(nodes, any_node.organization) for endpoint in node.endpoints]
             values["ingress"] = [policy_chart.build_gateway_rule(network, gateway, exposed_endpoints(own))]
         if gateway.names_service is not None and gateway.names_service.namespace == any_node.namespace:
             values["namesService"] = gateway.names_service.name
@@ -108,7 +107,7 @@ def _plan_access(
             yield _build_step(any_node, f"{network.gateway.type}-access", values, "the gateway's access to the nodes")
 
 
-def _build_step(node: ReleaseStep, release: str, values: Mapping[str, Any], about: str) -> ReleaseStep:
+def _build_step(node: ReleaseStep, release: str, values: Mapping[str, object], about: str) -> ReleaseStep:
     step = ReleaseStep(
         id=release_id(node.cluster, str(node.namespace), release),
         cluster=node.cluster,

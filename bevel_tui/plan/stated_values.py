@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
-from typing import Any
 
 from bevel_tui.platforms.common.numbers import as_digits
 from bevel_tui.records.errors import BevelError, Code
@@ -19,7 +18,7 @@ from bevel_tui.records.steps import ReleaseStep
 _FREE = frozenset({"logLevel", "replicaCount", "readinessProbe", "healthCheck", "timeout-stop"})
 
 
-def add_stated_values(step: ReleaseStep, role: str, values: Mapping[str, Any]) -> ReleaseStep:
+def add_stated_values(step: ReleaseStep, role: str, values: Mapping[str, object]) -> ReleaseStep:
     """Return the release with the `values` of its role. Raises BevelError(PRESET_INVALID) if they override planned ones."""
     if not values:
         return step
@@ -33,11 +32,11 @@ def add_stated_values(step: ReleaseStep, role: str, values: Mapping[str, Any]) -
     return replace(step, values=merge_trees(step.values, as_digits(values)), earlier=())
 
 
-def _find_conflicts(planned: Mapping[str, Any], stated: Mapping[str, Any]) -> Iterator[str]:
+def _find_conflicts(planned: Mapping[str, object], stated: Mapping[str, object]) -> Iterator[str]:
     for key, value in stated.items():
         if key not in planned or key in _FREE:
             continue
-        if isinstance(value, Mapping) and isinstance(planned[key], Mapping):
-            yield from (f"{key}.{path}" for path in _find_conflicts(planned[key], value))
+        if isinstance(value, Mapping) and isinstance(inner := planned[key], Mapping):
+            yield from (f"{key}.{path}" for path in _find_conflicts(inner, value))
         else:
             yield key

@@ -17,7 +17,7 @@ from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_i
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.network import Network
-from bevel_tui.records.objects import Object, get_pod_spec
+from bevel_tui.records.objects import ContainerSpec, KubeObject, Object, Workload
 from bevel_tui.records.pods import Role
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, SecretStep, SecretValue, Step
 
@@ -50,12 +50,12 @@ def _add_variables(network: Network, step: ReleaseStep, role: Role) -> list[Step
     for_manager = read_stated_variables(network, step.cluster, "transaction-manager") if role == "member" else {}
     if not for_node and not for_manager:
         return [step]
-    objects, secret_name = manifests(step), f"{step.release}-env"
+    objects, secret_name = tuple(map(Workload, manifests(step))), f"{step.release}-env"
     variables = dict(read_policy(step.values).get("variables", {}))
     secrets: dict[str, SecretValue] = {}
     for workload, container in _list_main_containers(objects):
         is_manager = role == "member" and workload.startswith(MANAGER_PREFIX)
-        stated, name = for_manager if is_manager else for_node, container["name"]
+        stated, name = for_manager if is_manager else for_node, container.name
         _refuse_planned(step, stated, container, objects)
         for variable, value in sorted(stated.items()):
             if isinstance(value, SecretRef):
@@ -77,21 +77,20 @@ def _add_variables(network: Network, step: ReleaseStep, role: Role) -> list[Step
     return [secret, replace(step, needs=(*step.needs, secret.id), env_secret=reference)]
 
 
-def _list_main_containers(objects: Sequence[Object]) -> Iterator[tuple[str, Object]]:
+def _list_main_containers(objects: Sequence[Workload]) -> Iterator[tuple[str, ContainerSpec]]:
     """Yield the name of each workload that keeps running, with its main container."""
-    for workload in (one for one in objects if one["kind"] in LONG_RUNNING):
-        pod = get_pod_spec(workload)
-        for container in pod["containers"]:
-            if find_purpose(pod, container["name"]) == "main":
-                yield workload["metadata"]["name"], container
+    for workload in objects:
+        for container in workload.pod_spec.containers:
+            if workload.kind in LONG_RUNNING and find_purpose(workload.pod_spec, container.name) == "main":
+                yield workload.name, container
 
 
-def _refuse_planned(step: ReleaseStep, stated: Stated, container: Object, objects: Sequence[Object]) -> None:
-    planned = {variable["name"] for variable in container.get("env") or ()}
-    sources = {source.get("configMapRef", {}).get("name") for source in container.get("envFrom") or ()}
+def _refuse_planned(step: ReleaseStep, stated: Stated, container: ContainerSpec, objects: Sequence[KubeObject]) -> None:
+    planned = {variable["name"] for variable in container.env}
+    sources = {source.text("configMapRef", "name") for source in container.parts("envFrom")}
     for obj in objects:
-        if obj["kind"] == "ConfigMap" and obj["metadata"]["name"] in sources:
-            planned.update(obj["data"])
+        if obj.kind == "ConfigMap" and obj.name in sources:
+            planned.update(obj.data)
     if conflicts := sorted(planned.intersection(stated)):
         raise BevelError(
             Code.PRESET_INVALID,

@@ -11,6 +11,8 @@ from dataclasses import replace
 from typing import Any, cast
 
 from bevel_tui.network.model import Network
+from bevel_tui.plan.running.running_values import nest_value
+from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.chart_values import value
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.step_ids import release_id
@@ -34,14 +36,12 @@ def assign_storage(network: Network, steps: Iterable[Step]) -> list[Step]:
     }
     return [
         _set_class(network, _set_sizes(network, step, cast("Role", roles[step.id])))
-        if isinstance(step, ReleaseStep) and step.id in roles and _has_claims(step)
+        if isinstance(step, ReleaseStep)
+        and step.id in roles
+        and list_rendered(step, "StatefulSet", "PersistentVolumeClaim")
         else step
         for step in steps
     ]
-
-
-def _has_claims(step: ReleaseStep) -> bool:
-    return any(item.ref.kind in ("StatefulSet", "PersistentVolumeClaim") for item in step.expects)
 
 
 def _set_class(network: Network, step: ReleaseStep) -> ReleaseStep:
@@ -82,7 +82,5 @@ def _choose_size(network: Network, step: ReleaseStep, role: Role, volume: Volume
     return PRODUCTION_SIZES[volume.kind] if is_production else None
 
 
-def _with_value(values: Mapping[str, Any], path: str, setting: Any) -> dict[str, Any]:
-    for key in reversed(path.split(".")):
-        setting = {key: setting}
-    return merge_trees(values, setting)
+def _with_value(values: Mapping[str, object], path: str, setting: object) -> dict[str, Any]:
+    return merge_trees(values, nest_value(path, setting))

@@ -21,6 +21,7 @@ from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.network.permanent_facts import grown_ports, predict_facts
 from bevel_tui.plan.build import build
+from bevel_tui.plan.decide.destructive_changes import list_moved
 from bevel_tui.plan.graph import Plan
 from bevel_tui.platforms.common.chart_values import value
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
@@ -63,46 +64,68 @@ def list_unapplied_changes(
     wanted = resolve_defaults(wanted, past.deployed, past.founding)
     changes = list_changed_fields(past.deployed, wanted)
     for change in changes:
-        rule = _OVERRULED.get(change.key)
-        if rule is not None and (reason := rule(past, wanted, change)):
+        if change.key in _OVERRULED and (reason := _OVERRULED[change.key](past, wanted, change)):
             yield _make_effect(change, reason, "risk")
-    if all(organization.state == "new" for organization in wanted.organizations):
-        changes = [change for change in changes if change.key in READ_ONCE or change.path[0] in _LEDGER_SECTIONS]
-    if not changes:
-        return
-    moved = {effect.name for effect in effects if effect.kind == "move"}
     judged_paths = {effect.path for effect in effects if effect.is_guarded}
-    yield from (
-        effect for effect in _compare_plans(planner, past, wanted, changes, moved) if effect.path not in judged_paths
-    )
+    for effect in _compare_plans(planner, past, wanted, _select_losable(changes, wanted), list_moved(effects)):
+        if effect.path not in judged_paths:
+            yield effect
+
+
+def _select_losable(changes: Sequence[ChangedField], wanted: Network) -> Sequence[ChangedField]:
+    """Return the changes that may be lost. An adopted organization can lose any."""
+    if any(organization.state != "new" for organization in wanted.organizations):
+        return changes
+    return [change for change in changes if change.key in READ_ONCE or change.path[0] in _LEDGER_SECTIONS]
 
 
 def _compare_plans(
     planner: _Planner, past: PermanentFacts, wanted: Network, changes: Sequence[ChangedField], moved: set[str]
 ) -> Iterator[Effect]:
+    if not changes:
+        return
     former_steps, steps = _plan_steps(planner, past, past.deployed), _plan_steps(planner, past, wanted)
     if former_steps is None or steps is None:
         return
-    running = [step for step in steps.values() if step.id in former_steps and step.managed]
-    running = [step for step in running if step.organization not in {None, *moved}]
-    may_lose = any(_differs(former_steps[step.id], step) and _ignores(former_steps[step.id], step) for step in running)
+    running = _select_running(steps, former_steps, moved)
+    may_lose = any(_ignores(former_steps[step.id], step) for step in _select_reached(running, former_steps))
     for change in changes:
-        is_read_once = change.key in READ_ONCE and not (change.is_entry and change.before is None)
-        if not (is_read_once or may_lose) or _is_first_value(past, wanted, change):
+        if not (may_lose or _is_read_once(change)) or _is_first_value(past, wanted, change):
             continue
         undone = _plan_steps(planner, past, undo_change(wanted, change))
         if undone is None:
             continue
-        reached = [step for step in running if step.id in undone and _differs(undone[step.id], step)]
-        if is_read_once:
-            if keeping := _list_organizations(step for step in reached if _reads_once(step, change)):
-                reason = READ_ONCE[change.key].format(organizations=keeping, before=_describe(change.before))
-                yield _make_effect(change, reason, "risk")
+        if _is_read_once(change):
+            yield from _judge_read_once(change, _select_reached(running, undone))
         elif undone.keys() == steps.keys():
-            applying = {step.organization for step in reached if not _ignores(undone[step.id], step)}
-            if keeping := _list_organizations(step for step in reached if step.organization not in applying):
-                reason = f"the running releases of {keeping} keep their values; only new releases get the new value"
-                yield _make_effect(change, reason, "risk" if change.path[0] in _LEDGER_SECTIONS else "warning")
+            yield from _judge_ignored(change, _select_reached(running, undone), undone)
+
+
+def _select_running(steps: Steps, former_steps: Steps, moved: set[str]) -> list[Step]:
+    """Return the steps of this operator's organizations that exist already, and stay in their place."""
+    existing = [step for step in steps.values() if step.id in former_steps and step.managed]
+    return [step for step in existing if step.organization not in {None, *moved}]
+
+
+def _select_reached(steps: Iterable[Step], without_change: Steps) -> list[Step]:
+    return [step for step in steps if step.id in without_change and _differs(without_change[step.id], step)]
+
+
+def _is_read_once(change: ChangedField) -> bool:
+    return change.key in READ_ONCE and not (change.is_entry and change.before is None)
+
+
+def _judge_read_once(change: ChangedField, reached: Iterable[Step]) -> Iterator[Effect]:
+    if keeping := _list_organizations(step for step in reached if _reads_once(step, change)):
+        reason = READ_ONCE[change.key].format(organizations=keeping, before=_describe(change.before))
+        yield _make_effect(change, reason, "risk")
+
+
+def _judge_ignored(change: ChangedField, reached: Sequence[Step], undone: Steps) -> Iterator[Effect]:
+    applying = {step.organization for step in reached if not _ignores(undone[step.id], step)}
+    if keeping := _list_organizations(step for step in reached if step.organization not in applying):
+        reason = f"the running releases of {keeping} keep their values; only new releases get the new value"
+        yield _make_effect(change, reason, "risk" if change.path[0] in _LEDGER_SECTIONS else "warning")
 
 
 def _plan_steps(planner: _Planner, past: PermanentFacts, network: Network | None) -> Steps | None:

@@ -33,7 +33,7 @@ from bevel_tui.platforms.besu.genesis import build_additions
 from bevel_tui.records.actions import Action
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, RESTORED
-from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, ref_of
+from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, KubeObject
 from bevel_tui.records.problem import ProblemError
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
@@ -100,7 +100,7 @@ class Chain(World):
         proposal = self.propose(network)
         record = self.evaluate(lambda running: begin_record(proposal, running, is_changing=True), network)
         for name, documents in find_outdated_records(proposal, record, None).items():
-            self.reach(network.cluster(name).context).update({ref_of(each): each for each in documents})
+            self.reach(network.cluster(name).context).update({KubeObject(each).ref: each for each in documents})
         return proposal
 
 

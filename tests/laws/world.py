@@ -36,7 +36,7 @@ from bevel_tui.plan.running.running import (
 )
 from bevel_tui.records.errors import Code
 from bevel_tui.records.labels import CLOSED, DEFAULTS, HOME, NETWORK, RESTORED, network_labels
-from bevel_tui.records.objects import get_labels, ref_of
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.release_revision import group_revisions
 from bevel_tui.records.steps import NamespaceStep, ObjectRef, ReleaseStep
 
@@ -119,7 +119,7 @@ class World:
             objects = self.reach(cluster.context)
             kept = {f"stopped.{key}": text for key, text in objects.pop(inventory.ref(network.name))["data"].items()}
             founding = objects[stored_records.founding_ref(network.name)]
-            objects[ref_of(founding)] = {**founding, "data": founding["data"] | kept}
+            objects[KubeObject(founding).ref] = {**founding, "data": founding["data"] | kept}
 
     def restore(self, network, source, context):
         """Copy the records, keys and volumes of a network from the cluster with the identity `source`."""
@@ -189,7 +189,7 @@ class World:
         for name, documents in self.evaluate(list_records, proposal.network, proposal.running.clusters).items():
             for document in documents:
                 document["data"].pop(stored_records.LEAVING_KEY, None)
-                self.reach(proposal.running.clusters[name].context)[ref_of(document)] = document
+                self.reach(proposal.running.clusters[name].context)[KubeObject(document).ref] = document
 
 
 class _Answers(dict):
@@ -230,6 +230,6 @@ class _Answers(dict):
                 if fields:  # all Secrets but Helm's records
                     found = [obj for obj in found if "values" not in obj]
                 if labels:
-                    found = [obj for obj in found if labels.partition("=")[0] in get_labels(obj)]
+                    found = [obj for obj in found if labels.partition("=")[0] in KubeObject(obj).labels]
                 return self.world.failures.get((uid, kind), tuple(found))
         raise AssertionError(question)

@@ -6,14 +6,15 @@ new cluster, the present address of the gateway gives the domain.
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable
+from collections.abc import Container, Iterable, Sequence
 from ipaddress import IPv4Address
+from typing import NoReturn
 
 from bevel_tui.network.model import Network
 from bevel_tui.network.recorded_domains import set_undecided_domains, use_recorded_domains
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.running.gateway_service import find_gateway_service
-from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.plan.running.running import Running, pair_each
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.reachability.gateway_addresses import (
     UNPUBLISHABLE_REMEDY,
@@ -23,10 +24,7 @@ from bevel_tui.reachability.gateway_addresses import (
 )
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
-from bevel_tui.records.steps import (
-    AddressStep,
-    DnsStep,
-)
+from bevel_tui.records.steps import AddressStep, DnsStep
 from bevel_tui.records.text import address_names
 
 _OWN_DOMAIN = "Alternatively, set your own domain for the cluster in the preset: clusters[].domain."
@@ -50,17 +48,10 @@ def decide_domains(
     if past is not None:
         network = use_recorded_domains(network, (past.founding, past.applied), allowed)
     with_domain = {step.cluster for step in plan.steps if isinstance(step, DnsStep)} & running.clusters.keys()
-    gateways = [
-        step
-        for step in plan.steps
-        if isinstance(step, AddressStep)
-        and step.cluster in with_domain
-        and address_names.is_placeholder(network.cluster(step.cluster).domain)
-    ]
+    undecided = {name for name in with_domain if address_names.is_placeholder(network.cluster(name).domain)}
+    gateways = [step for step in plan.steps if isinstance(step, AddressStep) and step.cluster in undecided]
     domains = {}
-    for step, service in zip(
-        gateways, apply_to_each(lambda step: find_gateway_service(running, step), gateways), strict=True
-    ):
+    for step, service in pair_each(lambda step: find_gateway_service(running, step), gateways):
         if service is not None and (addresses := balancer_addresses(service)):
             address = choose_address(step.cluster, addresses, simulated=running.clusters[step.cluster].is_simulated)
             domains[step.cluster] = address_names.make_domain(address, network.dns.service)
@@ -73,9 +64,13 @@ def choose_address(cluster: str, addresses: Iterable[str], *, simulated: bool = 
     """Return the address of a gateway that its names will contain. Raises BevelError(GATEWAY_ADDRESS)."""
     addresses = tuple(addresses)
     ipv4_addresses = choose_addresses([address for address in addresses if is_ip(address) and ":" not in address])
-    reachable_addresses = [a for a in ipv4_addresses if simulated or not IPv4Address(a).is_loopback]
-    if reachable_addresses:
-        return reachable_addresses[0]
+    for address in ipv4_addresses:
+        if simulated or not IPv4Address(address).is_loopback:
+            return address
+    _refuse_addresses(cluster, addresses, ipv4_addresses)
+
+
+def _refuse_addresses(cluster: str, addresses: Sequence[str], ipv4_addresses: Sequence[str]) -> NoReturn:
     place = f"The gateway in cluster {cluster}"
     if ipv4_addresses:
         raise BevelError(

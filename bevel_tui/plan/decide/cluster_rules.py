@@ -8,21 +8,19 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
 
-from bevel_tui.network.model import Network
+from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.decide.lost_keys import has_keys
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.removal_order import cluster_of
 from bevel_tui.plan.running import cluster_identities, fingerprints, stored_records
 from bevel_tui.plan.running.questions import FormerCluster
-from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.plan.running.running import Running, pair_each
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.steps import (
-    Step,
-)
+from bevel_tui.records.steps import Step
 from bevel_tui.records.text.address_names import is_placeholder
 from bevel_tui.records.text.shell import quoted
 
@@ -82,20 +80,18 @@ def _has_unproven_data(proposal: Proposal, cluster: str) -> bool:
     running, past = proposal.running, proposal.former_state
     if past is None or running.records_in(cluster).founding:  # such records agree with those of the other clusters
         return False
-    known_keys = stored_records.recall_fingerprints(running.records)
-    planned_names = {each.name for each in proposal.network.organizations if each.cluster == cluster}
-    for organization in past.applied.organizations:
-        if organization.cluster != cluster or not organization.managed:
-            continue
-        namespace = running.namespace(cluster, namespace_of(past.applied, organization))
-        keys = known_keys.get(organization.name, {})
-        if keys and proposal.command.goal.uses_data and organization.name in planned_names:
-            continue  # `network_state` compares these keys, and offers a consent
-        if has_keys(namespace, organization.name, proposal.former_steps) and not fingerprints.matches(
-            keys, namespace.secrets
-        ):
-            return True
-    return False
+    return any(
+        _is_unproven(proposal, past.applied, org) for org in running.select_own(past.applied) if org.cluster == cluster
+    )
+
+
+def _is_unproven(proposal: Proposal, applied: Network, organization: Organization) -> bool:
+    name, cluster = organization.name, organization.cluster
+    keys = stored_records.recall_fingerprints(proposal.running.records).get(name, {})
+    if keys and any((user.name, user.cluster) == (name, cluster) for user in proposal.data_users):
+        return False  # `network_state` compares these keys, and offers a consent
+    namespace = proposal.running.namespace(cluster, namespace_of(applied, organization))
+    return has_keys(namespace, name, proposal.former_steps) and not fingerprints.matches(keys, namespace.secrets)
 
 
 def list_renamed_clusters(
@@ -107,21 +103,24 @@ def list_renamed_clusters(
     added = running.clusters.keys() - former_names
     if not dropped or not added:
         return []
+    renamed = _match_identities(running, added, dropped)
+    homeless = {org.name: org.cluster for org in past.applied.organizations if org.cluster in dropped}
+    for org in running.select_own(network):
+        if org.cluster in added and org.name in homeless and _has_restored_keys(network, org, steps, running):
+            renamed.setdefault(org.cluster, homeless[org.name])
+    return [Effect(action="rename-cluster", cluster=name, words={"former": renamed[name]}) for name in sorted(renamed)]
+
+
+def _match_identities(running: Running, added: Collection[str], dropped: Collection[str]) -> dict[str, str]:
+    """Return the former name of each added cluster that has the identity of a dropped one."""
     recorded = {uid: name for name, uid in stored_records.recall_uids(running.records).items() if name in dropped}
-    renamed = {name: recorded[uid] for name, uid in running.identities.items() if name in added and uid in recorded}
-    former_clusters = {organization.name: organization.cluster for organization in past.applied.organizations}
-    for each in network.organizations:
-        former = former_clusters.get(each.name, "")
-        if not each.managed or each.cluster not in added or former not in dropped:
-            continue
-        stored = running.records[each.cluster]
-        is_moving = stored.inventory and not stored.inventory_backup  # an interrupted move
-        if not is_moving and has_keys(running.namespace(each.cluster, namespace_of(network, each)), each.name, steps):
-            renamed.setdefault(each.cluster, former)
-    return [
-        Effect(action="rename-cluster", cluster=name, words={"former": former})
-        for name, former in sorted(renamed.items())
-    ]
+    return {name: recorded[uid] for name, uid in running.identities.items() if name in added and uid in recorded}
+
+
+def _has_restored_keys(network: Network, org: Organization, steps: Sequence[Step], running: Running) -> bool:
+    stored = running.records[org.cluster]
+    is_moving = stored.inventory and not stored.inventory_backup  # an interrupted move
+    return not is_moving and has_keys(running.namespace(org.cluster, namespace_of(network, org)), org.name, steps)
 
 
 def require_former_clusters(proposal: Proposal, past: PermanentFacts, removals: RemovalSteps) -> None:
@@ -138,8 +137,7 @@ def require_former_clusters(proposal: Proposal, past: PermanentFacts, removals: 
         except BevelError as error:
             return error
 
-    found = zip(sorted(names), apply_to_each(find_failure, sorted(names)), strict=True)
-    if failures := {name: error for name, error in found if error is not None}:
+    if failures := {name: error for name, error in pair_each(find_failure, sorted(names)) if error is not None}:
         first = next(iter(failures.values()))
         flags = " ".join(f"--forget-cluster {name}" for name in failures)
         raise BevelError(

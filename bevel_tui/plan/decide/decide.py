@@ -1,6 +1,6 @@
 """The one decision of every command: from a preset and what runs, to a plan with its effects and refusals.
 
-Rules are about states, not about commands: they ask for the `Goal`, and compare the state that runs with the one that would result.
+The command's `Goal` gives the state that would result. Rules compare it with the state that runs, and never ask for the command.
 The rules that need charts and passwords come last, so that a refused deployment does not fetch them.
 """
 
@@ -31,13 +31,11 @@ from bevel_tui.plan.decide.unrecorded_nodes import list_forgotten_nodes
 from bevel_tui.plan.removal_order import removal_order
 from bevel_tui.plan.running import stored_records
 from bevel_tui.plan.running.running import Forbidden, Running
+from bevel_tui.plan.step_queries import locate_release, select_releases
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice
-from bevel_tui.records.steps import (
-    ReleaseStep,
-    Step,
-)
+from bevel_tui.records.steps import ReleaseStep, Step
 
 
 def decide(network: Network, running: Running, command: Command) -> Proposal:
@@ -70,11 +68,9 @@ def _share_clusters(proposal: Proposal) -> Proposal:
     steps, command, name = proposal.plan.steps, proposal.command, proposal.network.name
     shared = proposal.shared.without(_list_releases(proposal.former_steps) - _list_releases(steps))
     try:
-        if command.goal.runs_preset:
-            shared_gateways.refuse_shared_domains(steps, shared)
+        shared_gateways.refuse_shared_domains(proposal.installed_steps, shared)
         joined = shared_gateways.join_shared_releases(steps, shared, name)
-        if command.goal.runs_preset:
-            proposal = _judge_shared_gateways(proposal, shared)
+        proposal = _judge_shared_gateways(proposal, shared)
     except BevelError as conflict:
         # other commands change nothing that the networks share, and a backup must stay possible
         return replace(proposal, conflict=conflict) if command.goal.changes_releases else proposal
@@ -85,16 +81,15 @@ def _share_clusters(proposal: Proposal) -> Proposal:
 
 def _judge_shared_gateways(proposal: Proposal, shared: shared_gateways.OtherNetworks) -> Proposal:
     """Warn of settings that a shared gateway ignores. Raises BevelError if it cannot serve the network."""
-    steps, name = proposal.plan.steps, proposal.network.name
+    steps, name = proposal.installed_steps, proposal.network.name
     shared_gateways.refuse_taken_ports(steps, shared)
     shared_gateways.refuse_unenforced_ranges(steps, shared, name)
     texts = shared_gateways.describe_ignored_annotations(steps, shared, name)
-    notices = [Notice(level="warning", text=text, code="gateway-annotations-differ") for text in texts]
-    return replace(proposal, notices=(*proposal.notices, *notices))
+    return proposal.add_notices(Notice(level="warning", text=text, code="gateway-annotations-differ") for text in texts)
 
 
 def _list_releases(steps: Iterable[Step]) -> set[tuple[str, str, str]]:
-    return {(step.cluster, str(step.namespace), step.release) for step in steps if isinstance(step, ReleaseStep)}
+    return set(map(locate_release, select_releases(steps)))
 
 
 def _judge_clusters(proposal: Proposal) -> Proposal:

@@ -10,7 +10,7 @@ from bevel_tui.plan.corrections import AvailableCorrection, group_corrections
 from bevel_tui.plan.decide.repair_table import Repair
 from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.release_revision import Record
-from bevel_tui.records.steps import Correction, ObjectRef, ReleaseStep
+from bevel_tui.records.steps import Correction, ObjectRef, ReleaseStep, Step
 
 Action = Literal["none", "create", "update", "install", "upgrade", "adopt", "repair", "refuse"]
 
@@ -61,6 +61,11 @@ def list_available_corrections(decisions: Mapping[str, Decision]) -> tuple[Avail
 def may_change(decision: Decision) -> bool:
     """Whether a decision changes something, or may do so when the handed-off files are known."""
     return decision.changes or (decision.located is not None and not decision.ready and decision.digest is None)
+
+
+def will_change(step: Step | None, decisions: Mapping[str, Decision]) -> bool:
+    """Whether there is such a step, and it is decided that it changes something."""
+    return step is not None and decisions.get(step.id, NOTHING).changes
 
 
 @dataclass(frozen=True, slots=True)

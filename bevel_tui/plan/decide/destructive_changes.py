@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
 
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
+from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.steps import ReleaseStep, Step
 
@@ -24,13 +25,17 @@ def is_harmless(step: Step) -> bool:
     """Whether the removal of a step destroys no ledger data. Gateways hold none, and votes on the ledger stay valid."""
     if not isinstance(step, ReleaseStep) or step.origin != "ledger":
         return True
-    stateful = any(item.ref.kind in {"StatefulSet", "PersistentVolumeClaim"} for item in step.expects)
-    return not stateful and not step.produces
+    return not list_rendered(step, "StatefulSet", "PersistentVolumeClaim") and not step.produces
 
 
 def begins_new_ledger(effects: Iterable[Effect]) -> bool:
     """Whether the deployment removes all organizations. The consent to the new genesis then covers their data."""
     return any(effect.kind == "found" for effect in effects)
+
+
+def list_moved(effects: Iterable[Effect]) -> set[str]:
+    """Return the organizations that the deployment creates again in another place."""
+    return {effect.name for effect in effects if effect.kind == "move"}
 
 
 def describe_deletion(step: Step, staying: Collection[str]) -> Effect:
@@ -61,6 +66,6 @@ def describe_deletions(steps: Sequence[Step], staying: Collection[str] = ()) -> 
 
 def _find_node_of_keys(step: Step, removed: Iterable[Step]) -> Step | None:
     """Return the removed node for which a release only creates the keys. One consent covers both."""
-    if not isinstance(step, ReleaseStep) or any(item.ref.kind == "StatefulSet" for item in step.expects):
+    if not isinstance(step, ReleaseStep) or list_rendered(step, "StatefulSet"):
         return None
     return next((node for node in removed if node.id == f"{step.id}-node"), None)

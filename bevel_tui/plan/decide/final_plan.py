@@ -17,12 +17,12 @@ from bevel_tui.network.membership import needs_ledger_lists
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.build import refuse_new_network
 from bevel_tui.plan.decide import auto_domains, cluster_rules, lost_keys
-from bevel_tui.plan.decide.destructive_changes import begins_new_ledger
+from bevel_tui.plan.decide.destructive_changes import begins_new_ledger, list_moved
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps, find_removal_steps, list_added_steps
 from bevel_tui.plan.decide.other_networks import find_other_networks
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.decide.single_node_clusters import choose_small_sizes
-from bevel_tui.plan.ownership import acting_in
+from bevel_tui.plan.ownership import select_reachable
 from bevel_tui.plan.running import stored_records
 from bevel_tui.plan.running.ledger_members import find_ledger_lists
 from bevel_tui.plan.running.past import (
@@ -35,6 +35,7 @@ from bevel_tui.plan.running.past import (
 )
 from bevel_tui.plan.running.questions import ChainHeight
 from bevel_tui.plan.running.running import NoAnswer, Running, apply_to_each
+from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.plan.unapplied_changes import list_unapplied_changes
 from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.common.pod_roles import find_roles
@@ -43,10 +44,7 @@ from bevel_tui.records.effects import GENESIS, SETTING_KEPT, Effect, Fact, forma
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.network import Cluster
-from bevel_tui.records.steps import (
-    ReleaseStep,
-    Step,
-)
+from bevel_tui.records.steps import Step
 
 _NEW_LEDGER = "the ledger starts again from its genesis"
 _ALLOWED_LEDGER = "you have allowed a new ledger. Without --allow-destructive genesis, bevel-tui would keep the ledger and apply this change to it"
@@ -139,7 +137,7 @@ def _plan_existing_network(proposal: Proposal, past: Past) -> Proposal:
     if command.goal.uses_data and tried is None:
         past = replace(past, created=past.created | lost_keys.find_bound_by_genesis(proposal, past))
     if command.goal.runs_preset:
-        read_height = partial(running.answer, ChainHeight(past.deployed, tuple(former_steps)))
+        read_height = partial(running.answer, ChainHeight(past.deployed, former_steps))
         past = past.observe(proposal.network, running.time, running.get_if_connected, read_height)
         past = replace(past, leaving=_find_leaving_signers(proposal, past, former_steps))
         proposal, past = _add_ledger_lists(proposal, past, former_steps)
@@ -151,12 +149,8 @@ def _plan_existing_network(proposal: Proposal, past: Past) -> Proposal:
         was_deployed=command.goal.runs_preset and lost_keys.is_deployed(running, former_steps),
     )
     proposal = _plan_next_state(replace(proposal, effects=_list_effects(proposal, past)), past)
-    tried_steps = [
-        s for s in list_added_steps(former_steps, recorded_steps) if set(acting_in(s)) <= running.clusters.keys()
-    ]
-    return replace(
-        proposal, tried_steps=tuple(tried_steps), removals=_find_removals(proposal, (*former_steps, *tried_steps))
-    )
+    tried_steps = tuple(select_reachable(list_added_steps(former_steps, recorded_steps), running.clusters))
+    return replace(proposal, tried_steps=tried_steps, removals=_find_removals(proposal, (*former_steps, *tried_steps)))
 
 
 def _add_ledger_lists(proposal: Proposal, past: Past, former_steps: tuple[Step, ...]) -> tuple[Proposal, Past]:
@@ -164,7 +158,7 @@ def _add_ledger_lists(proposal: Proposal, past: Past, former_steps: tuple[Step, 
     if past.is_complete and proposal.network == past.applied:
         return proposal, past
     effects = list_effects(past, proposal.network)
-    moved = {effect.name for effect in effects if effect.kind == "move"}
+    moved = list_moved(effects)
     ends_ledger = any(effect.kind in {"found", "never"} and effect.path for effect in effects)
     if ends_ledger or not needs_ledger_lists(past, proposal.network, moved):
         return proposal, past
@@ -172,7 +166,7 @@ def _add_ledger_lists(proposal: Proposal, past: Past, former_steps: tuple[Step, 
         listed = find_ledger_lists(proposal.running, past, replace(proposal.plan, steps=former_steps))
     except NoAnswer as silence:
         text = f"{silence.message} bevel-tui counts the members from its records, which lack changes made by hand."
-        return replace(proposal, notices=(*proposal.notices, Notice(text=text, code="members-from-records"))), past
+        return proposal.add_notices([Notice(text=text, code="members-from-records")]), past
     return proposal, replace(past, listed=listed)
 
 
@@ -226,8 +220,7 @@ def _plan_next_state(proposal: Proposal, past: Past) -> Proposal:
         network = resolve_defaults(network, founding=network)
         new_record = Past.of(network, taken_ports)
     else:
-        rebuilt = {effect.name for effect in proposal.effects if effect.kind == "move"}
-        rebuilt |= {loss.organization for loss in _list_replaced(proposal)}
+        rebuilt = list_moved(proposal.effects) | {loss.organization for loss in _list_replaced(proposal)}
         new_record = past.after(network, taken_ports)
         new_record = replace(new_record, created=new_record.created - rebuilt, leaving=past.leaving)
     new_record = new_record.with_exposure(_list_closing(proposal), "closed")
@@ -237,7 +230,7 @@ def _plan_next_state(proposal: Proposal, past: Past) -> Proposal:
 def _find_removals(proposal: Proposal, former_steps: Sequence[Step]) -> RemovalSteps:
     rebuilt: set[str] | None = None  # all organizations
     if not begins_new_ledger(proposal.effects):
-        rebuilt = {effect.name for effect in proposal.effects if effect.kind == "move"}
+        rebuilt = list_moved(proposal.effects)
         rebuilt |= {loss.organization for loss in _list_replaced(proposal) if Fact.IN_VAULT not in loss.facts}
     replaced_nodes = {step for loss in proposal.losses if loss.name in proposal.command.allowed for step in loss.steps}
     return find_removal_steps(former_steps, proposal.plan.steps, anew=rebuilt, nodes=replaced_nodes)
@@ -250,19 +243,10 @@ def _find_leaving_signers(
 
     Their releases are removed after all other steps, so their keys and nodes serve one last Job.
     """
-    network, command = proposal.network, proposal.command
-    staying = {organization.name for organization in network.organizations}
-    leaving = [
-        each
-        for each in past.applied.organizations
-        if each.name not in staying and each.managed and each.cluster not in command.forgotten
-    ]
-    if not leaving or not platform(past.founding.platform.type).members_in_genesis:
+    network, leaving = proposal.network, _list_leaving_members(proposal, past)
+    if not leaving or cluster_rules.list_renamed_clusters(network, proposal.plan.steps, past, proposal.running):
         return ()
-    is_same_ledger = network.platform.type == past.founding.platform.type and founder(past.founding).name in staying
-    if not is_same_ledger or cluster_rules.list_renamed_clusters(network, proposal.plan.steps, past, proposal.running):
-        return ()
-    removals = find_removal_steps(former_steps, command.planner(network, past.after(network)).steps)
+    removals = find_removal_steps(former_steps, proposal.command.planner(network, past.after(network)).steps)
     cluster_rules.require_former_clusters(proposal, past, removals)
     displaced = {step.organization for step in removals.early}
     return tuple(
@@ -275,10 +259,19 @@ def _find_leaving_signers(
 def _can_sign(running: Running, network: Network, organization: Organization, steps: Sequence[Step]) -> bool:
     """Whether its first node is installed with its keys, which include those of the administrator."""
     roles = find_roles(network)
-    own_steps = (step for step in steps if isinstance(step, ReleaseStep) and step.organization == organization.name)
-    node = next((step for step in own_steps if roles.get(step.id) in {"orderer", "peer"}), None)
-    if node is None or organization.cluster not in running.clusters:
+    nodes = [step for step in select_releases(steps, organization.name) if roles.get(step.id) in {"orderer", "peer"}]
+    if not nodes or organization.cluster not in running.clusters:
         return False
-    refs = [item.ref for item in node.expects if item.ref.kind == "StatefulSet"]
-    refs += [product.ref for product in node.produces if product.private]
+    refs = list_rendered(nodes[0], "StatefulSet") + [product.ref for product in nodes[0].produces if product.private]
     return all(apply_to_each(lambda ref: running.find(organization.cluster, ref), refs))
+
+
+def _list_leaving_members(proposal: Proposal, past: Past) -> list[Organization]:
+    """Return this operator's organizations that leave a ledger which goes on, and which lists its members."""
+    staying = {organization.name for organization in proposal.network.organizations}
+    kind = past.founding.platform.type
+    is_same_ledger = proposal.network.platform.type == kind and founder(past.founding).name in staying
+    if not is_same_ledger or not platform(kind).members_in_genesis:
+        return []
+    own = [org for org in past.applied.organizations if org.managed and org.cluster not in proposal.command.forgotten]
+    return [org for org in own if org.name not in staying]

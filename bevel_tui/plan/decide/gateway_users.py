@@ -6,38 +6,23 @@ The removal of a gateway deletes its CustomResourceDefinitions with all their ob
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Sequence
 
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.steps.gitops_releases import release_of
 from bevel_tui.plan.running.past import list_other_pasts
-from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each
+from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each, collect_each
+from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.gateways.routes import read_routes
 from bevel_tui.records.kubernetes.kinds import find_kind
-from bevel_tui.records.kubernetes.readiness import is_being_deleted
-from bevel_tui.records.objects import (
-    Object,
-    get_annotations,
-    get_name,
-    get_namespace,
-    get_spec,
-    ref_of,
-)
-from bevel_tui.records.steps import (
-    AddressStep,
-    DnsStep,
-    NamespaceStep,
-    ObjectRef,
-    ReleaseStep,
-    Step,
-)
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.steps import AddressStep, DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
 from bevel_tui.records.text import address_names
 
 _INGRESS = ("networking.k8s.io/v1", "Ingress")
-
-
 _DEFINITION = "CustomResourceDefinition"
 
 
@@ -48,42 +33,46 @@ def list_gateway_removals(
     effects = []
     for cluster in proposal.running.clusters:
         own_steps = [step for step in steps if step.cluster == cluster]
-        leaving = [step for step in removed if step.cluster == cluster and step.organization is None]
-        gateway_namespaces = {step.service.namespace for step in own_steps if isinstance(step, AddressStep)}
-        releases = [
-            step
-            for step in leaving
-            if isinstance(step, ReleaseStep)
-            and step.origin == "gateways"
-            and (step.namespace in gateway_namespaces or any(item.ref.kind == _DEFINITION for item in step.expects))
-        ]
-        if not releases:
-            continue
-        namespaces = {step.namespace for step in releases}
-        emptied = {
-            s.namespace for s in removed if isinstance(s, NamespaceStep) and s.cluster == cluster and s.organization
-        }
-        if keeps_ledger and _has_address_in_ledger(proposal.network, own_steps):
-            network = proposal.network.name
-        else:
-            network = _find_kept_ledger(proposal, cluster, namespaces)
-        effects.append(
-            Effect(
-                action="remove-shared",
-                subject=f"the gateway in cluster {cluster}",
-                steps=tuple(step.id for step in leaving if step.namespace in namespaces),
-                users=list_foreign_routes(proposal.running, releases, own_steps, emptied),
-                facts=Fact.IN_LEDGER if network else Fact.NONE,
-                words={"network": network},
-            )
-        )
+        leaving = [step for step in removed if step.cluster == cluster]
+        if releases := _select_gateway_releases(own_steps, leaving):
+            effects.append(_describe_removal(proposal, releases, own_steps, leaving, keeps_ledger=keeps_ledger))
     return effects
+
+
+def _select_gateway_releases(steps: Iterable[Step], leaving: Iterable[Step]) -> list[ReleaseStep]:
+    """Return the leaving releases beside the gateway's Service, and those with its definitions."""
+    namespaces = {step.service.namespace for step in steps if isinstance(step, AddressStep)}
+    shared = [step for step in select_releases(leaving) if step.origin == "gateways" and step.organization is None]
+    return [step for step in shared if step.namespace in namespaces or list_rendered(step, _DEFINITION)]
+
+
+def _describe_removal(
+    proposal: Proposal,
+    gateway: Sequence[ReleaseStep],
+    steps: Sequence[Step],
+    leaving: Sequence[Step],
+    *,
+    keeps_ledger: bool,
+) -> Effect:
+    """`steps` and `leaving` are those of the gateway's cluster."""
+    cluster, namespaces = gateway[0].cluster, {step.namespace for step in gateway}
+    emptied = {step.namespace for step in leaving if isinstance(step, NamespaceStep) and step.organization}
+    if keeps_ledger and _has_address_in_ledger(proposal.network, steps):
+        network = proposal.network.name
+    else:
+        network = _find_kept_ledger(proposal, cluster, namespaces)
+    return Effect(
+        action="remove-shared",
+        subject=f"the gateway in cluster {cluster}",
+        steps=tuple(step.id for step in leaving if not step.organization and step.namespace in namespaces),
+        users=list_foreign_routes(proposal.running, gateway, steps, emptied),
+        words={"network": network},
+    ).with_facts({Fact.IN_LEDGER: network})
 
 
 def describe_reinstallation(running: Running, step: ReleaseStep, steps: Sequence[Step]) -> Effect:
     """Return the end of a release's interrupted removal. Only the objects of its definitions do not return."""
-    has_definitions = any(item.ref.kind == _DEFINITION for item in step.expects)
-    users = list_foreign_routes(running, [step], steps, ()) if has_definitions else ()
+    users = list_foreign_routes(running, [step], steps, ()) if list_rendered(step, _DEFINITION) else ()
     return Effect(action="reinstall", subject=f"release {step.release}", steps=(step.id,), users=users)
 
 
@@ -117,43 +106,50 @@ def list_foreign_routes(
 
     `emptied` are namespaces that are deleted in any case.
     """
-    cluster = gateway[0].cluster
-    rendered = [item.ref for step in gateway for item in step.expects]
-    classes = {ref.name for ref in rendered if ref.kind == "IngressClass"}
-    definitions = [ref for ref in rendered if ref.kind == _DEFINITION]
-    kinds = list(filter(None, apply_to_each(lambda ref: _find_defined_kind(running, cluster, ref), definitions)))
-    releases = [step for step in steps if isinstance(step, ReleaseStep)]
-    own_releases = {(step.namespace, step.release) for step in releases}
-    own_objects = {item.ref for step in releases for item in step.expects}
+    cluster, releases = gateway[0].cluster, select_releases(steps)
+    classes = {ref.name for step in gateway for ref in list_rendered(step, "IngressClass")}
 
-    def is_foreign(obj: Object) -> bool:
-        notes = get_annotations(obj)
-        if obj["kind"] == "Ingress" and classes.isdisjoint(route.gateway for route in read_routes("Ingress", [obj])):
-            return False
-        release = (notes.get("meta.helm.sh/release-namespace"), notes.get("meta.helm.sh/release-name"))
-        return get_namespace(obj) not in emptied and release not in own_releases and ref_of(obj) not in own_objects
-
-    def list_kind(api_version: str, kind: str) -> list[str]:
+    def list_foreign(kind: tuple[str, str]) -> list[str]:
         try:
-            objects = running.list(cluster, api_version, kind)
+            objects = map(KubeObject, running.list(cluster, *kind))
         except UnknownKind:
             return []
         except Forbidden:
-            return [f"objects of kind {kind} that you may not list"]
-        foreign = (obj for obj in objects if is_foreign(obj) and not is_being_deleted(obj))
-        return [f"{kind} {get_namespace(obj)}/{get_name(obj)}" for obj in foreign]
+            return [f"objects of kind {kind[1]} that you may not list"]
+        users = (obj for obj in objects if _uses_gateway(obj, classes) and obj.namespace not in emptied)
+        return [f"{kind[1]} {obj.namespace}/{obj.name}" for obj in users if not _belongs_to(obj, releases)]
 
-    names = apply_to_each(lambda kind: list_kind(*kind), (*kinds, *([_INGRESS] if classes else [])))
-    return tuple(name for kind_names in names for name in kind_names)
+    return tuple(collect_each(list_foreign, _list_route_kinds(running, gateway)))
+
+
+def _uses_gateway(obj: KubeObject, ingress_classes: Collection[str]) -> bool:
+    if obj.is_being_deleted:
+        return False
+    return obj.kind != "Ingress" or any(
+        route.gateway in ingress_classes for route in read_routes("Ingress", [obj.json])
+    )
+
+
+def _belongs_to(obj: KubeObject, releases: Iterable[ReleaseStep]) -> bool:
+    owner, ref = release_of(obj), obj.ref
+    return any(owner == (step.namespace, step.release) or ref in list_rendered(step) for step in releases)
+
+
+def _list_route_kinds(running: Running, gateway: Sequence[ReleaseStep]) -> list[tuple[str, str]]:
+    """Return the API version and the name of each kind that the gateway's releases define or serve."""
+    definitions = [ref for step in gateway for ref in list_rendered(step, _DEFINITION)]
+    defined_kinds = apply_to_each(lambda ref: _find_defined_kind(running, gateway[0].cluster, ref), definitions)
+    kinds = [kind for kind in defined_kinds if kind is not None]
+    return [*kinds, _INGRESS] if any(list_rendered(step, "IngressClass") for step in gateway) else kinds
 
 
 def _find_defined_kind(running: Running, cluster: str, definition: ObjectRef) -> tuple[str, str] | None:
     """Return the API version and the kind of a definition. The stored version can be listed without a conversion webhook."""
     if known_kind := find_kind(definition.name.partition(".")[0]):
         return known_kind
-    spec = get_spec(running.get(cluster, definition) or {})
-    versions = [version for version in spec.get("versions") or () if version.get("served")]
+    spec = running.view(cluster, definition).spec
+    versions = [version for version in spec.parts("versions") if version.flag("served")]
     if not versions:
         return None
-    version = next((version for version in versions if version.get("storage")), versions[0])
+    version = next((version for version in versions if version.flag("storage")), versions[0])
     return f"{spec['group']}/{version['name']}", spec["names"]["kind"]

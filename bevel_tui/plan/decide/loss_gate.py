@@ -61,25 +61,28 @@ def issue_permit(effects: Sequence[Effect], allowed: Collection[str] = ()) -> Pe
 
 def make_error(refusals: Iterable[Refusal]) -> BevelError | None:
     """Return one error with every refused change and every consent that is needed; None if the command can go on."""
-    refused = sorted(
-        (v for v in refusals if v.row.outcome == "refuse"), key=lambda refusal: load_rules().index(refusal.row)
-    )
+    refused = [refusal for refusal in refusals if refusal.row.outcome == "refuse"]
     if not refused:
         return None
-    ways = [way for refusal in refused if refusal.is_about_state for way in refusal.list_ways_out()]
-    others = [refusal for refusal in refused if not refusal.is_about_state]
-    permissions = tuple(dict.fromkeys(refusal.effect.name for refusal in others if refusal.effect.name))
-    ways += [way for refusal in others if refusal.row is others[0].row for way in refusal.list_ways_out(permissions)]
+    refused.sort(key=lambda refusal: load_rules().index(refusal.row))
     reasons = list(dict.fromkeys(refusal.reason for refusal in refused))
     if len(reasons) > _NAMED:
         reasons[_NAMED:] = [f"and {len(reasons) - _NAMED} more"]
     first = refused[0]
-    return BevelError(
-        first.row.code,
-        f"{first.fill(first.row.message)} Nothing was changed.",
-        details=tuple(reasons),
-        remedy=" ".join(dict.fromkeys(way.text for way in sorted(ways, key=lambda way: way.cost))),
-    )
+    message = f"{first.fill(first.row.message)} Nothing was changed."
+    return BevelError(first.row.code, message, details=tuple(reasons), remedy=_join_ways_out(refused))
+
+
+def _join_ways_out(refused: Sequence[Refusal]) -> str:
+    """Each state has its own ways out. Changes of the preset share those of their first row, with all their consents."""
+    changes = [refusal for refusal in refused if not refusal.is_about_state]
+    permissions = tuple(dict.fromkeys(refusal.effect.name for refusal in changes if refusal.effect.name))
+    ways = [way for refusal in refused if refusal.is_about_state for way in refusal.list_ways_out()]
+    for refusal in changes:
+        if refusal.row is changes[0].row:
+            ways += refusal.list_ways_out(permissions)
+    ways.sort(key=lambda way: way.cost)
+    return " ".join(dict.fromkeys(way.text for way in ways))
 
 
 def enforce(refusals: Iterable[Refusal]) -> None:

@@ -5,7 +5,7 @@ The ledger would not know the new keys. This module finds the facts, and `loss_g
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -19,8 +19,22 @@ from bevel_tui.plan.ownership import awaited_steps
 from bevel_tui.plan.running import cluster_identities, fingerprints, stored_records
 from bevel_tui.plan.running.mounted_objects import find_mounted, read_secret_data
 from bevel_tui.plan.running.past import has_genesis, list_newest_revisions
-from bevel_tui.plan.running.questions import ImportedBundles
-from bevel_tui.plan.running.running import Forbidden, Running, RunningNamespace, apply_to_each
+from bevel_tui.plan.running.questions import BundleReports, ImportedBundles
+from bevel_tui.plan.running.running import (
+    Forbidden,
+    Running,
+    RunningNamespace,
+    apply_to_each,
+    collect_each,
+    select_each,
+)
+from bevel_tui.plan.step_queries import (
+    add_dependent_ids,
+    add_needed_ids,
+    list_founder_ids,
+    list_rendered,
+    select_releases,
+)
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.step_ids import release_id
@@ -28,25 +42,13 @@ from bevel_tui.platforms.names_and_ports import nodes, releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import GENESIS, Effect, Fact
 from bevel_tui.records.kubernetes.readiness import is_being_deleted, judge_readiness
-from bevel_tui.records.objects import (
-    get_name,
-    ref_of,
-)
-from bevel_tui.records.steps import (
-    HandoffStep,
-    KeysStep,
-    ObjectRef,
-    PasswordsStep,
-    Produced,
-    ReleaseStep,
-    Step,
-)
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.release_revision import Record
+from bevel_tui.records.steps import HandoffStep, KeysStep, ObjectRef, PasswordsStep, Produced, ReleaseStep, Step
 from bevel_tui.records.text.shell import quoted
 
 #: roles of nodes that other nodes do not know by their keys
 _REPLACEABLE = frozenset({"member", "peer"})
-
-
 _EVERYTHING = "its releases and keys are"
 
 
@@ -65,8 +67,7 @@ def find_losses(proposal: Proposal, past: PermanentFacts, steps: Iterable[Step])
         and former_places.get(organization.name) == (organization.cluster, namespace_of(network, organization))
     ]
     steps = _list_steps_with_keys(proposal, steps)
-    found = apply_to_each(lambda organization: _examine_organization(proposal, past, organization, steps), candidates)
-    losses = [loss for own_losses in found for loss in own_losses]
+    losses = collect_each(lambda organization: _examine_organization(proposal, past, organization, steps), candidates)
     if not running.has_records:
         return tuple(
             replace(loss, consents=loss.consents | {loss.name}).with_facts(
@@ -93,35 +94,29 @@ def find_bound_by_genesis(proposal: Proposal, past: PermanentFacts) -> frozenset
     unknown = {each.name for each in founding.organizations if each.managed} - past.created - {first.name}
     if past.is_complete or past.completed is not None or not unknown or not proposal.running.has_records:
         return frozenset()
-    namespace = namespace_of(founding, first)
-    needed = {release_id(first.cluster, namespace, r.name) for r in releases(founding, first) if r.role == "genesis"}
-    sources = set()
-    for step in reversed(
-        proposal.command.planner(founding, predict_facts(PermanentFacts(founding, founding), founding)).steps
-    ):
-        if step.id in needed:  # needs precede the steps that have them
-            needed.update(step.needs)
-            sources.add(step.organization)
-    rules = platform(founding.platform.type).change_rules()
-    return frozenset(
-        name
-        for name in unknown & sources
-        if is_in_genesis(past, name) or _is_listed(past, name) or (rules and rules.bound(past, name))
-    )
+    steps = proposal.command.planner(founding, predict_facts(PermanentFacts(founding, founding), founding)).steps
+    before_genesis = add_needed_ids(steps, list_founder_ids(founding, "genesis"))
+    sources = {step.organization for step in steps if step.id in before_genesis}
+    return frozenset(name for name in unknown & sources if _is_bound(past, name))
+
+
+def _is_bound(past: PermanentFacts, name: str) -> bool:
+    rules = platform(past.founding.platform.type).change_rules()
+    return is_in_genesis(past, name) or _is_listed(past, name) or bool(rules and rules.bound(past, name))
 
 
 def _list_steps_with_keys(proposal: Proposal, steps: tuple[Step, ...]) -> tuple[Step, ...]:
     """Return the steps whose keys must exist. `steps` are those of the last deployment."""
-    inventories = [stored for stored in proposal.running.records.values() if stored.inventory]
-    if inventories and all(
-        stored.inventory_backup for stored in inventories
-    ):  # the backup may be older than some nodes
+    backup_times = [stored.inventory_backup for stored in proposal.running.records.values() if stored.inventory]
+    if backup_times and all(backup_times):  # the backup may be older than some nodes
         known_ids = {step.id for step in steps}
         steps += tuple(s for s in proposal.plan.steps if s.id not in known_ids and not isinstance(s, PasswordsStep))
+    return tuple(step for step in steps if not _may_lack_passwords(proposal, step))
+
+
+def _may_lack_passwords(proposal: Proposal, step: Step) -> bool:
     # An interrupted `close` has recorded organizations as closed that have no passwords yet.
-    return tuple(
-        s for s in steps if not isinstance(s, PasswordsStep) or (s.protects_keys and not proposal.command.close)
-    )
+    return isinstance(step, PasswordsStep) and (proposal.command.close or not step.protects_keys)
 
 
 def _find_known_to_others(proposal: Proposal, steps: Sequence[Step]) -> set[str]:
@@ -135,17 +130,15 @@ def _find_known_to_others(proposal: Proposal, steps: Sequence[Step]) -> set[str]
     if proposal.running.has_records or not has_others or not platform(network.platform.type).members_in_genesis:
         return set()
     received = proposal.running.answer(ImportedBundles(network.name))
-    awaited, known_names = awaited_steps(steps), set()
-    for name in own_names:
-        users = {s.id for s in steps if isinstance(s, HandoffStep) and (s.crossing, s.organization) == ("export", name)}
-        for step in steps:  # needs precede the steps that have them
-            if not step.managed and not users.isdisjoint(step.needs):
-                users.add(step.id)
-        reports = [step_id in received.done for step_id in users & awaited.keys()]
-        # after changes of the members, the genesis may contain an organization that has left and now joins anew
-        if any(reports) and (all(reports) or not received.founding):
-            known_names.add(name)
-    return known_names
+    return {name for name in own_names if _is_reported(name, steps, received)}
+
+
+def _is_reported(name: str, steps: Sequence[Step], received: BundleReports) -> bool:
+    """Whether other operators have completed the steps that use an organization's certificates."""
+    exports = [s.id for s in steps if isinstance(s, HandoffStep) and (s.crossing, s.organization) == ("export", name)]
+    users = add_dependent_ids((step for step in steps if not step.managed), exports) & awaited_steps(steps).keys()
+    # after changes of the members, the genesis may contain an organization that has left and now joins anew
+    return bool(users & received.done) and (users <= received.done or not received.founding)
 
 
 def _add_unknown_clusters(running: Running, losses: Iterable[Effect], recorded_uids: Mapping[str, str]) -> list[Effect]:
@@ -176,17 +169,17 @@ def mark_listed(losses: Collection[Effect], past: PermanentFacts, wanted: Networ
         return list(losses)
     joining_count = sum(name in lost_names for name, _ in listed_nodes)
     spare = max((len(listed_nodes) + joining_count - 1) // 3 - len(failed_nodes), 0)
-    marked = []
-    for loss in losses:
-        own_nodes = ", ".join(sorted(node for name, node in listed_nodes if name == loss.organization))
-        words = {**loss.words, "nodes": own_nodes, "spare": f"{spare or 'no'} other node{'s' if spare > 1 else ''}"}
-        can_rejoin = own_nodes and Fact.IN_VAULT not in loss.facts and loss.organization != founder(past.founding).name
-        marked.append(
-            replace(loss, facts=loss.facts | Fact.LISTED, words=words)
-            if loss.action == "create-keys" and can_rejoin
-            else loss
-        )
-    return marked
+    first = founder(past.founding).name
+    return [loss if loss.organization == first else _offer_rejoining(loss, listed_nodes, spare) for loss in losses]
+
+
+def _offer_rejoining(loss: Effect, listed_nodes: Iterable[tuple[str, str]], spare: int) -> Effect:
+    """`spare` is the number of further nodes that may fail meanwhile."""
+    own_nodes = ", ".join(sorted(node for name, node in listed_nodes if name == loss.organization))
+    if loss.action != "create-keys" or not own_nodes or Fact.IN_VAULT in loss.facts:
+        return loss
+    words = {**loss.words, "nodes": own_nodes, "spare": f"{spare or 'no'} other node{'s' if spare > 1 else ''}"}
+    return replace(loss, facts=loss.facts | Fact.LISTED, words=words)
 
 
 def _find_listed_nodes(network: Network) -> set[tuple[str, str]]:
@@ -201,22 +194,29 @@ def _examine_organization(
     proposal: Proposal, past: PermanentFacts, organization: Organization, steps: Sequence[Step]
 ) -> list[Effect]:
     """Return what the organization has lost."""
-    name, in_vault = organization.name, proposal.network.vault is not None
-    if not has_keys(proposal.namespace_of(organization), name, steps):
-        lost = _describe_loss(proposal, past, organization, _EVERYTHING, f"contains nothing that belongs to {name}")
-        if _is_name_taken(past, organization) and lost.name != GENESIS:
-            return [replace(lost, facts=lost.facts | Fact.NAME_TAKEN, consents=frozenset())]
-        is_readmitted = Fact.IN_LEDGER in lost.facts and not in_vault and name not in proposal.command.allowed
-        if is_readmitted and not _keeps_consensus_without(past, name):  # nobody could remove it and add it again
-            return [replace(lost, name=GENESIS, consents=frozenset({GENESIS}))]
-        return [lost]
-    first = founder(past.founding)
-    has_genesis_release = name == first.name and any(each.role == "genesis" for each in releases(past.founding, first))
-    if has_genesis_release and not has_genesis(past.founding, proposal.running):
+    if not has_keys(proposal.namespace_of(organization), organization.name, steps):
+        return [_describe_total_loss(proposal, past, organization)]
+    makes_genesis = organization.name == founder(past.founding).name and list_founder_ids(past.founding, "genesis")
+    if makes_genesis and not has_genesis(past.founding, proposal.running):
         return [_describe_loss(proposal, past, organization, "the genesis is", "lacks its genesis")]
-    if in_vault or organization.state != "new":  # others may have keys with names of their own
+    if (
+        proposal.network.vault is not None or organization.state != "new"
+    ):  # others may have keys with names of their own
         return []
     return _list_lost_secrets(proposal, past, organization, steps)
+
+
+def _describe_total_loss(proposal: Proposal, past: PermanentFacts, organization: Organization) -> Effect:
+    name = organization.name
+    lost = _describe_loss(proposal, past, organization, _EVERYTHING, f"contains nothing that belongs to {name}")
+    if _is_name_taken(past, organization) and lost.name != GENESIS:
+        return replace(lost, facts=lost.facts | Fact.NAME_TAKEN, consents=frozenset())
+    is_readmitted = (
+        Fact.IN_LEDGER in lost.facts and proposal.network.vault is None and name not in proposal.command.allowed
+    )
+    if is_readmitted and not _keeps_consensus_without(past, name):  # nobody could remove it and add it again
+        return replace(lost, name=GENESIS, consents=frozenset({GENESIS}))
+    return lost
 
 
 def _describe_loss(
@@ -255,47 +255,56 @@ def _list_lost_secrets(
     proposal: Proposal, past: PermanentFacts, organization: Organization, steps: Sequence[Step]
 ) -> list[Effect]:
     """Return the single keys that an organization has lost, or one loss if all its keys would be created again."""
-    name, namespace, is_listed = (
-        organization.name,
-        proposal.namespace_of(organization),
-        _is_listed(past, organization.name),
-    )
-    replaceable_releases = {
-        release.name
-        for network in (proposal.network, past.applied)
-        for release in releases(network, organization)
-        if release.role in _REPLACEABLE and not platform(proposal.network.platform.type).members_in_genesis
-    }
-    losses = []
+    namespace, losses = proposal.namespace_of(organization), []
     for key in _find_missing_keys(proposal, organization, steps):
         if key.is_installed and find_mounted(namespace.cluster, namespace.pods, key.secret) is not None:
             continue  # the deployment creates it again
         secret = key.secret.ref.name
         lost = _describe_loss(proposal, past, organization, f"Secret {secret} is", f"lacks Secret {secret}")
-        anew = key.release if key.release in replaceable_releases or not key.is_installed else lost.name
-        may_begin_anew = anew == GENESIS or Fact.IN_LEDGER not in lost.facts  # no new ledger contains old certificates
-        if is_listed and not key.is_installed:
+        if not key.is_installed and _is_listed(past, organization.name):
             return [lost]  # nobody accepts new keys
-        if anew == lost.name and anew in proposal.command.allowed and may_begin_anew:
+        anew = key.release if _is_replaceable(proposal, past, organization, key) else lost.name
+        if anew == lost.name and _may_begin_anew(lost, proposal.command.allowed):
             return [lost]  # all that depends on it is created anew
-        outcome = f"recreates {anew} with new keys and empty volumes" if key.is_installed else f"gives {anew} new keys"
-        is_rebuilt = key.is_installed and anew == key.release
-        facts = {
-            Fact.IN_LEDGER: Fact.IN_LEDGER in lost.facts and anew == name,
-            Fact.NAME_TAKEN: _is_name_taken(past, organization),
-            Fact.LISTED: is_listed and name != founder(past.founding).name,
-        }
-        losses.append(
-            replace(
-                lost.with_facts(facts),
-                action="replace-key",
-                steps=(release_id(organization.cluster, namespace.name, key.release),) if is_rebuilt else (),
-                consents=frozenset({secret, anew}),
-                name=anew,
-                words={**lost.words, "secret": secret, "release": key.release, "effect": outcome},
-            )
-        )
+        losses.append(_describe_replacement(past, organization, lost, key, anew))
     return losses
+
+
+def _may_begin_anew(lost: Effect, allowed: Collection[str]) -> bool:
+    # no new ledger contains old certificates
+    return lost.name in allowed and (lost.name == GENESIS or Fact.IN_LEDGER not in lost.facts)
+
+
+def _is_replaceable(proposal: Proposal, past: PermanentFacts, organization: Organization, key: _MissingKey) -> bool:
+    """Whether the node can get a new key without the rest of its organization."""
+    if not key.is_installed:
+        return True
+    if platform(proposal.network.platform.type).members_in_genesis:
+        return False
+    known = (*releases(proposal.network, organization), *releases(past.applied, organization))
+    return any(release.name == key.release and release.role in _REPLACEABLE for release in known)
+
+
+def _describe_replacement(
+    past: PermanentFacts, organization: Organization, lost: Effect, key: _MissingKey, anew: str
+) -> Effect:
+    """`anew` is what gets new keys: the release, the organization, or the genesis."""
+    name, secret = organization.name, key.secret.ref.name
+    outcome = f"recreates {anew} with new keys and empty volumes" if key.is_installed else f"gives {anew} new keys"
+    is_rebuilt = key.is_installed and anew == key.release
+    facts = {
+        Fact.IN_LEDGER: Fact.IN_LEDGER in lost.facts and anew == name,
+        Fact.NAME_TAKEN: _is_name_taken(past, organization),
+        Fact.LISTED: _is_listed(past, name) and name != founder(past.founding).name,
+    }
+    return replace(
+        lost.with_facts(facts),
+        action="replace-key",
+        steps=(release_id(lost.cluster, lost.namespace, key.release),) if is_rebuilt else (),
+        consents=frozenset({secret, anew}),
+        name=anew,
+        words={**lost.words, "secret": secret, "release": key.release, "effect": outcome},
+    )
 
 
 def _is_listed(past: PermanentFacts, organization: str) -> bool:
@@ -329,17 +338,20 @@ def _can_be_removed(past: PermanentFacts, name: str) -> bool:
 def _recall_secrets(proposal: Proposal, organization: Organization) -> set[str]:
     """Return the Secrets of the present plan that an organization's fingerprint proves to have existed."""
     running = proposal.running
-    if running.has_records:
-        known = [stored_records.recall_fingerprints(running.records).get(organization.name, {})]
-    else:
-        known = _list_claim_marks(proposal, organization)
     steps = [step for step in proposal.plan.steps if step.organization == organization.name]
-    planned = {product.ref.name for step in steps if isinstance(step, ReleaseStep) for product in step.produces}
-    planned |= {step.name for step in steps if isinstance(step, KeysStep)}
-    proven = planned & {name for fingerprint in known for name in fingerprints.list_secrets(fingerprint)}
-    if proven and running.has_records:  # a fingerprint has no passwords, but keys are written after theirs
+    planned = _list_created_names(steps)
+    if not running.has_records:
+        return planned & set().union(*map(fingerprints.list_secrets, _list_claim_marks(proposal, organization)))
+    recorded = stored_records.recall_fingerprints(running.records).get(organization.name, {})
+    proven = planned & fingerprints.list_secrets(recorded)
+    if proven:  # a fingerprint has no passwords, but keys are written after theirs
         proven |= {step.name for step in steps if isinstance(step, PasswordsStep) and step.protects_keys}
     return proven
+
+
+def _list_created_names(steps: Sequence[Step]) -> set[str]:
+    products = {product.ref.name for step in select_releases(steps) for product in step.produces}
+    return products | {step.name for step in steps if isinstance(step, KeysStep)}
 
 
 def has_keys(namespace: RunningNamespace, organization: str, steps: Iterable[Step]) -> bool:
@@ -347,19 +359,21 @@ def has_keys(namespace: RunningNamespace, organization: str, steps: Iterable[Ste
 
     `steps` contain those of the organization.
     """
-    own_steps = [step for step in steps if step.organization == organization]
-    installed = {step.release for step in own_steps if isinstance(step, ReleaseStep) and step.origin == "ledger"}
-    keys = {
-        product.ref.name
-        for step in own_steps
-        if isinstance(step, ReleaseStep)
-        for product in step.produces
-        if product.private
-    }
-    keys |= {step.name for step in own_steps if isinstance(step, KeysStep) and not isinstance(step, PasswordsStep)}
     if namespace.manifest is None or is_being_deleted(namespace.manifest):
         return False
-    return not installed.isdisjoint(namespace.releases) or any(get_name(secret) in keys for secret in namespace.secrets)
+    own_steps = [step for step in steps if step.organization == organization]
+    planned = {step.release for step in select_releases(own_steps) if step.origin == "ledger"}
+    if not planned.isdisjoint(namespace.releases):
+        return True
+    return not namespace.secret_names.isdisjoint(_list_key_secrets(own_steps))
+
+
+def _list_key_secrets(steps: Iterable[Step]) -> Iterator[str]:
+    for step in steps:
+        if isinstance(step, ReleaseStep):
+            yield from (product.ref.name for product in step.produces if product.private)
+        elif isinstance(step, KeysStep) and not isinstance(step, PasswordsStep):
+            yield step.name
 
 
 class _MissingKey(NamedTuple):
@@ -379,41 +393,58 @@ def _find_missing_keys(proposal: Proposal, organization: Organization, steps: Se
     running, namespace = proposal.running, proposal.namespace_of(organization)
     is_complete = running.has_inventory and not running.pending_checks
     known_secrets = None if is_complete else _recall_secrets(proposal, organization)
-    derived_secrets = platform(proposal.network.platform.type).derived_secrets
-    derive = derived_secrets or (lambda name, secrets: None)
-    own_releases = [step for step in steps if isinstance(step, ReleaseStep) and step.organization == organization.name]
-    prepared_keys = {
-        step.id: Produced(ObjectRef("v1", "Secret", step.name, step.namespace), keep=True)
-        for step in steps
-        if isinstance(step, KeysStep)
-    }
+    record = platform(proposal.network.platform.type)
     installed, secret_data = namespace.releases, read_secret_data(namespace.secrets)
     missing_keys: dict[str, _MissingKey] = {}
-    for step in reversed(own_releases):  # the genesis also produces keys of nodes, which have their own releases
-        is_installed = step.release in installed and installed[step.release][-1].status == "deployed"
-        if not is_installed and step.release in installed and known_secrets is None:
-            continue
-        products = [
-            product
-            for product in step.produces
-            if product.ref.kind == "Secret"
-            and (product.private or derived_secrets)  # then no Job creates a single public key again
-            and not product.within
-            and (is_installed or product.keep)
-        ]
-        products += [prepared_keys[need] for need in step.needs if need in prepared_keys]
-        if not is_installed and known_secrets is not None:
-            products = [product for product in products if product.ref.name in known_secrets]
-        absent = (product for product in products if product.ref.name not in secret_data.keys() | missing_keys.keys())
-        missing = next((product for product in absent if not derive(product.ref.name, secret_data)), None)
-        if missing is not None and (not is_installed or _are_jobs_done(running, step)):
+
+    def is_missing(secret: str) -> bool:
+        if secret in secret_data or secret in missing_keys:
+            return False
+        return not (record.derived_secrets and record.derived_secrets(secret, secret_data))
+
+    # the genesis also produces keys of nodes, which have their own releases
+    for step in reversed(select_releases(steps, organization.name)):
+        revisions = installed.get(step.release, ())
+        # where Secrets are derived, no Job creates a single public key again
+        secrets = _list_node_secrets(step, steps, with_public=record.derived_secrets is not None)
+        is_installed = _is_deployed(revisions)
+        if not is_installed:
+            secrets = _select_former_secrets(secrets, revisions, known_secrets)
+        missing = next((secret for secret in secrets if is_missing(secret.ref.name)), None)
+        if missing is not None and not (is_installed and has_unfinished_jobs(running, step)):
             missing_keys[missing.ref.name] = _MissingKey(missing, step.release, is_installed)
     return list(missing_keys.values())
 
 
-def _are_jobs_done(running: Running, step: ReleaseStep) -> bool:
-    jobs = [running.find(step.cluster, item.ref) for item in step.expects if item.ref.kind == "Job"]
-    return all(job is None or judge_readiness("Job", job).state == "ready" for job in jobs)
+def _list_node_secrets(step: ReleaseStep, steps: Iterable[Step], *, with_public: bool) -> list[Produced]:
+    """Return the Secrets with keys that a release's Jobs create, and those that bevel-tui prepares for it."""
+    created = [product for product in step.produces if product.ref.kind == "Secret" and not product.within]
+    prepared = {other.id: other for other in steps if isinstance(other, KeysStep)}
+    needed = [prepared[need] for need in step.needs if need in prepared]
+    return [
+        *(product for product in created if product.private or with_public),
+        *(Produced(ObjectRef("v1", "Secret", keys.name, keys.namespace), keep=True) for keys in needed),
+    ]
+
+
+def _select_former_secrets(
+    secrets: Iterable[Produced], revisions: Sequence[Record], known_secrets: Collection[str] | None
+) -> list[Produced]:
+    """Return those that must have outlasted a release which is not deployed. After a complete run, `known_secrets` is None."""
+    kept = [secret for secret in secrets if secret.keep]
+    if known_secrets is not None:
+        return [secret for secret in kept if secret.ref.name in known_secrets]
+    return [] if revisions else kept
+
+
+def _is_deployed(revisions: Sequence[Record]) -> bool:
+    return bool(revisions) and revisions[-1].status == "deployed"
+
+
+def has_unfinished_jobs(running: Running, step: ReleaseStep, *, with_hooks: bool = True) -> bool:
+    """Whether a Job of the release exists and has not succeeded."""
+    jobs = [running.find(step.cluster, ref) for ref in list_rendered(step, "Job", with_hooks=with_hooks)]
+    return any(job is not None and judge_readiness("Job", job).state != "ready" for job in jobs)
 
 
 def has_failed_to_found(proposal: Proposal, step: ReleaseStep) -> bool:
@@ -427,16 +458,9 @@ def has_failed_to_found(proposal: Proposal, step: ReleaseStep) -> bool:
 
 def is_deployed(running: Running, steps: Iterable[Step]) -> bool:
     """Whether all of these ledger releases are deployed, as far as this operator manages them."""
-    own_steps = [
-        step
-        for step in steps
-        if isinstance(step, ReleaseStep)
-        and step.origin == "ledger"
-        and step.managed
-        and step.cluster in running.clusters
-    ]
-    found = apply_to_each(running.revisions, own_steps)
-    return bool(found) and all(revisions and revisions[-1].status == "deployed" for revisions in found)
+    ledger = [step for step in select_releases(steps) if step.origin == "ledger"]
+    histories = apply_to_each(running.revisions, [s for s in ledger if s.managed and s.cluster in running.clusters])
+    return bool(histories) and all(map(_is_deployed, histories))
 
 
 def find_unrecorded(proposal: Proposal) -> frozenset[str]:
@@ -446,20 +470,25 @@ def find_unrecorded(proposal: Proposal) -> frozenset[str]:
     An absent organization may also be new, but no record says so.
     """
     own, steps, has_records = proposal.own_organizations, proposal.plan.steps, proposal.running.has_records
-    presence = apply_to_each(lambda each: has_keys(proposal.namespace_of(each), each.name, steps), own)
-    absent = {each.name for each, is_present in zip(own, presence, strict=True) if not is_present}
+    absent = {
+        org.name for org in select_each(lambda org: not has_keys(proposal.namespace_of(org), org.name, steps), own)
+    }
     if has_records and not absent:
         return frozenset()
-    marked = [each for each in own if _list_claim_marks(proposal, each)]
+    marked = [org for org in own if _list_claim_marks(proposal, org)]
     if marked and not has_records:
-        return frozenset(absent | {each.name for each in marked if _lacks_marked_keys(proposal, each)})
-    lost = absent & {each.name for each in marked}
+        return frozenset(absent | {org.name for org in marked if _lacks_marked_keys(proposal, org)})
+    return _select_former(proposal, absent, marked)
+
+
+def _select_former(proposal: Proposal, absent: set[str], marked: Sequence[Organization]) -> frozenset[str]:
+    """Return the absent organizations that have existed. Those that are `marked` have volumes with a fingerprint."""
+    former = {org.name for org in marked} | _find_known_to_others(proposal, proposal.plan.steps)
     if marked:  # volumes only get a fingerprint when a genesis exists
-        lost |= absent & {founder(proposal.network).name}
-    lost |= absent & _find_known_to_others(proposal, steps)
+        former.add(founder(proposal.network).name)
     if len(absent) < len(proposal.network.organizations):
-        lost |= {name for name in absent if _is_needed(proposal, name)}
-    return frozenset(lost)
+        former |= {name for name in absent if _is_needed(proposal, name)}
+    return frozenset(absent & former)
 
 
 def has_unrecorded_bevel_defaults(network: Network, running: Running) -> bool:
@@ -476,31 +505,25 @@ def has_unrecorded_bevel_defaults(network: Network, running: Running) -> bool:
 
 def _lacks_marked_keys(proposal: Proposal, organization: Organization) -> bool:
     """Whether a Secret is missing with which the organization's volumes were written."""
-    present = {get_name(secret) for secret in proposal.namespace_of(organization).secrets}
+    present = proposal.namespace_of(organization).secret_names
     return bool(_recall_secrets(proposal, organization) - present)
 
 
 def _list_claim_marks(proposal: Proposal, organization: Organization) -> list[fingerprints.Fingerprint]:
     """Return this network's fingerprints on the volumes of an organization."""
-    claims = [claim for claim in proposal.namespace_of(organization).claims if not is_being_deleted(claim)]
-    steps = [
-        step for step in proposal.plan.steps if isinstance(step, ReleaseStep) and step.organization == organization.name
-    ]
-    own_claims = {claim for step in steps for claim in proposal.running.claims_of(step)}
-    marks = [fingerprints.read_mark(claim) for claim in claims if ref_of(claim) in own_claims]
+    claims = map(KubeObject, proposal.namespace_of(organization).claims)
+    steps = select_releases(proposal.plan.steps, organization.name)
+    own_refs = {ref for step in steps for ref in proposal.running.claims_of(step)}
+    marks = [fingerprints.read_mark(claim) for claim in claims if claim.ref in own_refs and not claim.is_being_deleted]
     return [keys for network, keys in marks if network == proposal.network.name]
 
 
 def _is_needed(proposal: Proposal, organization: str) -> bool:
     """Whether releases of others are deployed that are only installed after those of an organization."""
-    after = {step.id for step in proposal.plan.steps if step.organization == organization}
-    for step in proposal.plan.steps:  # needs precede the steps that have them
-        if not after.isdisjoint(step.needs):
-            after.add(step.id)
-    return any(
-        revision.status == "deployed"
-        for step in proposal.plan.steps
-        if isinstance(step, ReleaseStep) and step.id in after and step.organization not in {None, organization}
-        if step.cluster in proposal.running.clusters
-        for revision in proposal.running.revisions(step)
-    )
+    running, steps = proposal.running, proposal.plan.steps
+    later_ids = add_dependent_ids(steps, (step.id for step in steps if step.organization == organization))
+    for step in select_releases(steps):
+        is_of_others = step.organization not in {None, organization} and step.cluster in running.clusters
+        if is_of_others and step.id in later_ids and any(r.status == "deployed" for r in running.revisions(step)):
+            return True
+    return False

@@ -1,38 +1,28 @@
 """Nodes that a deployment would start without their volumes, so that they begin a new ledger beside the old one.
 
 So does a sole validator with a volume from a backup, from that backup's last block on. A single node catches up.
- Validators that can make blocks alone, and most of the nodes that order transactions, do not.
+Validators that can make blocks alone, and most of the nodes that order transactions, do not.
 """
 
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
-from itertools import compress
 
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running.node_roles import find_consensus_container, list_consensus_sets
 from bevel_tui.plan.running.questions import NewestBlocks
-from bevel_tui.plan.running.running import apply_to_each
+from bevel_tui.plan.running.running import select_each
+from bevel_tui.plan.running.stored_records import read_backup_time
+from bevel_tui.plan.step_queries import list_founder_ids, list_rendered, select_releases
 from bevel_tui.platforms.common.adoption_records import AdoptedNamespace
-from bevel_tui.platforms.common.organizations import founder, namespace_of
-from bevel_tui.platforms.common.step_ids import release_id
-from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import GENESIS, Effect
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.labels import RESTORED
-from bevel_tui.records.objects import (
-    get_annotations,
-    get_name,
-)
-from bevel_tui.records.steps import (
-    Endpoint,
-    ReleaseStep,
-    Step,
-)
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.steps import Endpoint, ReleaseStep, Step
 from bevel_tui.records.text.shell import quoted
 
 #: the value for ``--allow-destructive`` that starts a sole validator with a volume from a backup
@@ -53,26 +43,20 @@ def list_new_ledgers(proposal: Proposal) -> list[Effect]:
 def list_orderers(proposal: Proposal) -> list[ReleaseStep]:
     """Return the deployed nodes of the plan whose blocks a leader remembers."""
     former_ids = {step.id for step in proposal.former_steps}
-    orderers = []
-    for step in proposal.plan.steps:
-        if isinstance(step, ReleaseStep) and step.id in former_ids and list_consensus_sets(step):
-            node = find_consensus_container(step.chart)
-            if node is not None and node.consensus is not None and node.consensus.lost is not None:
-                orderers.append(step)
-    return orderers
+    voters = [s for s in select_releases(proposal.plan.steps) if s.id in former_ids and list_consensus_sets(s)]
+    return [step for step in voters if find_loss_pattern(step) is not None]
+
+
+def find_loss_pattern(step: ReleaseStep) -> str | None:
+    """Return the pattern of the error with which a release's node ends when it has lost blocks."""
+    node = find_consensus_container(step.chart)
+    return None if node is None or node.consensus is None else node.consensus.lost
 
 
 def list_lost_majority(proposal: Proposal, absent: Sequence[ReleaseStep], total: int) -> list[Effect]:
     """Return the start of the `absent` orderers, if another organization's nodes have the ledger."""
-    steps = [step for step in proposal.plan.steps if isinstance(step, ReleaseStep)]
-    nodes = {(step.cluster, ref) for step in steps for ref in step.stores_in}
     homes = {(step.cluster, step.namespace) for step in absent}
-    others = [
-        step
-        for step in steps
-        if (step.cluster, step.namespace) not in homes
-        and any((step.cluster, item.ref) in nodes for item in step.expects)
-    ]
+    others = [step for step in _list_storing_nodes(proposal) if (step.cluster, step.namespace) not in homes]
     holders = _list_installed(proposal, others)
     if not holders:
         return []
@@ -89,35 +73,47 @@ def _list_sole_validators(proposal: Proposal, applied: Network) -> list[Effect]:
     majority = platform(proposal.network.platform.type).checks().majority
     if majority is None or majority(applied) != 1:
         return []
-    nodes, validator_ids = list_reachable_nodes(proposal.network, proposal.plan.steps), list_founder_validators(applied)
-    validators = [step for step in nodes if step.id in validator_ids]
-    installed = _list_installed(proposal, validators, ("uninstalled", "uninstalling", "pending-install", "failed"))
-    backups = {step.id: _find_backup_time(proposal, step) for step in validators if step not in installed}
-    absent = [s for s in validators if s.id in backups and (backups[s.id] or not proposal.running.claims_of(s))]
-    other_nodes = _list_installed(proposal, [step for step in nodes if step not in absent]) if absent else []
-    if not other_nodes or not has_same_genesis(proposal, absent[0], other_nodes):
+    nodes = list_reachable_nodes(proposal.network, proposal.plan.steps)
+    behind = _list_validators_behind(proposal, nodes, list_founder_ids(applied, "validator"))
+    if not behind:
         return []
-    node_ids = tuple(step.id for step in other_nodes)
-    newest = proposal.running.answer(NewestBlocks(node_ids, proposal.network, proposal.plan.steps))
+    other_nodes = _list_installed(proposal, [step for step in nodes if step not in behind])
+    newest = read_newest_blocks(proposal, behind[0], other_nodes)
+    if not newest or not any(newest.values()):
+        return []
     highest = max(other_nodes, key=lambda step: newest.get(step.id, 0))
-    if not newest.get(highest.id):
-        return []
-    holder = f"{highest.release} in cluster {highest.cluster}"
-    effects = []
-    for step in absent:
-        lack = f"has a volume from the backup of {backups[step.id]}" if backups[step.id] else "has no volume"
-        subject = f"Validator {step.release} {lack}, but {holder} has the ledger up to block {newest[highest.id]}."
-        effect = _describe_new_ledger(proposal, step, subject, holder)
-        if backups[step.id]:
-            effect = replace(effect, name=OLDER_VOLUME, consents=effect.consents | {OLDER_VOLUME})
-        effects.append(effect)
-    return effects
+    return [_describe_sole_validator(proposal, step, highest, newest[highest.id]) for step in behind]
+
+
+def _list_validators_behind(
+    proposal: Proposal, nodes: Iterable[ReleaseStep], ids: Collection[str]
+) -> list[ReleaseStep]:
+    """Return the validators that would be installed without a volume, or with one from a backup."""
+    validators = [step for step in nodes if step.id in ids]
+    installed = _list_installed(proposal, validators, ("uninstalled", "uninstalling", "pending-install", "failed"))
+    starting = [step for step in validators if step not in installed]
+    return [step for step in starting if _find_backup_time(proposal, step) or not proposal.running.claims_of(step)]
+
+
+def _describe_sole_validator(proposal: Proposal, step: ReleaseStep, highest: ReleaseStep, height: int) -> Effect:
+    holder, backup_time = f"{highest.release} in cluster {highest.cluster}", _find_backup_time(proposal, step)
+    lack = f"has a volume from the backup of {backup_time}" if backup_time else "has no volume"
+    subject = f"Validator {step.release} {lack}, but {holder} has the ledger up to block {height}."
+    effect = _describe_new_ledger(proposal, step, subject, holder)
+    return replace(effect, name=OLDER_VOLUME, consents=effect.consents | {OLDER_VOLUME}) if backup_time else effect
+
+
+def _list_storing_nodes(proposal: Proposal) -> list[ReleaseStep]:
+    """Return the nodes whose volumes store the results of Jobs."""
+    steps = select_releases(proposal.plan.steps)
+    stores = {(step.cluster, ref) for step in steps for ref in step.stores_in}
+    return [step for step in steps if any((step.cluster, ref) in stores for ref in list_rendered(step))]
 
 
 def _find_backup_time(proposal: Proposal, step: ReleaseStep) -> str:
     """Return the time of the backup from which a volume comes that no node has opened since. Empty for other volumes."""
-    claims = (proposal.running.find(step.cluster, ref) or {} for ref in proposal.running.claims_of(step))
-    return max((get_annotations(claim).get(RESTORED, "") for claim in claims), default="")
+    running = proposal.running
+    return max((read_backup_time(running.find(step.cluster, ref)) for ref in running.claims_of(step)), default="")
 
 
 def _describe_new_ledger(proposal: Proposal, step: ReleaseStep, subject: str, holder: str = "") -> Effect:
@@ -152,22 +148,12 @@ def _list_installed(
         revisions = proposal.running.revisions(step)
         return bool(revisions) and revisions[-1].status not in ignored
 
-    return list(compress(steps, apply_to_each(is_installed, steps)))
+    return select_each(is_installed, steps)
 
 
 def list_reachable_nodes(network: Network, steps: Iterable[Step]) -> list[ReleaseStep]:
     """Return the nodes that can be asked for their newest block from this machine."""
-    return [step for step in steps if isinstance(step, ReleaseStep) and list_transaction_endpoints(network, step)]
-
-
-def list_founder_validators(network: Network) -> set[str]:
-    """Return the ids of the steps of the founder's validators."""
-    first = founder(network)
-    return {
-        release_id(first.cluster, namespace_of(network, first), release.name)
-        for release in releases(network, first)
-        if release.role == "validator"
-    }
+    return [step for step in select_releases(steps) if list_transaction_endpoints(network, step)]
 
 
 def list_transaction_endpoints(network: Network, step: ReleaseStep) -> list[Endpoint]:
@@ -176,20 +162,28 @@ def list_transaction_endpoints(network: Network, step: ReleaseStep) -> list[Endp
     return [endpoint for endpoint in step.endpoints if endpoint.probe == probe and endpoint.exposed]
 
 
-def has_same_genesis(proposal: Proposal, validator: ReleaseStep, other_nodes: Iterable[ReleaseStep]) -> bool:
+def read_newest_blocks(
+    proposal: Proposal, validator: ReleaseStep, other_nodes: Sequence[ReleaseStep]
+) -> Mapping[str, int] | None:
+    """Return the newest block of each other node that answers. None if there is no other node with the validator's genesis."""
+    if not other_nodes or not _has_same_genesis(proposal, validator, other_nodes):
+        return None
+    node_ids = tuple(step.id for step in other_nodes)
+    return proposal.running.answer(NewestBlocks(node_ids, proposal.network, proposal.plan.steps))
+
+
+def _has_same_genesis(proposal: Proposal, validator: ReleaseStep, other_nodes: Iterable[ReleaseStep]) -> bool:
     """Whether the validator's namespace has the genesis of the other nodes. One that cannot be read counts as the same."""
     running, adoption = proposal.running, platform(proposal.network.platform.type).adoption()
     if adoption is None:
         return False
 
     def find_genesis(cluster: str, namespace: str) -> frozenset[str]:
-        maps = {get_name(each): each.get("data") or {} for each in running.list(cluster, "v1", "ConfigMap", namespace)}
+        maps = {obj.name: obj.data for obj in map(KubeObject, running.list(cluster, "v1", "ConfigMap", namespace))}
         return adoption.shared(AdoptedNamespace(cluster=cluster, namespace=namespace, releases=(), config_maps=maps))
 
     own_genesis, readable = find_genesis(validator.cluster, str(validator.namespace)), []
-    for place in {
-        (step.cluster, str(step.namespace)) for step in other_nodes if step.managed and step.cluster in running.clusters
-    }:
+    for place in {(s.cluster, str(s.namespace)) for s in other_nodes if s.managed and s.cluster in running.clusters}:
         with contextlib.suppress(BevelError):
             readable.append(find_genesis(*place))
-    return bool(own_genesis) and (not readable or any(own_genesis & genesis for genesis in readable))
+    return bool(own_genesis) and (not readable or not own_genesis.isdisjoint(frozenset().union(*readable)))

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from bevel_tui.network.model import Organization
@@ -15,24 +15,14 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.removal_order import step_object
 from bevel_tui.plan.running import fingerprints, stored_records
 from bevel_tui.plan.running.past import list_other_pasts
-from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.plan.running.running import Running, apply_to_each, collect_each
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.effects import GENESIS, Effect, Fact
 from bevel_tui.records.labels import NETWORK, STOPPED, UNFINISHED, is_ours
-from bevel_tui.records.objects import (
-    get_labels,
-    get_name,
-    get_spec,
-    get_status,
-    ref_of,
-)
-from bevel_tui.records.steps import (
-    ObjectRef,
-    ReleaseStep,
-    Step,
-)
+from bevel_tui.records.objects import KubeObject, Object, Workload
+from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 from bevel_tui.records.text.shell import kubectl, quoted
 
 #: `CheckResult.code` by the kind of a refused change; all others are losses
@@ -52,12 +42,9 @@ def list_state_effects(proposal: Proposal) -> list[Effect]:
         effects = [replace(each, consents=each.consents | {GENESIS}) if each.name else each for each in effects]
     effects += _list_refused_genesis(proposal)
     own = [each for each in proposal.own_organizations if each.cluster not in proposal.running.namesakes]
-    for uses in apply_to_each(lambda organization: _list_uses(proposal, organization), own):
-        effects += uses
-    if proposal.refusals or loss_gate.judge(
-        effects, proposal.command.allowed
-    ):  # a restore may also bring the volumes back
-        return effects
+    effects += collect_each(lambda organization: _list_uses(proposal, organization), own)
+    if proposal.refusals or loss_gate.judge(effects, proposal.command.allowed):
+        return effects  # a restore may also bring the volumes back
     return effects + lost_volumes.list_new_ledgers(proposal)
 
 
@@ -90,14 +77,12 @@ def _list_refused_genesis(proposal: Proposal) -> list[Effect]:
     if record.genesis_refusal is None or first.cluster not in running.clusters:
         return []
     namespace = namespace_of(founding, first)
-    genesis = running.get(first.cluster, ObjectRef("v1", "ConfigMap", f"{record.name}-genesis", namespace))
-    reason = record.genesis_refusal((genesis or {}).get("data") or {})
+    genesis = running.view(first.cluster, ObjectRef("v1", "ConfigMap", f"{record.name}-genesis", namespace))
+    reason = record.genesis_refusal(genesis.data)
     if reason is None:
         return []
-    if any(
-        get_status(each).get("readyReplicas")
-        for each in running.list(first.cluster, "apps/v1", "StatefulSet", namespace)
-    ):
+    nodes = map(Workload, running.list(first.cluster, "apps/v1", "StatefulSet", namespace))
+    if any(node.ready_replicas for node in nodes):
         return []
     use = _describe_use(proposal, first)
     return [replace(use, action="use-genesis", subject=reason, consents=frozenset({GENESIS}), name=GENESIS)]
@@ -122,13 +107,7 @@ def _list_uses(proposal: Proposal, organization: Organization) -> list[Effect]:
     """Return the start of an organization's nodes with the data that its namespace contains."""
     running, use = proposal.running, _describe_use(proposal, organization)
     claims = running.list_if_allowed(use.cluster, "v1", "PersistentVolumeClaim", use.namespace)
-    effects = []
-    if unfinished := [get_name(claim) for claim in claims if UNFINISHED in get_labels(claim)]:
-        effects.append(replace(use, action="use-unfinished", subject=", ".join(unfinished), facts=Fact.OTHER_CONTENT))
-    sets = running.list_if_allowed(use.cluster, "apps/v1", "StatefulSet", use.namespace, labels=STOPPED)
-    if stopped := " ".join(f"statefulset/{get_name(each)}" for each in sets if get_spec(each).get("replicas") == 0):
-        command = f"{kubectl(running.clusters[use.cluster].context, use.namespace)} scale --replicas=1 {stopped}"
-        effects.append(replace(use, action="use-unfinished", subject=stopped, words={"command": command}))
+    effects = list(_list_unfinished_uses(running, use, claims))
     use = replace(use, consents=frozenset({organization.name, GENESIS}), name=organization.name)
     expected = [fingerprints.read_mark(claim)[1] for claim in claims]
     if _is_recorded(proposal, organization):
@@ -138,6 +117,16 @@ def _list_uses(proposal: Proposal, organization: Organization) -> list[Effect]:
     if any(fingerprints.contradicts(keys, proposal.namespace_of(organization).secrets) for keys in expected if keys):
         use = replace(use, facts=Fact.CONTRADICTS_RECORDS)
     return [*effects, use]
+
+
+def _list_unfinished_uses(running: Running, use: Effect, claims: Iterable[Object]) -> Iterator[Effect]:
+    """Yield the use of volumes and nodes that an interrupted backup or restore has left."""
+    if unfinished := [claim.name for claim in map(KubeObject, claims) if UNFINISHED in claim.labels]:
+        yield replace(use, action="use-unfinished", subject=", ".join(unfinished), facts=Fact.OTHER_CONTENT)
+    sets = running.list_if_allowed(use.cluster, "apps/v1", "StatefulSet", use.namespace, labels=STOPPED)
+    if stopped := " ".join(f"statefulset/{node.name}" for node in map(Workload, sets) if node.replicas == 0):
+        command = f"{kubectl(running.clusters[use.cluster].context, use.namespace)} scale --replicas=1 {stopped}"
+        yield replace(use, action="use-unfinished", subject=stopped, words={"command": command})
 
 
 def _is_recorded(proposal: Proposal, organization: Organization) -> bool:
@@ -155,15 +144,21 @@ def find_other_owner(proposal: Proposal, organization: Organization) -> str:
     The fingerprints on the data name its network. Without them, the label of the namespace names the network that created
     it. Networks can share a namespace, and users can create it, so the founding records decide among several.
     """
-    network, namespace = proposal.network.name, proposal.namespace_of(organization)
-    manifest = namespace.manifest
+    network, manifest = proposal.network.name, proposal.namespace_of(organization).manifest
     if manifest is None or organization.state != "new":
         return ""
     if marked_networks := _find_marked_networks(proposal, organization):
         return "" if network in marked_networks else min(marked_networks)
     if is_ours(manifest, network):
         return ""
-    creator = get_labels(manifest).get(NETWORK, "") if is_ours(manifest) else ""
+    creator = KubeObject(manifest).labels.get(NETWORK, "") if is_ours(manifest) else ""
+    owner = _choose_owner(proposal, organization, creator)
+    return owner if owner and has_data(proposal.running, proposal.plan.steps, organization) else ""
+
+
+def _choose_owner(proposal: Proposal, organization: Organization, creator: str) -> str:
+    """Return the other network whose records claim the namespace. `creator` is the network in the namespace's label."""
+    namespace = proposal.namespace_of(organization)
     claimants = [
         past.founding.name
         for past in list_other_pasts(proposal.running, organization.cluster)
@@ -171,21 +166,18 @@ def find_other_owner(proposal: Proposal, organization: Organization) -> str:
         and namespace.name in {namespace_of(past.founding, joined) for joined in past.joined.values()}
     ]
     if _is_recorded(proposal, organization):
-        owner = creator if creator in claimants else ""
-    elif any(revisions[-1].network == network for revisions in namespace.releases.values()):
-        owner = ""
-    else:
-        owner = creator or next(iter(claimants), "")
-    return owner if owner and has_data(proposal.running, proposal.plan.steps, organization) else ""
+        return creator if creator in claimants else ""
+    if any(revisions[-1].network == proposal.network.name for revisions in namespace.releases.values()):
+        return ""
+    return creator or next(iter(claimants), "")
 
 
 def _find_marked_networks(proposal: Proposal, organization: Organization) -> set[str]:
     """Return the networks in the fingerprints of the keys and claims that an organization would use."""
     running, namespace = proposal.running, proposal.namespace_of(organization)
     claims = running.list_if_allowed(namespace.cluster, "v1", "PersistentVolumeClaim", namespace.name)
-    networks = {
-        ref_of(obj): network for obj in (*namespace.secrets, *claims) if (network := fingerprints.read_mark(obj)[0])
-    }
+    data_objects = map(KubeObject, (*namespace.secrets, *claims))
+    networks = {obj.ref: network for obj in data_objects if (network := fingerprints.read_mark(obj)[0])}
     own_refs: set[ObjectRef | None] = set()
     for step in proposal.plan.steps if networks else ():
         if step.organization == organization.name:

@@ -6,12 +6,14 @@ kept. The module performs no I/O.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 
-from bevel_tui.plan.removal_order import removal_needs, removal_order, step_object
+from bevel_tui.plan.removal_order import add_earlier_removals, cluster_of, removal_needs, removal_order, step_object
+from bevel_tui.plan.step_queries import locate_release
 from bevel_tui.platforms.common.step_ids import release_id
-from bevel_tui.records.steps import DnsStep, HandoffStep, NamespaceStep, ObjectRef, ReleaseStep, Step
+from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
 
 PREFIX = "remove/"
 
@@ -42,48 +44,40 @@ def find_removal_steps(
     If `anew` is None, all organizations are rebuilt because the ledger gets a new genesis. Gateways stay. `nodes` are the
     ids of single steps that are rebuilt.
     """
-    new_identities = {_identity_of(step) for step in new}
-    rebuilt_ids = {step.id for step in old if step.organization is not None and _is_rebuilt(step.organization, anew)}
-    rebuilt_ids |= {step.id for step in old if step.id in nodes}
-    obsolete_steps = [
-        step for step in removal_order(old) if _identity_of(step) not in new_identities or step.id in rebuilt_ids
-    ]
-    if not obsolete_steps:
+    is_rebuilt = partial(_is_rebuilt, anew, nodes)
+    planned = set(map(_identity_of, new))
+    obsolete = [step for step in removal_order(old) if _identity_of(step) not in planned or is_rebuilt(step)]
+    if not obsolete:
         return RemovalSteps()
-    obsolete_ids = {step.id for step in obsolete_steps}
-    needs = removal_needs(old)
-    kept_objects = frozenset(
-        _all_objects(
-            step
-            for step in new
-            if step.id not in nodes and not (step.organization and _is_rebuilt(step.organization, anew))
-        )
-    )
-    planned = {_identity_of(step) for step in new}
-    new_objects = frozenset(_all_objects(new))
-    renamed = {
-        step.id: replace(
-            step, id=PREFIX + step.id, needs=tuple(PREFIX + n for n in needs[step.id] if n in obsolete_ids)
-        )
-        for step in obsolete_steps
-    }
-    early: set[str] = set()
+    urgent = [*filter(is_rebuilt, obsolete), *_select_displaced(obsolete, new)]
+    early, late = _split_removals(obsolete, urgent, removal_needs(old))
+    return RemovalSteps(early, late, frozenset(_all_objects(step for step in new if not is_rebuilt(step))))
+
+
+def _select_displaced(obsolete: Iterable[Step], new: Sequence[Step]) -> Iterator[Step]:
+    """Yield the obsolete steps whose place a new step takes."""
+    new_objects = set(_all_objects(new))
     used_clusters = {step.cluster for step in new if step.organization is None}
-    for step in obsolete_steps:
+    for step in obsolete:
         # external-dns must remove the record while its controller still manages the old domain
-        withdrawn = isinstance(step, DnsStep) and step.mode == "external-dns" and step.cluster in used_clusters
-        if (
-            withdrawn
-            or step.id in rebuilt_ids
-            or _identity_of(step) in planned
-            or any(rendered_object in new_objects for rendered_object in _rendered_objects(step))
-        ):
-            early |= {step.id, *_removed_before(step.id, needs, obsolete_ids)}
-    return RemovalSteps(
-        tuple(renamed[step.id] for step in obsolete_steps if step.id in early),
-        tuple(renamed[step.id] for step in obsolete_steps if step.id not in early),
-        kept_objects,
-    )
+        is_withdrawn = isinstance(step, DnsStep) and step.mode == "external-dns" and step.cluster in used_clusters
+        if is_withdrawn or not new_objects.isdisjoint(_rendered_objects(step)):
+            yield step
+
+
+def _split_removals(
+    obsolete: Sequence[Step], urgent: Iterable[Step], all_needs: Mapping[str, tuple[str, ...]]
+) -> tuple[tuple[Step, ...], tuple[Step, ...]]:
+    """Return the early and the late removals. The early ones are the `urgent` steps, and all that must precede them."""
+    obsolete_ids = {step.id for step in obsolete}
+    needs = {name: [need for need in all_needs[name] if need in obsolete_ids] for name in obsolete_ids}
+    early_ids = add_earlier_removals((step.id for step in urgent), needs)
+    early: list[Step] = []
+    late: list[Step] = []
+    for step in obsolete:
+        removal = replace(step, id=PREFIX + step.id, needs=tuple(PREFIX + need for need in needs[step.id]))
+        (early if step.id in early_ids else late).append(removal)
+    return tuple(early), tuple(late)
 
 
 def list_added_steps(old: Sequence[Step], new: Sequence[Step]) -> list[Step]:
@@ -94,37 +88,26 @@ def list_added_steps(old: Sequence[Step], new: Sequence[Step]) -> list[Step]:
         if step.id not in old_identities:
             added.append(step)
         elif isinstance(step, ReleaseStep) and _identity_of(step) != old_identities[step.id]:
-            added.append(replace(step, id=release_id(step.cluster, str(step.namespace), step.release)))
+            added.append(replace(step, id=release_id(*locate_release(step))))
     return added
 
 
-def _is_rebuilt(organization: str, rebuilt_organizations: Collection[str] | None) -> bool:
-    return rebuilt_organizations is None or organization in rebuilt_organizations
+def _is_rebuilt(organizations: Collection[str] | None, nodes: Collection[str], step: Step) -> bool:
+    if step.id in nodes:
+        return True
+    return step.organization is not None and (organizations is None or step.organization in organizations)
 
 
 def _identity_of(step: Step) -> tuple[str, ...]:
     """Return the identity of a step across two plans: cluster, namespace and name of a release; the id of other steps."""
     if isinstance(step, ReleaseStep):
-        return ("release", step.cluster, str(step.namespace), step.release)
+        return ("release", *locate_release(step))
     if isinstance(step, DnsStep):
         return ("dns", step.cluster, step.domain)
     ref = step_object(step)
     if ref is not None:
-        cluster = step.target_cluster if isinstance(step, HandoffStep) else step.cluster
-        return ("object", cluster, str(ref.namespace), ref.kind, ref.name)
+        return ("object", cluster_of(step), str(ref.namespace), ref.kind, ref.name)
     return ("step", step.id)
-
-
-def _removed_before(step: str, needs: dict[str, tuple[str, ...]], names: Collection[str]) -> set[str]:
-    """Return all steps that must be removed before `step`, directly or indirectly."""
-    earlier_ids: set[str] = set()
-    open_ends = [step]
-    while open_ends:
-        for need in needs[open_ends.pop()]:
-            if need in names and need not in earlier_ids:
-                earlier_ids.add(need)
-                open_ends.append(need)
-    return earlier_ids
 
 
 def _rendered_objects(step: Step) -> Iterable[tuple[str, ObjectRef]]:
@@ -139,9 +122,6 @@ def _all_objects(steps: Iterable[Step]) -> Iterable[tuple[str, ObjectRef]]:
             yield from ((step.cluster, product.ref) for product in step.produces)
         ref = step_object(step)
         if ref is not None:
-            yield (step.target_cluster if isinstance(step, HandoffStep) else step.cluster, ref)
+            yield cluster_of(step), ref
         if isinstance(step, NamespaceStep):
             yield step.cluster, ObjectRef("v1", "Namespace", str(step.namespace))
-
-
-# ---------------------------------------------------------------- permission

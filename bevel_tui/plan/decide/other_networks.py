@@ -2,66 +2,51 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 
 from bevel_tui.network.gateway_moves import is_gateway_move
+from bevel_tui.network.model import Network
 from bevel_tui.network.permanent_facts import predict_facts
 from bevel_tui.plan.decide.proposal import Planner
 from bevel_tui.plan.decide.shared_gateways import EDGE, Neighbour, OtherNetworks
+from bevel_tui.plan.decide.steps.gitops_releases import release_of
 from bevel_tui.plan.running import stored_records
-from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.plan.running.running import Running, pair_each
+from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.labels import HOME
-from bevel_tui.records.objects import (
-    Object,
-    get_annotations,
-    get_name,
-)
-from bevel_tui.records.steps import (
-    ReleaseStep,
-)
-
-_HELM = "meta.helm.sh/"
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.steps import Step
 
 
 def find_other_networks(running: Running, planner: Planner) -> OtherNetworks:
     """Return the other networks in the connected clusters. Raises as `Running` does."""
     neighbours, stopped, storage_classes = {}, {}, {}
-    found = apply_to_each(lambda cluster: _list_neighbours(running, cluster, planner), running.clusters)
-    for cluster, networks in zip(running.clusters, found, strict=True):
+    for cluster, networks in pair_each(lambda cluster: _list_neighbours(running, cluster, planner), running.clusters):
         if active := tuple(each for each in networks if not each.is_stopped):
             neighbours[cluster] = active
         if resting := tuple(each for each in networks if each.is_stopped):
             stopped[cluster] = resting
-        for storage_class in running.list_if_allowed(cluster, "storage.k8s.io/v1", "StorageClass"):
-            storage_classes[cluster, get_name(storage_class)] = _find_release(storage_class)
+        for storage_class in map(KubeObject, running.list_if_allowed(cluster, "storage.k8s.io/v1", "StorageClass")):
+            storage_classes[cluster, storage_class.name] = release_of(storage_class)
     return OtherNetworks(neighbours, _find_owners(running, neighbours), storage_classes, stopped)
 
 
 def _find_owners(running: Running, neighbours: Mapping[str, Iterable[Neighbour]]) -> dict[tuple[str, str, str], str]:
     """Return the network in the label of each release beside the shared ones."""
-    places = sorted(
-        {
-            (cluster, str(step.namespace))
-            for cluster, networks in neighbours.items()
-            for neighbour in networks
-            for step in neighbour.steps
-            if isinstance(step, ReleaseStep) and step.origin in EDGE
-        }
-    )
-    found = apply_to_each(lambda place: running.namespace(*place).releases, places)
+    places = {
+        (cluster, str(step.namespace))
+        for cluster, networks in neighbours.items()
+        for neighbour in networks
+        for step in select_releases(neighbour.steps)
+        if step.origin in EDGE
+    }
     return {
         (*place, name): network
-        for place, installed in zip(places, found, strict=True)
+        for place, installed in pair_each(lambda place: running.namespace(*place).releases, sorted(places))
         for name, revisions in installed.items()
         if (network := revisions[-1].network)
     }
-
-
-def _find_release(obj: Object) -> tuple[str, str] | None:
-    """Return the namespace and the name of the release that owns an object; None if Helm did not create it."""
-    notes = get_annotations(obj)
-    namespace, release = notes.get(f"{_HELM}release-namespace"), notes.get(f"{_HELM}release-name")
-    return (namespace, release) if namespace and release else None
 
 
 def _list_neighbours(running: Running, cluster: str, planner: Planner) -> list[Neighbour]:
@@ -82,12 +67,18 @@ def _plan_neighbour(name: str, history: stored_records.StoredHistory, cluster: s
     try:
         other_network = stored_records.recall_network(name, [history])
         past = stored_records.read_facts(history.founding, other_network) if history.founding else None
-        planned = list(planner(other_network, past).steps)
-        if past is not None and is_gateway_move(past.deployed, other_network):  # it needs both gateways meanwhile
-            former_steps = planner(past.deployed, predict_facts(past, past.deployed)).steps
-            planned = [*(step for step in former_steps if step.organization is None), *planned]
+        planned = _plan_needed_steps(other_network, past, planner)
     except stored_records.UNREADABLE:
         return Neighbour(name, readable=False, is_stopped=is_stopped)
     steps = tuple(step for step in planned if cluster in {"", step.cluster})
     ports = frozenset(port for node, port in past.ports.items() if cluster in {"", node[0]}) if past else frozenset()
     return Neighbour(name, steps, is_stopped=is_stopped, recorded_ports=ports)
+
+
+def _plan_needed_steps(network: Network, past: PermanentFacts | None, planner: Planner) -> Sequence[Step]:
+    """A network that moves to another gateway needs both meanwhile."""
+    steps = planner(network, past).steps
+    if past is None or not is_gateway_move(past.deployed, network):
+        return steps
+    former_steps = planner(past.deployed, predict_facts(past, past.deployed)).steps
+    return [*(step for step in former_steps if step.organization is None), *steps]

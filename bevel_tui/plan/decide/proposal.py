@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Literal, NamedTuple
 
@@ -17,6 +17,7 @@ from bevel_tui.plan.decide.obstacle import Obstacle
 from bevel_tui.plan.decide.shared_gateways import OtherNetworks
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.running.running import Running, RunningNamespace
+from bevel_tui.plan.step_queries import locate_release, select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.step_ids import release_id
@@ -24,12 +25,7 @@ from bevel_tui.records.effects import Effect, ShownEffects
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice
 from bevel_tui.records.kubernetes.permit import Permit
-from bevel_tui.records.steps import (
-    AddressStep,
-    NamespaceStep,
-    ReleaseStep,
-    Step,
-)
+from bevel_tui.records.steps import AddressStep, NamespaceStep, Step
 
 #: creates the plan of a network with its past
 Planner = Callable[[Network, PermanentFacts | None], Plan]
@@ -41,7 +37,7 @@ Scope = Literal["plan", "preview", "execution"]
 
 
 class Goal(NamedTuple):
-    """The state that a command leads to. Rules ask for this, so that two ways to one state get one answer."""
+    """The state that a command leads to. It shapes the proposal; the rules then judge that, whatever the command was."""
 
     #: it acts in the clusters, or reports whether a run could. Otherwise it only wants the plan of what runs
     uses_clusters: bool = False
@@ -182,16 +178,31 @@ class Proposal:
         return self.new_record
 
     @property
-    def own_organizations(self) -> list[Organization]:
+    def own_organizations(self) -> Sequence[Organization]:
         """The organizations of this operator whose clusters are connected."""
-        return [each for each in self.network.organizations if each.managed and each.cluster in self.running.clusters]
+        return self.running.select_own(self.network)
+
+    @property
+    def installed_steps(self) -> tuple[Step, ...]:
+        """The steps that are as planned after the command. Other releases stay as they are, or are removed."""
+        return self.plan.steps if self.command.goal.runs_preset else ()
+
+    @property
+    def data_users(self) -> Sequence[Organization]:
+        """The organizations whose nodes would run with the keys and volumes that the clusters hold."""
+        return self.network.organizations if self.command.goal.uses_data else ()
+
+    @property
+    def other_names(self) -> list[str]:
+        """The organizations that the command does not change: those of other operators, and those that it leaves alone."""
+        return [
+            org.name for org in self.network.organizations if org.name in self.command.left_alone or not org.managed
+        ]
 
     @property
     def all_steps(self) -> tuple[Step, ...]:
         """The steps of the plan, and those of earlier deployments that it lacks, such as the other gateway of a move."""
-        planned = {
-            release_id(s.cluster, str(s.namespace), s.release) for s in self.plan.steps if isinstance(s, ReleaseStep)
-        }
+        planned = {release_id(*locate_release(step)) for step in select_releases(self.plan.steps)}
         earlier = (*self.former_steps, *(step for step in self.tried_steps if step.id not in planned))
         steps = (*self.plan.steps, *list_added_steps(self.plan.steps, earlier))
         services = {step.service for step in self.plan.steps if isinstance(step, AddressStep)}
@@ -214,6 +225,10 @@ class Proposal:
     def judge(self, effects: Iterable[Effect]) -> Proposal:
         """The proposal with the gate's refusals of further effects."""
         return replace(self, refusals=(*self.refusals, *loss_gate.judge(effects, self.command.allowed)))
+
+    def add_notices(self, notices: Iterable[Notice]) -> Proposal:
+        """The proposal with further notices."""
+        return replace(self, notices=(*self.notices, *notices))
 
     def enforce(self) -> None:
         """Raises BevelError if the command is refused."""

@@ -6,8 +6,10 @@ as the records describe it.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Mapping
+import contextlib
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import replace
+from functools import partial
 from typing import NamedTuple
 
 from bevel_tui.network.membership import list_memberships, needs_ledger_lists
@@ -19,14 +21,15 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running import stored_records
 from bevel_tui.plan.running.ledger_members import find_ledger_lists
 from bevel_tui.plan.running.questions import OtherCluster
-from bevel_tui.plan.running.running import NoAnswer, Running, apply_to_each
-from bevel_tui.platforms.common.membership import QUORUM, QUORUM_LOST
+from bevel_tui.plan.running.running import NoAnswer, Running, pair_each
+from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.platforms.common.membership import QUORUM, QUORUM_LOST, Membership
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.steps import ReleaseStep, Step
+from bevel_tui.records.steps import Step
 from bevel_tui.records.text.enumerations import join_names
 
 #: `Effect.code`: a service of the ledger lacks its quorum after the run
@@ -42,29 +45,23 @@ class Presence(NamedTuple):
 
 def list_partial_changes(proposal: Proposal, removed: Iterable[Step]) -> list[Effect]:
     """Return the change that only some organizations would make, although it needs all. `removed` are the run's removals."""
-    left_alone = proposal.command.left_alone
-    others = [each.name for each in proposal.network.organizations if each.name in left_alone or not each.managed]
-    change = "" if proposal.new_record is None else proposal.new_record.describe_joint_change()
-    if left_alone and any(step.organization in left_alone or not is_harmless(step) for step in removed):
-        change = change or "the removal of nodes"  # all organizations vote on it, or sign it
-    is_refused = any(effect.kind in {"found", "never"} for effect in proposal.effects)
-    if not change or not others or is_refused:
+    left_alone, others = proposal.command.left_alone, proposal.other_names
+    if not others or any(effect.kind in {"found", "never"} for effect in proposal.effects):
         return []
+    change = "" if proposal.new_record is None else proposal.new_record.describe_joint_change()
+    if not change and left_alone and any(step.organization in left_alone or not is_harmless(step) for step in removed):
+        change = "the removal of nodes"  # all organizations vote on it, or sign it
     words = {"network": proposal.network.name, "others": join_names(others)}
-    return [Effect(action="change-part", subject=change, words=words)]
+    return [Effect(action="change-part", subject=change, words=words)] if change else []
 
 
 def list_lasting_stops(proposal: Proposal) -> list[Effect]:
     """Return a warning if a deployment starts this operator's nodes, but the ledger needs others that are stopped."""
-    past, left_alone = proposal.former_state, proposal.command.left_alone
-    if past is None or (proposal.was_deployed and not left_alone):
+    past = proposal.former_state
+    if past is None or (proposal.was_deployed and not proposal.command.left_alone):
         return []
-    names = {each.name for each in proposal.network.organizations if each.name in left_alone or not each.managed}
-    others = [each for each in past.applied.organizations if each.name in names & past.created]
-    found = apply_to_each(lambda each: _find_presence(proposal, past, each), others)
-    presence = {each.name: one for each, one in zip(others, found, strict=True)}
     nodes = set(list_ledger_nodes(past.applied))
-    running = _select_running(nodes, presence)
+    running = _select_running(nodes, _find_presences(proposal, past, past.created.intersection(proposal.other_names)))
     if not (services := _list_stopping_services(past, nodes, running)):
         return []
     stopped = join_names(sorted({node.organization for node in nodes - running}))
@@ -77,31 +74,38 @@ def list_departure_effects(proposal: Proposal) -> list[Effect]:
     past = proposal.former_state or proposal.new_state  # without records, the preset is all that is known
     if past is None:
         return []
-    leaving = {
-        s.organization for s in proposal.all_steps if isinstance(s, ReleaseStep) and s.managed and s.organization
-    }
-    organizations = past.applied.organizations
-    if all(each.name in leaving for each in organizations):
+    names = {org.name for org in past.applied.organizations}
+    leaving = names.intersection(step.organization for step in select_releases(proposal.all_steps) if step.managed)
+    if leaving == names:
         return []
-    found = apply_to_each(lambda each: _find_presence(proposal, past, each), organizations)
-    presence = {each.name: one for each, one in zip(organizations, found, strict=True)}
-    remaining = [name for name, one in presence.items() if one.has_keys and name not in leaving]
-    if not remaining:
+    presence = _find_presences(proposal, past, names)
+    gone = {name for name in names if not presence[name].has_keys}
+    if names <= gone | leaving:
         return []
-    gone = {name for name, one in presence.items() if not one.has_keys}
-    losses = list(_list_lost_quorums(proposal, past, gone, leaving - gone)) if proposal.command.purge else []
-    if losses:
-        return losses
-    before = _select_running(list_ledger_nodes(past.applied), presence)
-    names = _list_stopping_services(past, before, {node for node in before if node.organization not in leaving})
-    if not names:
+    losses = _list_lost_quorums(proposal, past, gone, leaving - gone) if proposal.command.purge else []
+    return losses or _list_stops(past, presence, leaving, is_purged=proposal.command.purge)
+
+
+def _list_stops(
+    past: PermanentFacts, presence: Mapping[str, Presence], leaving: Collection[str], *, is_purged: bool
+) -> list[Effect]:
+    """Return a warning if services of the ledger stop with the nodes of the `leaving` organizations."""
+    nodes = list_ledger_nodes(past.applied)
+    before = _select_running(nodes, presence)
+    services = _list_stopping_services(past, before, {node for node in before if node.organization not in leaving})
+    if not services:
         return []
-    own = join_names([each.name for each in organizations if each.name in leaving])
-    lasting = {node for node in list_ledger_nodes(past.applied) if node.organization in remaining}
-    is_final = proposal.command.purge and _list_stopping_services(past, before, lasting)
-    end = "for good" if is_final else "until the next deployment"
-    sentence = f"without {own}, {join_names(names)} would stop for {join_names(remaining)} {end}"
+    own = join_names(name for name in presence if name in leaving)
+    remaining = [name for name in presence if presence[name].has_keys and name not in leaving]
+    lasting = {node for node in nodes if node.organization in remaining}
+    end = "for good" if is_purged and _list_stopping_services(past, before, lasting) else "until the next deployment"
+    sentence = f"without {own}, {join_names(services)} would stop for {join_names(remaining)} {end}"
     return [make_effect(LEDGER_STOPS, own, sentence, "warning")]
+
+
+def _find_presences(proposal: Proposal, past: PermanentFacts, names: Collection[str]) -> dict[str, Presence]:
+    organizations = [org for org in past.applied.organizations if org.name in names]
+    return {org.name: presence for org, presence in pair_each(partial(_find_presence, proposal, past), organizations)}
 
 
 def _find_presence(proposal: Proposal, past: PermanentFacts, organization: Organization) -> Presence:
@@ -148,22 +152,25 @@ def _list_stopping_services(past: PermanentFacts, before: set[LedgerNode], after
 
 def _list_lost_quorums(
     proposal: Proposal, past: PermanentFacts, gone: Collection[str], purged: set[str]
-) -> Iterator[Effect]:
-    """Yield the lists of the ledger that have enough keys now, and would not. A purge takes nobody out of a list."""
+) -> list[Effect]:
+    """Return the lists of the ledger that have enough keys now, and would not. A purge takes nobody out of a list."""
     if proposal.former_steps and needs_ledger_lists(past, past.applied, purged):
-        try:
+        with contextlib.suppress(NoAnswer):  # then the records count
             former_plan = replace(proposal.plan, steps=proposal.former_steps)
             past = replace(past, listed=find_ledger_lists(proposal.running, past, former_plan))
-        except NoAnswer:
-            pass  # the records count
-    for membership in list_memberships(past):
-        present = [one for one in membership.members if one.has_key and one.organization not in gone]
-        leaving = [one for one in present if one.organization in purged]
-        staying_count = sum(bool(one.organization) and one not in leaving for one in present)
-        if leaving and not membership.is_interim and staying_count < membership.needed <= len(present):
-            sentence = (
-                f"without {join_names(leaving)}, {membership.service} would stop for good: it needs {membership.needed} of the "
-                f"{len(membership.members)} {membership.role}s that the ledger lists, and {staying_count} would remain"
-            )
-            effect = make_effect(QUORUM_LOST, membership.service, sentence, "risk", QUORUM)
-            yield replace(effect, action="delete-keys", consents=frozenset({QUORUM}))
+    lasting = [membership for membership in list_memberships(past) if not membership.is_interim]
+    return [effect for membership in lasting if (effect := _judge_purge(membership, gone, purged))]
+
+
+def _judge_purge(membership: Membership, gone: Collection[str], purged: Collection[str]) -> Effect | None:
+    present = [member for member in membership.members if member.has_key and member.organization not in gone]
+    leaving = [member for member in present if member.organization in purged]
+    staying = [member for member in present if member.organization and member not in leaving]
+    if not leaving or not len(staying) < membership.needed <= len(present):
+        return None
+    sentence = (
+        f"without {join_names(leaving)}, {membership.service} would stop for good: it needs {membership.needed} of the "
+        f"{len(membership.members)} {membership.role}s that the ledger lists, and {len(staying)} would remain"
+    )
+    effect = make_effect(QUORUM_LOST, membership.service, sentence, "risk", QUORUM)
+    return replace(effect, action="delete-keys", consents=frozenset({QUORUM}))

@@ -6,31 +6,23 @@ and from the labels and records that stay with it. `loss_gate` judges the effect
 
 from __future__ import annotations
 
-from collections.abc import Collection, Container, Iterable, Sequence
+from collections.abc import Collection, Container, Iterable, Iterator, Sequence
 from dataclasses import replace
-from itertools import compress
 
 from bevel_tui.network.model import Organization
 from bevel_tui.plan.decide import destructive_changes, gateway_users, network_state
+from bevel_tui.plan.decide.destructive_changes import list_moved
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.removal_order import cluster_of, is_kept_with_data, removal_order, step_object
 from bevel_tui.plan.running.questions import HasDnsRecords
-from bevel_tui.plan.running.running import Forbidden, apply_to_each
+from bevel_tui.plan.running.running import Forbidden, collect_each, select_each
+from bevel_tui.plan.step_queries import list_rendered, locate_release, select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.labels import is_ours
-from bevel_tui.records.objects import (
-    ref_of,
-)
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.release_revision import Record
-from bevel_tui.records.steps import (
-    AddressStep,
-    DnsStep,
-    NamespaceStep,
-    ObjectRef,
-    ReleaseStep,
-    Step,
-)
+from bevel_tui.records.steps import AddressStep, DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
 
 
 def records_id(cluster: str) -> str:
@@ -45,7 +37,7 @@ def list_home_clusters(proposal: Proposal) -> set[str]:
 
 def select_present(proposal: Proposal, steps: Sequence[Step], *, purge: bool) -> tuple[Step, ...]:
     """Return the steps whose objects exist and can be removed."""
-    return tuple(compress(steps, apply_to_each(lambda step: _is_present(proposal, step, purge=purge), steps)))
+    return tuple(select_each(lambda step: _is_present(proposal, step, purge=purge), steps))
 
 
 def _is_present(proposal: Proposal, step: Step, *, purge: bool) -> bool:
@@ -70,9 +62,8 @@ def find_gateway(proposal: Proposal, cluster: str) -> AddressStep | None:
 
 def is_removable(proposal: Proposal, step: ReleaseStep, revisions: Sequence[Record]) -> bool:
     """Whether bevel-tui installed the release with these revisions, or manages it after `adopt`."""
-    place = (step.cluster, step.namespace, step.release)
     former = [
-        s for s in proposal.former_steps if isinstance(s, ReleaseStep) and (s.cluster, s.namespace, s.release) == place
+        other for other in select_releases(proposal.former_steps) if locate_release(other) == locate_release(step)
     ]
     newest, owner = revisions[-1], proposal.shared.owner(step, proposal.running.network)
     if step.origin == "ledger":
@@ -84,7 +75,7 @@ def is_removable(proposal: Proposal, step: ReleaseStep, revisions: Sequence[Reco
 
 def list_for_deployment(proposal: Proposal, removed: Sequence[Step]) -> list[Effect]:
     """Return what the removals of a deployment cannot undo. `removed` are the steps of the former plan that exist."""
-    moved = {effect.name for effect in proposal.effects if effect.kind == "move"}
+    moved = list_moved(proposal.effects)
     staying = {organization.name for organization in proposal.network.organizations} - moved
     unshared = [step for step in removed if not proposal.shared.used_by(step)]
     effects = []
@@ -102,9 +93,7 @@ def list_for_deployment(proposal: Proposal, removed: Sequence[Step]) -> list[Eff
 def list_for_destroy(proposal: Proposal, present: Sequence[Step]) -> list[Effect]:
     """Return what `destroy` cannot undo. `present` are the steps whose objects exist."""
     steps, clusters, purge = proposal.all_steps, proposal.running.clusters, proposal.command.purge
-    effects = list(
-        filter(None, apply_to_each(lambda cluster: _describe_shared_parts(proposal, cluster, steps), clusters))
-    )
+    effects = collect_each(lambda cluster: _list_shared_parts(proposal, cluster, steps), clusters)
     unshared = [step for step in present if not any(step.id in effect.steps for effect in effects)]
     effects += _list_removals(proposal, steps, removal_order(steps), unshared, purge=purge)
     for organization in proposal.own_organizations if purge else ():
@@ -153,14 +142,16 @@ def _list_removals(
     effects = [
         Effect(action="remove-shared", steps=(step.id,), owner=proposal.shared.used_by(step) or "") for step in removed
     ]
-    copies = [
-        step for step in removed if not isinstance(step, ReleaseStep | NamespaceStep) and not is_kept_with_data(step)
-    ]
-    deleted = [step for step in (removed if purge else copies) if step.id not in spared]
+    deleted = [step for step in removed if (purge or _is_copy(step)) and step.id not in spared]
     effects.append(Effect(action="delete-data", steps=tuple(step.id for step in deleted)))
     unshared = [step for step in present if not proposal.shared.used_by(step)]
     keeps_ledger = (not purge or bool(spared)) and proposal.former_state is not None
     return effects + gateway_users.list_gateway_removals(proposal, steps, unshared, keeps_ledger=keeps_ledger)
+
+
+def _is_copy(step: Step) -> bool:
+    """Whether the next deployment can create the step's object again."""
+    return not isinstance(step, ReleaseStep | NamespaceStep) and not is_kept_with_data(step)
 
 
 def _describe_records(clusters: Iterable[str]) -> Effect:
@@ -174,37 +165,30 @@ def _list_kept_data(
     if namespace.organization is None:
         return []
     running, place = proposal.running, (namespace.cluster, namespace.namespace)
-    inside = [s for s in proposal.removals.steps if isinstance(s, ReleaseStep) and (s.cluster, s.namespace) == place]
-    other_claims = {ref_of(claim) for claim in running.namespace(*place).claims}
+    inside = [step for step in select_releases(proposal.removals.steps) if (step.cluster, step.namespace) == place]
+    other_claims = {claim.ref for claim in map(KubeObject, running.namespace(*place).claims)}
     for step in inside:
-        other_claims -= {*running.claims_of(step), *(item.ref for item in step.expects)}
-    stopped = [step for step in inside if step not in removed]
-    holders: list[Step] = [*compress(stopped, apply_to_each(running.has_data, stopped))]
+        other_claims -= {*running.claims_of(step), *list_rendered(step)}
+    holders: list[Step] = select_each(running.has_data, (step for step in inside if step not in removed))
     if other_claims:
         holders.append(namespace)
     return [replace(each, steps=(namespace.id,)) for each in destructive_changes.describe_deletions(holders, staying)]
 
 
-def _describe_shared_parts(proposal: Proposal, cluster: str, steps: Sequence[Step]) -> Effect | None:
-    """Return the removal of what all organizations of a cluster use. None if the removal includes all of them."""
-    others = [each for each in proposal.network.organizations if not each.managed and each.cluster == cluster]
-    users = [f"organization {each.name}" for each in others if _is_staying(proposal, steps, each)]
-    if not users:
-        return None
-    shared_ids = [step.id for step in steps if step.organization is None and cluster_of(step) == cluster]
-    return Effect(
-        action="remove-shared",
-        subject=f"the network's records and shared releases in cluster {cluster}",
-        steps=(*shared_ids, records_id(cluster)),
-        users=tuple(users),
-    )
+def _list_shared_parts(proposal: Proposal, cluster: str, steps: Sequence[Step]) -> Iterator[Effect]:
+    """Yield the removal of what all organizations of a cluster use, unless the removal includes all of them."""
+    others = [org for org in proposal.network.organizations if not org.managed and org.cluster == cluster]
+    if users := [f"organization {org.name}" for org in others if _is_staying(proposal, steps, org)]:
+        shared_ids = [step.id for step in steps if step.organization is None and cluster_of(step) == cluster]
+        subject = f"the network's records and shared releases in cluster {cluster}"
+        yield Effect(
+            action="remove-shared", subject=subject, steps=(*shared_ids, records_id(cluster)), users=tuple(users)
+        )
 
 
 def _is_staying(proposal: Proposal, steps: Sequence[Step], organization: Organization) -> bool:
     """Whether another operator's organization has releases, or data whose records a purge would delete."""
-    planned = {
-        step.release for step in steps if isinstance(step, ReleaseStep) and step.organization == organization.name
-    }
+    planned = {step.release for step in select_releases(steps, organization.name)}
     try:
         if not planned.isdisjoint(proposal.namespace_of(organization).releases):
             return True

@@ -30,6 +30,15 @@ Situation = Literal[
     "superseded",
     "unknown",
 ]
+#: the situations that have the name of Helm's status
+_HELM_STATUSES: tuple[Situation, ...] = (
+    "pending-install",
+    "pending-upgrade",
+    "pending-rollback",
+    "uninstalling",
+    "uninstalled",
+    "superseded",
+)
 Hooks = Literal["none", "install", "delete", "both"]
 Word = Literal["unchanged", "install", "upgrade", "adopt", "repair", "refuse"]
 Forget = Literal["none", "all", "newest"]
@@ -85,32 +94,22 @@ def find_situation(
     if not records:
         return "absent"
     newest = max(records, key=lambda r: r.revision)
-    earlier = [r for r in records if r is not newest]
-    if newest.status.startswith("pending-") and newest.network != network:
-        age = now - newest.modified if newest.modified is not None else FOREIGN_PENDING
-        if age < FOREIGN_PENDING:
-            return "unknown"
-    if newest.status == "deployed":
-        if newest.network != network or newest.digest is None:
-            return "foreign"
-        if newest.digest != digest:
-            return "different"
-        return "damaged" if damaged else "same"
     if newest.status == "failed":
-        return "failed-later" if any(r.status in {"deployed", "superseded"} for r in earlier) else "failed-first"
-    if newest.status == "pending-install":
-        return "pending-install"
-    if newest.status == "pending-upgrade":
-        return "pending-upgrade"
-    if newest.status == "pending-rollback":
-        return "pending-rollback"
-    if newest.status == "uninstalling":
-        return "uninstalling"
-    if newest.status == "uninstalled":
-        return "uninstalled"
-    if newest.status == "superseded":
-        return "superseded"
-    return "unknown"
+        return "failed-later" if any(r.status in {"deployed", "superseded"} for r in records) else "failed-first"
+    if newest.status != "deployed":
+        return _name_unfinished(newest, network, now)
+    if newest.network != network or newest.digest is None:
+        return "foreign"
+    if newest.digest != digest:
+        return "different"
+    return "damaged" if damaged else "same"
+
+
+def _name_unfinished(newest: Record, network: str, now: float) -> Situation:
+    is_recent = newest.modified is not None and now - newest.modified < FOREIGN_PENDING
+    if newest.status.startswith("pending-") and newest.network != network and is_recent:
+        return "unknown"
+    return next((status for status in _HELM_STATUSES if status == newest.status), "unknown")
 
 
 _ANY: tuple[Hooks, ...] = ("none", "install", "delete", "both")

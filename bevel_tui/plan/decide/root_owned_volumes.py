@@ -13,9 +13,7 @@ from bevel_tui.plan.pod_settings import has_restricted_pods
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice
-from bevel_tui.records.objects import (
-    get_spec,
-)
+from bevel_tui.records.objects import KubeObject
 
 _TYPES_WITHOUT_GROUP = ("hostPath", "nfs")
 
@@ -26,20 +24,19 @@ def warn_of_root_owned_volumes(proposal: Proposal) -> Iterator[Notice]:
     if former_state is None or has_restricted_pods(former_state.applied) or not has_restricted_pods(network):
         return
     for name in proposal.running.clusters:
-        namespaces = {namespace_of(network, each) for each in proposal.own_organizations if each.cluster == name}
-        try:
-            volumes = [get_spec(volume) for volume in proposal.running.list(name, "v1", "PersistentVolume")]
-        except BevelError:
-            continue
-        folders = sorted(
-            volume[kind]["path"]
-            for volume in volumes
-            for kind in _TYPES_WITHOUT_GROUP
-            if kind in volume and (volume.get("claimRef") or {}).get("namespace") in namespaces
-        )
-        if folders:
+        if folders := _list_folders(proposal, name):
             text = (
                 f"The nodes in cluster {name} will stop running as root, but Kubernetes does not give them the files in "
                 f"{', '.join(folders)}. When a node fails with 'permission denied', run `chown -R 1000:1000` on its folder."
             )
             yield Notice(level="warning", cluster=name, text=text)
+
+
+def _list_folders(proposal: Proposal, cluster: str) -> list[str]:
+    namespaces = {namespace_of(proposal.network, org) for org in proposal.own_organizations if org.cluster == cluster}
+    try:
+        volumes = map(KubeObject, proposal.running.list(cluster, "v1", "PersistentVolume"))
+    except BevelError:
+        return []
+    specs = [volume.spec for volume in volumes if volume.spec.text("claimRef", "namespace") in namespaces]
+    return sorted(spec.text(kind, "path") for spec in specs for kind in _TYPES_WITHOUT_GROUP if kind in spec)

@@ -8,16 +8,19 @@ them needs it.
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from ipaddress import ip_network
-from typing import Any
+from itertools import product
+from typing import TypeGuard
 
 from bevel_tui.network.access_effects import is_within
 from bevel_tui.plan.removal_order import cluster_of
+from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.shared_charts import EXISTING_STORAGE_CLASS
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS
+from bevel_tui.records.objects import JsonView
 from bevel_tui.records.steps import AddressStep, DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
 
 #: origins of a gateway's releases, which networks share
@@ -35,6 +38,10 @@ class Neighbour:
     is_stopped: bool = False
     #: ports in the founding record, which also has those of nodes that `steps` may lack
     recorded_ports: frozenset[int] = frozenset()
+
+    def has_port(self, gateway: ObjectRef | None, port: int) -> bool:
+        """Whether the network uses a port at the gateway with this Service."""
+        return any(isinstance(s, AddressStep) and s.service == gateway and port in s.ports for s in self.steps)
 
 
 @dataclass(frozen=True, slots=True)
@@ -140,7 +147,7 @@ def _join_release(step: Step, shared: OtherNetworks, network: str) -> Step:
     # The owner's chart and values are the basis, so that every network finds the release as planned. Ports and names of all
     # networks are added.
     base = other_releases.get(shared.owner(step, network), step)
-    values: Any = base.values
+    values = base.values
     for release_step in (step, *other_releases.values()):
         values = merge_ports_and_names(values, release_step.values)
     form = {name: getattr(base, name) for name in ("chart_version", "patches", "expects", "earlier", "corrections")}
@@ -158,26 +165,34 @@ def _find_other_releases(step: ReleaseStep, shared: OtherNetworks) -> dict[str, 
     }
 
 
-def merge_ports_and_names(base: Any, more: Any) -> Any:
+def merge_ports_and_names(base: Mapping[str, object], more: Mapping[str, object]) -> dict[str, object]:
     """Return the values of `base` with the ports and DNS names of `more`. Other differences are ignored."""
-    if isinstance(base, Mapping) and isinstance(more, Mapping):
-        result = {key: merge_ports_and_names(value, more[key]) if key in more else value for key, value in base.items()}
-        result |= {key: value for key, value in more.items() if key not in base and value and _is_port_list(value)}
-        for key in ANNOTATIONS:
-            if isinstance(more.get(key), str):
-                result[key] = _merge_names(base.get(key), more[key])
-        return result
-    if _is_port_list(base) and _is_port_list(more):
-        by_port = {port_entry["port"]: port_entry for port_entry in (*more, *base)}
-        return [by_port[port] for port in sorted(by_port)]
-    return base
+    merged = dict(base)
+    for key, added in more.items():
+        own = base.get(key)
+        if key in ANNOTATIONS and isinstance(added, str):
+            merged[key] = _merge_names(own, added)
+        elif isinstance(own, Mapping) and isinstance(added, Mapping):
+            merged[key] = merge_ports_and_names(own, added)
+        elif _is_port_list(added):
+            merged |= _merge_ports(key, base, added)
+    return merged
 
 
-def _is_port_list(value: Any) -> bool:
+def _merge_ports(key: str, base: Mapping[str, object], added: Sequence[Mapping[str, int]]) -> dict[str, object]:
+    if key not in base:
+        return {key: added} if added else {}
+    if not _is_port_list(own := base[key]):
+        return {}
+    by_port = {entry["port"]: entry for entry in (*added, *own)}
+    return {key: [by_port[port] for port in sorted(by_port)]}
+
+
+def _is_port_list(value: object) -> TypeGuard[Sequence[Mapping[str, int]]]:
     return isinstance(value, list | tuple) and all(isinstance(item, Mapping) and "port" in item for item in value)
 
 
-def _merge_names(first: Any, second: str) -> str:
+def _merge_names(first: object, second: str) -> str:
     first_names = str(first).split(",") if first else []
     return ",".join(sorted({*first_names, *second.split(",")}))
 
@@ -213,21 +228,12 @@ def refuse_taken_ports(steps: Iterable[Step], shared: OtherNetworks) -> None:
     """
     steps = tuple(steps)
     gateways = {step.cluster: step.service for step in steps if isinstance(step, AddressStep)}
-    endpoints = [
-        (step, endpoint)
-        for step in steps
-        if isinstance(step, ReleaseStep)
-        for endpoint in step.endpoints
-        if endpoint.exposed and endpoint.protocol == "tcp" and not endpoint.node_port
-    ]
     problems = [
-        f"cluster {step.cluster}: port {endpoint.port} of {step.namespace}/{step.release} is routed to network {neighbour.network}"
-        for step, endpoint in endpoints
+        f"cluster {step.cluster}: port {port} of {step.namespace}/{step.release} is routed to network {neighbour.network}"
+        for step in select_releases(steps)
+        for port in _list_gateway_ports(step)
         for neighbour in shared.neighbours.get(step.cluster, ())
-        for other in neighbour.steps
-        if isinstance(other, AddressStep)
-        and other.service == gateways.get(step.cluster)
-        and endpoint.port in other.ports
+        if neighbour.has_port(gateways.get(step.cluster), port)
     ]
     if problems:
         raise BevelError(
@@ -239,6 +245,14 @@ def refuse_taken_ports(steps: Iterable[Step], shared: OtherNetworks) -> None:
         )
 
 
+def _list_gateway_ports(step: ReleaseStep) -> list[int]:
+    return [end.port for end in step.endpoints if end.exposed and end.protocol == "tcp" and not end.node_port]
+
+
+def _select_own_gateways(steps: Iterable[Step]) -> list[ReleaseStep]:
+    return [step for step in select_releases(steps) if step.origin == "gateways" and step.managed]
+
+
 def refuse_unenforced_ranges(steps: Iterable[Step], shared: OtherNetworks, network: str) -> None:
     """Check that each shared gateway accepts only addresses that all of its networks allow.
 
@@ -246,9 +260,7 @@ def refuse_unenforced_ranges(steps: Iterable[Step], shared: OtherNetworks, netwo
     BevelError(GATEWAY_SHARED).
     """
     problems = []
-    for step in steps:
-        if not isinstance(step, ReleaseStep) or step.origin != "gateways" or not step.managed:
-            continue
+    for step in _select_own_gateways(steps):
         releases = {network: step, **_find_other_releases(step, shared)}
         wishes = {name: _find_source_ranges(release.values) for name, release in releases.items()}
         owner = shared.owner(step, network) if shared.owner(step, network) in wishes else network
@@ -274,9 +286,7 @@ def describe_ignored_annotations(steps: Iterable[Step], shared: OtherNetworks, n
     `steps` are those of the network alone. Annotations can decide whether a load balancer is public.
     """
     warnings = []
-    for step in steps:
-        if not isinstance(step, ReleaseStep) or step.origin != "gateways" or not step.managed:
-            continue
+    for step in _select_own_gateways(steps):
         owner = shared.owner(step, network)
         installed = _find_other_releases(step, shared).get(owner, step)
         differences = _find_annotations(step.values) ^ _find_annotations(installed.values)
@@ -288,16 +298,16 @@ def describe_ignored_annotations(steps: Iterable[Step], shared: OtherNetworks, n
     return warnings
 
 
-def _find_annotations(values: Any) -> set[tuple[str, str]]:
+def _find_annotations(values: object) -> set[tuple[str, str]]:
     """Return the annotations of the Service in the values of a gateway."""
     if not isinstance(values, Mapping):
         return set()
-    annotations = (values.get("service") or {}).get("annotations") or {}
+    annotations = JsonView(values).mapping("service", "annotations")
     own = {(name, str(text)) for name, text in annotations.items()}
     return own.union(*map(_find_annotations, values.values()))
 
 
-def _find_source_ranges(values: Any) -> tuple[str, ...]:
+def _find_source_ranges(values: object) -> tuple[str, ...]:
     """Return the allowed sources in the values of a gateway. The Service's field overrides its annotation."""
     if not isinstance(values, Mapping):
         return ()
@@ -342,45 +352,41 @@ def _check_conflicts(steps: tuple[Step, ...], shared: OtherNetworks) -> None:
 
 
 def _list_ledger_releases(steps: Iterable[Step]) -> set[tuple[str | None, str]]:
-    return {
-        (step.namespace, step.release) for step in steps if isinstance(step, ReleaseStep) and step.origin == "ledger"
-    }
+    return {(step.namespace, step.release) for step in select_releases(steps) if step.origin == "ledger"}
 
 
 def _find_conflicts(own_steps: Iterable[Step], neighbour: Neighbour) -> list[str]:
-    own_steps = tuple(own_steps)
-    name = neighbour.network
-    if not neighbour.readable:
-        edge = [s for s in own_steps if isinstance(s, ReleaseStep) and s.origin == "gateways"]
-        return [f"the inventory of network {name} cannot be read, so its gateway cannot be shared"] if edge else []
-    conflicts = []
-    other_releases = [s for s in neighbour.steps if isinstance(s, ReleaseStep)]
-    for step in (s for s in own_steps if isinstance(s, ReleaseStep)):
-        for other_release in other_releases:
-            if step.origin in EDGE or other_release.origin in EDGE:
-                one_place = step.namespace == other_release.namespace and {step.origin, other_release.origin} == {
-                    "gateways"
-                }
-                same = (step.release, step.chart) == (other_release.release, other_release.chart)
-                if one_place and not same and step.id.rpartition("/")[2] == other_release.id.rpartition("/")[2]:
-                    conflicts.append(
-                        f"network {name} has {other_release.chart} {other_release.chart_version} in namespace "
-                        f"{other_release.namespace}, but this network needs {step.chart} {step.chart_version} "
-                        "there"
-                    )
-                continue
-            if (step.namespace, step.release) == (other_release.namespace, other_release.release):
-                conflicts.append(f"network {name} also has a release {other_release.namespace}/{other_release.release}")
-                continue
-            both = {item.ref for item in step.expects} & {item.ref for item in other_release.expects}
-            conflicts += [
-                f"{ref.kind} {ref.name} belongs to {other_release.namespace}/{other_release.release} of network {name}"
-                for ref in sorted(both)
-                if ref.namespace is None and ref.kind != "StorageClass"
-            ]
-            hosts = {(e.host, e.port) for e in step.endpoints if e.exposed}
-            other_hosts = {(e.host, e.port) for e in other_release.endpoints if e.exposed}
-            conflicts += [
-                f"{host}:{port} is already routed to network {name}" for host, port in sorted(hosts & other_hosts)
-            ]
+    own_releases, name = select_releases(own_steps), neighbour.network
+    if not neighbour.readable and any(step.origin == "gateways" for step in own_releases):
+        return [f"the inventory of network {name} cannot be read, so its gateway cannot be shared"]
+    conflicts: list[str] = []
+    for step, other in product(own_releases, select_releases(neighbour.steps)):
+        if step.origin == other.origin == "ledger":
+            conflicts += _compare_ledger_releases(step, other, name)
+        elif _is_other_gateway(step, other):
+            conflicts.append(
+                f"network {name} has {other.chart} {other.chart_version} in namespace {other.namespace}, "
+                f"but this network needs {step.chart} {step.chart_version} there"
+            )
     return list(dict.fromkeys(conflicts))
+
+
+def _is_other_gateway(step: ReleaseStep, other: ReleaseStep) -> bool:
+    """Whether two releases of different gateways have the same job in the same namespace."""
+    is_same_place = step.origin == other.origin == "gateways" and step.namespace == other.namespace
+    is_same_job = step.id.rpartition("/")[2] == other.id.rpartition("/")[2]
+    return is_same_place and is_same_job and (step.release, step.chart) != (other.release, other.chart)
+
+
+def _compare_ledger_releases(step: ReleaseStep, other: ReleaseStep, network: str) -> Iterator[str]:
+    """Yield what a release would take from the `other` one, which belongs to `network`."""
+    if (step.namespace, step.release) == (other.namespace, other.release):
+        yield f"network {network} also has a release {other.namespace}/{other.release}"
+        return
+    for ref in sorted(set(list_rendered(step)).intersection(list_rendered(other))):
+        if ref.namespace is None and ref.kind != "StorageClass":
+            yield f"{ref.kind} {ref.name} belongs to {other.namespace}/{other.release} of network {network}"
+    hosts = {(endpoint.host, endpoint.port) for endpoint in step.endpoints if endpoint.exposed}
+    other_hosts = {(endpoint.host, endpoint.port) for endpoint in other.endpoints if endpoint.exposed}
+    for host, port in sorted(hosts & other_hosts):
+        yield f"{host}:{port} is already routed to network {network}"

@@ -18,16 +18,11 @@ from bevel_tui.plan.footprint import footprint
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.pod_settings import has_restricted_pods
 from bevel_tui.plan.running.capacity import can_grow, is_in_cloud
-from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.plan.running.running import Running, pair_each, select_each
+from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice
-from bevel_tui.records.objects import (
-    Object,
-    get_status,
-)
-from bevel_tui.records.steps import (
-    ReleaseStep,
-)
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.text.quantities import number
 
 #: the part of a node for the network's requests; Kubernetes' own pods and the Jobs need the rest
@@ -40,10 +35,8 @@ def choose_small_sizes(proposal: Proposal) -> Proposal:
     if not has_restricted_pods(network) or network.pods.size is not None:
         return proposal
     names = [cluster.name for cluster in network.clusters if not cluster.pods.size]
-    only_nodes = apply_to_each(lambda name: _find_fixed_node(proposal, name), names)
-    small = [
-        name for name, node in zip(names, only_nodes, strict=True) if node and _lacks_room(node, proposal.plan, name)
-    ]
+    only_nodes = pair_each(lambda name: _find_fixed_node(proposal, name), names)
+    small = [name for name, node in only_nodes if node and _lacks_room(node, proposal.plan, name)]
     if not small:
         return proposal
     notices = (
@@ -60,7 +53,7 @@ def choose_small_sizes(proposal: Proposal) -> Proposal:
     return replace(proposal, network=network, plan=plan, notices=(*proposal.notices, *notices))
 
 
-def _find_fixed_node(proposal: Proposal, cluster: str) -> Object | None:
+def _find_fixed_node(proposal: Proposal, cluster: str) -> KubeObject | None:
     """The only node of a cluster that is surely small. A cluster in a cloud can get more nodes, and volumes of any size."""
     node = _find_only_node(proposal.running, cluster)
     if node is None or is_in_cloud(proposal.network.cluster(cluster).provider, [node]):
@@ -68,8 +61,8 @@ def _find_fixed_node(proposal: Proposal, cluster: str) -> Object | None:
     return None if can_grow(proposal.running, cluster) else node
 
 
-def _lacks_room(node: Object, plan: Plan, cluster: str) -> bool:
-    needs, room = footprint(plan).get(cluster), get_status(node).get("allocatable") or {}
+def _lacks_room(node: KubeObject, plan: Plan, cluster: str) -> bool:
+    needs, room = footprint(plan).get(cluster), node.status.mapping("allocatable")
     requests = {} if needs is None else {"cpu": needs.millicores / 1000, "memory": needs.memory}
     return any(amount > _USABLE * (number(room.get(name)) or float("inf")) for name, amount in requests.items())
 
@@ -79,22 +72,20 @@ def lift_budgets(proposal: Proposal) -> Proposal:
     network, steps = proposal.network, proposal.plan.steps
     budgets = [
         (step, chart)
-        for step, chart in product(steps, (policy_chart, ambassador))
-        if isinstance(step, ReleaseStep) and step.managed and chart.has_budget(step)
+        for step, chart in product(select_releases(steps), (policy_chart, ambassador))
+        if step.managed and chart.has_budget(step)
         if not network.pods.disruption_budget and not network.cluster(step.cluster).pods.disruption_budget
     ]
-    only_nodes = apply_to_each(lambda budget: _find_only_node(proposal.running, budget[0].cluster), budgets)
-    lifted = {
-        step.id: chart.lift_budgets(step) for (step, chart), node in zip(budgets, only_nodes, strict=True) if node
-    }
+    blocking = select_each(lambda budget: _find_only_node(proposal.running, budget[0].cluster), budgets)
+    lifted = {step.id: chart.lift_budgets(step) for step, chart in blocking}
     if not lifted:
         return proposal
     return replace(proposal, plan=replace(proposal.plan, steps=tuple(lifted.get(step.id, step) for step in steps)))
 
 
-def _find_only_node(running: Running, cluster: str) -> Object | None:
+def _find_only_node(running: Running, cluster: str) -> KubeObject | None:
     try:
         machines = running.list(cluster, "v1", "Node") if cluster in running.clusters else ()
     except BevelError:
         return None
-    return machines[0] if len(machines) == 1 else None
+    return KubeObject(machines[0]) if len(machines) == 1 else None

@@ -14,15 +14,14 @@ from bevel_tui.plan.decide.destructive_changes import begins_new_ledger
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running import fingerprints
 from bevel_tui.plan.running.ledger_members import find_ledger_lists
-from bevel_tui.plan.running.running import Forbidden, NoAnswer, apply_to_each
+from bevel_tui.plan.running.running import Forbidden, NoAnswer, pair_each
 from bevel_tui.plan.running.volume_marks import is_claim_of
+from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.membership import QUORUM
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect
-from bevel_tui.records.kubernetes.readiness import is_being_deleted
-from bevel_tui.records.objects import Object, get_name, get_namespace
-from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.text.enumerations import join_names
 
 
@@ -30,11 +29,10 @@ def list_forgotten_nodes(proposal: Proposal) -> list[Effect]:
     """Return the deployment of a preset that lacks nodes which the ledger may need."""
     if proposal.running.has_records or proposal.new_state is None or begins_new_ledger(proposal.effects):
         return []
-    clusters = list(proposal.running.clusters)
-    claims = dict(zip(clusters, apply_to_each(lambda name: _list_marked_claims(proposal, name), clusters), strict=True))
+    claims = dict(pair_each(lambda name: _list_marked_claims(proposal, name), proposal.running.clusters))
     subjects = [
-        f"cluster {cluster} has volume {get_namespace(claim)}/{get_name(claim)} of this network"
-        for cluster in clusters
+        f"cluster {cluster} has volume {claim.namespace}/{claim.name} of this network"
+        for cluster in claims
         for claim in claims[cluster]
         if not _is_planned(proposal, cluster, claim)
     ]
@@ -47,22 +45,21 @@ def list_forgotten_nodes(proposal: Proposal) -> list[Effect]:
     ]
 
 
-def _list_marked_claims(proposal: Proposal, cluster: str) -> list[Object]:
+def _list_marked_claims(proposal: Proposal, cluster: str) -> list[KubeObject]:
     running, kind = proposal.running, "PersistentVolumeClaim"
     try:
         claims = list(running.list(cluster, "v1", kind))
     except Forbidden:
         names = {proposal.namespace_of(each).name for each in proposal.own_organizations if each.cluster == cluster}
         claims = [claim for name in sorted(names) for claim in running.list_if_allowed(cluster, "v1", kind, name)]
-    return [
-        each for each in claims if fingerprints.read_mark(each)[0] == running.network and not is_being_deleted(each)
-    ]
+    marked = (KubeObject(claim) for claim in claims if fingerprints.read_mark(claim)[0] == running.network)
+    return [claim for claim in marked if not claim.is_being_deleted]
 
 
-def _is_planned(proposal: Proposal, cluster: str, claim: Object) -> bool:
-    name, place = get_name(claim), (cluster, get_namespace(claim))
-    steps = [s for s in proposal.plan.steps if isinstance(s, ReleaseStep) and (s.cluster, s.namespace) == place]
-    return any(item.ref.name == name or is_claim_of(name, item.ref.name) for step in steps for item in step.expects)
+def _is_planned(proposal: Proposal, cluster: str, claim: KubeObject) -> bool:
+    steps = [s for s in select_releases(proposal.plan.steps) if (s.cluster, s.namespace) == (cluster, claim.namespace)]
+    names = (ref.name for step in steps for ref in list_rendered(step))
+    return any(name == claim.name or is_claim_of(claim.name, name) for name in names)
 
 
 def _describe_unknown_members(proposal: Proposal, past: PermanentFacts) -> list[str]:

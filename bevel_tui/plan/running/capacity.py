@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind
-from bevel_tui.records.objects import Object, get_labels, get_spec
+from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ObjectRef
 
 #: the cluster autoscaler writes it, also in AKS, GKE and DOKS
@@ -20,16 +20,16 @@ _CLOUD_LABELS = ("eks.amazonaws.com/", "kubernetes.azure.com/", "cloud.google.co
 def creates_nodes_for_pods(nodes: Sequence[Object]) -> bool:
     """Whether these nodes come from Karpenter, EKS Auto Mode, Fargate or GKE Autopilot, which make a node that fits a pod."""
     return any(
-        "karpenter.sh/nodepool" in get_labels(node)
-        or get_labels(node).get(_COMPUTE_TYPE) in ("auto", "fargate")
-        or str(node["metadata"].get("name")).startswith("gk3-")
-        for node in nodes
+        "karpenter.sh/nodepool" in node.labels
+        or node.labels.get(_COMPUTE_TYPE) in ("auto", "fargate")
+        or node.name.startswith("gk3-")
+        for node in map(KubeObject, nodes)
     )
 
 
 def is_eks_auto_mode(nodes: Sequence[Object]) -> bool:
     """Whether EKS Auto Mode manages all of these nodes."""
-    return bool(nodes) and all(get_labels(node).get(_COMPUTE_TYPE) == "auto" for node in nodes)
+    return bool(nodes) and all(node.labels.get(_COMPUTE_TYPE) == "auto" for node in map(KubeObject, nodes))
 
 
 def can_grow(running: Running, cluster: str) -> bool:
@@ -47,7 +47,7 @@ def can_grow(running: Running, cluster: str) -> bool:
 def is_in_cloud(provider: str, nodes: Sequence[Object]) -> bool:
     """Whether the preset's `provider` or the nodes name a cloud. Its volumes do not depend on the size of a node."""
     return provider in _CLOUD_PROVIDERS or any(
-        str(get_spec(node).get("providerID")).startswith(_CLOUD_IDS)
-        or any(label.startswith(_CLOUD_LABELS) for label in get_labels(node))
-        for node in nodes
+        node.spec.text("providerID").startswith(_CLOUD_IDS)
+        or any(label.startswith(_CLOUD_LABELS) for label in node.labels)
+        for node in map(KubeObject, nodes)
     )

@@ -46,9 +46,8 @@ def find_namesakes(recorded: Mapping[str, Mapping[str, str]], uids: Mapping[str,
     """
     trusted: dict[str, Mapping[str, str]] = {}
     namesakes = []
-    for cluster, own in sorted(
-        recorded.items(), key=lambda item: not item[1]
-    ):  # earlier versions recorded no identities
+    # earlier versions recorded no identities
+    for cluster, own in sorted(recorded.items(), key=lambda item: not item[1]):
         if any(_are_strangers(cluster, own, other, known, uids) for other, known in trusted.items()):
             namesakes.append(cluster)
         else:

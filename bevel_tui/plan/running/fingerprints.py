@@ -19,7 +19,7 @@ import hashlib
 import json
 from collections.abc import Collection, Iterable, Mapping
 
-from bevel_tui.records.objects import Object, get_annotations, get_name
+from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import KeysStep, PasswordsStep, ReleaseStep, Step
 
 #: entry of the founding record: the fingerprint of each organization
@@ -35,26 +35,29 @@ Fingerprint = Mapping[str, str]
 
 def take_fingerprint(objects: Iterable[Object], steps: Iterable[Step], genesis: Collection[str]) -> Fingerprint:
     """Return the fingerprint of an organization's objects. `steps` are its steps, `genesis` the names of ConfigMaps."""
-    objects, steps = tuple(objects), tuple(steps)
-    whole_objects = {f"ConfigMap/{name}" for name in genesis}
-    private_entries: set[str] = set()
-    for step in steps:
-        # only the founding run has the steps for the genesis, and later runs must take the same fingerprint
-        if isinstance(step, KeysStep) and not isinstance(step, PasswordsStep) and not step.is_for_genesis:
-            whole_objects.add(f"Secret/{step.name}")
-        if isinstance(step, ReleaseStep):
-            products = (product for product in step.produces if product.keep and not product.within)
-            private_entries |= {f"Secret/{product.ref.name}/{key}" for product in products for key in product.private}
+    views, steps = tuple(map(KubeObject, objects)), tuple(steps)
+    sources = {f"ConfigMap/{name}" for name in genesis}.union(*map(_list_key_sources, steps))
     keys = {
-        entry: digest
-        for entry, digest in _hash_entries(objects).items()
-        if entry in private_entries or entry.rpartition("/")[0] in whole_objects
+        entry: digest for entry, digest in _hash_entries(views).items() if sources & {entry, entry.rpartition("/")[0]}
     }
-    names = list_password_secrets(steps) if keys else ()
-    for obj in objects:
-        if obj["kind"] == "Secret" and get_name(obj) in names:
+    if not keys:
+        return keys
+    password_secrets = list_password_secrets(steps)
+    for obj in views:
+        if obj.kind == "Secret" and obj.name in password_secrets:
             keys |= _hash_passwords(obj)
     return keys
+
+
+def _list_key_sources(step: Step) -> set[str]:
+    """Return where a step stores keys: ``Secret/name`` for a whole Secret, or ``Secret/name/data key``."""
+    if isinstance(step, ReleaseStep):
+        products = (product for product in step.produces if product.keep and not product.within)
+        return {f"Secret/{product.ref.name}/{key}" for product in products for key in product.private}
+    if not isinstance(step, KeysStep) or isinstance(step, PasswordsStep):
+        return set()
+    # only the founding run has the steps for the genesis, and later runs must take the same fingerprint
+    return set() if step.is_for_genesis else {f"Secret/{step.name}"}
 
 
 def list_password_secrets(steps: Iterable[Step]) -> set[str]:
@@ -64,14 +67,14 @@ def list_password_secrets(steps: Iterable[Step]) -> set[str]:
 
 def is_replaced(recorded: Fingerprint, obj: Object) -> bool:
     """Whether an object is a Secret with a password that has been replaced since."""
-    hashes = _hash_passwords(obj) if obj["kind"] == "Secret" else {}
+    hashes = _hash_passwords(KubeObject(obj)) if obj["kind"] == "Secret" else {}
     return any(recorded.get(entry, digest) != digest for entry, digest in hashes.items())
 
 
-def _hash_passwords(secret: Object) -> dict[str, str]:
+def _hash_passwords(secret: KubeObject) -> dict[str, str]:
     return {
-        f"Password/{get_name(secret)}/{key}": hashlib.sha256(text.encode()).hexdigest()[:4]
-        for key, text in (secret.get("data") or {}).items()
+        f"Password/{secret.name}/{key}": hashlib.sha256(text.encode()).hexdigest()[:4]
+        for key, text in secret.data.items()
         if not key.endswith(".crt")  # a renewed certificate keeps its key
     }
 
@@ -116,7 +119,7 @@ def format_mark(network: str, fingerprint: Fingerprint) -> str:
 def read_mark(obj: Object) -> tuple[str, Fingerprint]:
     """Return the network and the fingerprint in an object's annotation. Both are empty if it has none."""
     try:
-        mark = json.loads(get_annotations(obj)[ANNOTATION])
+        mark = json.loads(KubeObject(obj).annotations[ANNOTATION])
         return str(mark["network"]), dict(mark["keys"])
     except (KeyError, ValueError, TypeError):
         return "", {}
@@ -124,13 +127,13 @@ def read_mark(obj: Object) -> tuple[str, Fingerprint]:
 
 def _hash_entries(objects: Iterable[Object]) -> dict[str, str]:
     hashes = {}
-    for obj in objects:
-        for key, text in (obj.get("data") or {}).items():
+    for obj in map(KubeObject, objects):
+        for key, text in obj.data.items():
             try:
                 value = (base64.b64decode(text) if obj["kind"] == "Secret" else text.encode()).strip()
             except ValueError:
                 continue
             is_renewable = b"BEGIN CERTIFICATE" in value
             if len(value) >= _SHORTEST and "password" not in key.lower() and not is_renewable:
-                hashes[f"{obj['kind']}/{get_name(obj)}/{key}"] = hashlib.sha256(value).hexdigest()[:16]
+                hashes[f"{obj['kind']}/{obj.name}/{key}"] = hashlib.sha256(value).hexdigest()[:16]
     return hashes

@@ -9,16 +9,9 @@ from __future__ import annotations
 import base64
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
-from typing import Any
 
-from bevel_tui.records.objects import (
-    Object,
-    get_status,
-)
-from bevel_tui.records.steps import (
-    ObjectRef,
-    Produced,
-)
+from bevel_tui.records.objects import ContainerSpec, JsonView, KubeObject, Object, Pod
+from bevel_tui.records.steps import ObjectRef, Produced
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,40 +36,33 @@ def list_necessary_keys(product: Produced) -> Collection[str]:
 def find_mounted(cluster: str, pods: Iterable[Object], product: Produced) -> MountedObject | None:
     """Find a running container that mounts all necessary keys of a deleted object."""
     necessary_keys = list_necessary_keys(product)
-    for pod in pods:
-        statuses = get_status(pod).get("containerStatuses") or ()
-        running = {status["name"] for status in statuses if "running" in (status.get("state") or {})}
-        for container in pod["spec"].get("containers") or ():
+    for pod in map(Pod, pods):
+        running_names = {status.name for status in pod.statuses if "running" in status.part("state")}
+        for container in pod.pod_spec.containers:
             paths = dict(_find_paths(pod, container, product))
-            if container["name"] in running and necessary_keys and set(necessary_keys) <= set(paths):
-                name = str(pod["metadata"]["name"])
-                return MountedObject(cluster, product.ref, name, container["name"], paths, necessary_keys)
+            if container.name in running_names and necessary_keys and set(necessary_keys) <= set(paths):
+                return MountedObject(cluster, product.ref, pod.name, container.name, paths, necessary_keys)
     return None
 
 
-def _find_paths(pod: Object, container: Object, product: Produced) -> Iterator[tuple[str, str]]:
+def _find_paths(pod: Pod, container: ContainerSpec, product: Produced) -> Iterator[tuple[str, str]]:
     """Yield the data keys of the object that a container mounts, with their paths."""
     field, name_field = ("secret", "secretName") if product.ref.kind == "Secret" else ("configMap", "name")
-    for volume in pod["spec"].get("volumes") or ():
-        source = volume.get(field) or {}
-        if source.get(name_field) != product.ref.name:
+    sources = {volume["name"]: volume.part(field) for volume in pod.pod_spec.volumes}
+    for mount in container.mounts:
+        source = sources.get(mount["name"], JsonView())
+        if source.text(name_field) != product.ref.name:
             continue
-        items = source.get("items") or [{"key": key, "path": key} for key in product.keys]
-        for mount in container.get("volumeMounts") or ():
-            if mount["name"] != volume["name"]:
-                continue
-            for item in items:
-                if not mount.get("subPath"):
-                    yield item["key"], f"{mount['mountPath'].rstrip('/')}/{item['path']}"
-                elif mount["subPath"] == item["path"]:
-                    yield item["key"], mount["mountPath"]
+        for item in source.value("items") or [{"key": key, "path": key} for key in product.keys]:
+            if not mount.flag("subPath"):
+                yield item["key"], f"{mount['mountPath'].rstrip('/')}/{item['path']}"
+            elif mount["subPath"] == item["path"]:
+                yield item["key"], mount["mountPath"]
 
 
-def read_secret_data(secrets: Iterable[Mapping[str, Any]]) -> dict[str, dict[str, bytes]]:
+def read_secret_data(secrets: Iterable[Object]) -> dict[str, dict[str, bytes]]:
     """Return the data of Secrets by their names."""
     return {
-        str(secret["metadata"]["name"]): {
-            key: base64.b64decode(text) for key, text in (secret.get("data") or {}).items()
-        }
-        for secret in secrets
+        secret.name: {key: base64.b64decode(text) for key, text in secret.data.items()}
+        for secret in map(KubeObject, secrets)
     }

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import cache
 
 from bevel_tui.network.stop_rule import plan_lanes
+from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.pod_behaviour import Behaviour
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
@@ -36,7 +37,7 @@ def list_consensus_sets(step: ReleaseStep) -> list[ObjectRef]:
     node = find_consensus_container(step.chart)
     if node is None:
         return []
-    return [i.ref for i in step.expects if i.ref.kind == node.kind and re.fullmatch(node.workload, i.ref.name)]
+    return [ref for ref in list_rendered(step, node.kind) if re.fullmatch(node.workload, ref.name)]
 
 
 def plan_stop_lanes(

@@ -8,18 +8,11 @@ from dataclasses import dataclass
 
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.running import volume_marks
-from bevel_tui.plan.running.running import Forbidden, Running, apply_to_each
+from bevel_tui.plan.running.running import Forbidden, Running, collect_each
 from bevel_tui.plan.running.volume_marks import Images, VolumeMark, is_claim_of
-from bevel_tui.records.objects import (
-    Object,
-    get_name,
-    get_pod_spec,
-    get_spec,
-)
-from bevel_tui.records.steps import (
-    ReleaseStep,
-    Step,
-)
+from bevel_tui.plan.step_queries import list_rendered, select_releases
+from bevel_tui.records.objects import KubeObject, Object, Pod, Workload
+from bevel_tui.records.steps import ReleaseStep, Step
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,34 +28,25 @@ class NodeVolume:
 
 def list_volumes(running: Running, steps: Iterable[Step]) -> list[NodeVolume]:
     """Return the existing volumes of this operator's releases among `steps`."""
-    own_steps = [
-        step for step in steps if isinstance(step, ReleaseStep) and step.managed and step.cluster in running.clusters
-    ]
-    return [
-        volume
-        for volumes in apply_to_each(lambda step: _list_volumes_of(running, step), own_steps)
-        for volume in volumes
-    ]
+    own_steps = [step for step in select_releases(steps) if step.managed and step.cluster in running.clusters]
+    return collect_each(lambda step: _list_volumes_of(running, step), own_steps)
 
 
 def _list_volumes_of(running: Running, step: ReleaseStep) -> list[NodeVolume]:
     namespace, volumes = running.namespace(step.cluster, step.namespace), []
     with contextlib.suppress(Forbidden):  # the review of permissions reports all that the user lacks
-        for workload in (item.ref.name for item in step.expects if item.ref.kind == "StatefulSet"):
-            for claim in namespace.claims:
-                if is_claim_of(get_name(claim), workload):
+        for workload in list_rendered(step, "StatefulSet"):
+            for claim in map(KubeObject, namespace.claims):
+                if is_claim_of(claim.name, workload.name):
                     pod = volume_marks.find_pod(claim, namespace.pods)
-                    volumes.append(NodeVolume(step, workload, claim, pod, volume_marks.read_mark(claim, pod)))
+                    volumes.append(NodeVolume(step, workload.name, claim.json, pod, volume_marks.read_mark(claim, pod)))
     return volumes
 
 
 def plan_images(step: ReleaseStep) -> Mapping[str, Images]:
     """Return the images of a release's StatefulSets, by their names."""
-    return {
-        get_name(manifest): volume_marks.list_images(get_pod_spec(manifest))
-        for manifest in manifests(step)
-        if manifest["kind"] == "StatefulSet"
-    }
+    sets = (workload for workload in map(Workload, manifests(step)) if workload.kind == "StatefulSet")
+    return {stateful_set.name: volume_marks.list_images(stateful_set.pod_spec) for stateful_set in sets}
 
 
 def presume_mark(volume: NodeVolume, former_step: Step | None) -> VolumeMark:
@@ -74,4 +58,4 @@ def presume_mark(volume: NodeVolume, former_step: Step | None) -> VolumeMark:
 
 def list_pod_images(volume: NodeVolume) -> Images:
     """Return the images of the volume's pod; none without a pod."""
-    return volume_marks.list_images(get_spec(volume.pod or {}))
+    return volume_marks.list_images(Pod(volume.pod).pod_spec)

@@ -18,7 +18,7 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
 )
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.objects import Object, get_pod_spec
+from bevel_tui.records.objects import KubeObject, Object, Workload
 from bevel_tui.records.renewal import Renewal, State
 from bevel_tui.records.steps import ObjectRef
 
@@ -81,11 +81,8 @@ class OrganizationCertificates:
         if self.ca_due:
             yield self.report_ca("due", _CUT_OFF if self.known.ca_before else "")
         for identity in self.due:
-            yield self.report(
-                "due",
-                identity,
-                _CUT_OFF if identity.cut_off else "its CA has a new certificate" if identity.outdated else "",
-            )
+            reason = "its CA has a new certificate" if identity.outdated else ""
+            yield self.report("due", identity, _CUT_OFF if identity.cut_off else reason)
         for identity, reason in self.left:
             yield self.report("left", identity, reason)
 
@@ -105,15 +102,13 @@ def renewal_error(words: str, *details: str) -> BevelError:
 
 def read_identities(module: RenewalModule, secrets: Iterable[Object]) -> Identities:
     """The identities in a namespace's Secrets. The platform's module erases the values that it has read, so it gets copies."""
-    return module.identities({**secret, "data": dict(secret.get("data") or {})} for secret in secrets)
+    return module.identities({**secret, "data": dict(secret.data)} for secret in map(KubeObject, secrets))
 
 
 def read_organization(network: Network, organization: Organization, running: Running) -> OrganizationCertificates:
     """An organization of a platform with CAs, in which nothing is due yet."""
-    module, namespace = (
-        cast("RenewalModule", platform(network.platform.type).renewal()),
-        namespace_of(network, organization),
-    )
+    module = cast("RenewalModule", platform(network.platform.type).renewal())
+    namespace = namespace_of(network, organization)
     secrets = running.namespace(organization.cluster, namespace).secrets
     return OrganizationCertificates(network, organization, namespace, module, read_identities(module, secrets))
 
@@ -122,7 +117,7 @@ def list_own_organizations(network: Network, running: Running) -> list[Organizat
     """This operator's organizations that have a CA in the observed clusters."""
     if platform(network.platform.type).renewal() is None:
         return []
-    own = [each for each in network.organizations if each.managed and each.cluster in running.clusters]
+    own = running.select_own(network)
     organizations = apply_to_each(lambda each: read_organization(network, each, running), own)
     return [each for each in organizations if each.known.ca and each.known.all]
 
@@ -131,10 +126,10 @@ def find_preparing_container(org: OrganizationCertificates, running: Running) ->
     """The init container in which a node gets its certificates, and its pod's spec. Raises BevelError without nodes."""
     for identity in org.known.of("orderer", "peer"):
         ref = ObjectRef("apps/v1", "StatefulSet", org.own.workload(identity), org.namespace)
-        spec = get_pod_spec(running.get(org.organization.cluster, ref) or {})
-        for container in spec.get("initContainers") or ():
-            if container.get("name") == org.own.PREPARES:
-                return container, spec
+        spec = Workload(running.get(org.organization.cluster, ref)).pod_spec
+        for container in spec.init_containers:
+            if container.name == org.own.PREPARES:
+                return container.json, spec.json
     raise BevelError(
         Code.STEP_FAILED,
         f"{org.organization.name} is stopped: namespace {org.namespace} has its keys, but none of its nodes.",

@@ -17,7 +17,8 @@ from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.running import stored_records
 from bevel_tui.plan.running.ledger_members import find_node_keys
 from bevel_tui.plan.running.questions import ImportedBundles, ReleaseValues
-from bevel_tui.plan.running.running import Forbidden, Running, apply_to_each
+from bevel_tui.plan.running.running import Forbidden, Running, apply_to_each, collect_each, pair_each
+from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.membership import list_nodes
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
@@ -26,16 +27,9 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.readiness import judge_readiness
 from bevel_tui.records.labels import HOME
-from bevel_tui.records.objects import (
-    Object,
-    get_name,
-)
+from bevel_tui.records.objects import Object, Workload
 from bevel_tui.records.release_revision import Record
-from bevel_tui.records.steps import (
-    ObjectRef,
-    ReleaseStep,
-    Step,
-)
+from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
 #: roles of nodes in the genesis, or known to all others; these nodes cannot be added by the first deployment
 _KNOWN_BY_ALL = frozenset({"validator", "orderer", "steward", "notary"})
@@ -47,23 +41,8 @@ def recall_past(network: Network, running: Running) -> Past | None:
 
     A ledger that was founded stays founded, although its genesis may be lost.
     """
-    stored = running.records.values()
-    founding_records = stored_records.select_latest((each.founding, each.founding_backup) for each in stored)
-    applied = stored_records.find_applied_network(network.name, stored)
-    past: Past | None
-    if founding_records:
-        try:
-            # All clusters get the same data before any change. After an interruption, some have an older version. The
-            # missing parts are then determined again, with the same result.
-            inventory = stored_records.select_inventory(stored)
-            past = stored_records.parse_founding(founding_records[0], network.name, inventory)
-        except stored_records.UNREADABLE as error:
-            raise stored_records.describe_unreadable(network.name, error) from None
-    elif applied is not None:
-        past = presume_exposure(replace(Past.of(applied), has_created=False), running)
-    else:
-        bundled = running.answer(ImportedBundles(network.name)).founding
-        past = read_bundled_past(bundled, network) or _presume_adopted(network, running)
+    applied = stored_records.find_applied_network(network.name, running.records.values())
+    past = _read_past(network, applied, running)
     if past is None:
         return None
     if applied is None:
@@ -71,6 +50,25 @@ def recall_past(network: Network, running: Running) -> Past | None:
     created = past.created if past.has_created else _presume_created(past, running, applied)
     is_founded = founder(past.founding).name in created or has_genesis(past.founding, running)
     return replace(past, created=created, has_created=True) if is_founded else None
+
+
+def _read_past(network: Network, applied: Network | None, running: Running) -> Past | None:
+    """Take the best source that exists: a founding record, an inventory, a bundle, or the releases of another program."""
+    histories = running.records.values()
+    if founding_records := stored_records.select_latest(
+        (stored.founding, stored.founding_backup) for stored in histories
+    ):
+        try:
+            # All clusters get the same data before any change. After an interruption, some have an older version. The
+            # missing parts are then determined again, with the same result.
+            inventory = stored_records.select_inventory(histories)
+            return stored_records.parse_founding(founding_records[0], network.name, inventory)
+        except stored_records.UNREADABLE as error:
+            raise stored_records.describe_unreadable(network.name, error) from None
+    if applied is not None:
+        return presume_exposure(replace(Past.of(applied), has_created=False), running)
+    bundled = running.answer(ImportedBundles(network.name)).founding
+    return read_bundled_past(bundled, network) or _presume_adopted(network, running)
 
 
 def correct_by_nodes(past: Past, running: Running) -> Past:
@@ -83,17 +81,16 @@ def correct_by_nodes(past: Past, running: Running) -> Past:
         cluster, namespace = organization.cluster, namespace_of(network, organization)
         genesis = ObjectRef("v1", "ConfigMap", f"{network.platform.type}-genesis", namespace)
         try:
-            return (
-                *running.list(cluster, "apps/v1", "StatefulSet", namespace),
-                *running.namespace(cluster, namespace).secrets,
-                *filter(None, [None if is_recorded else running.get(cluster, genesis)]),
-            )
+            objects = running.list(cluster, "apps/v1", "StatefulSet", namespace)
+            objects += running.namespace(cluster, namespace).secrets
+            config_map = None if is_recorded else running.get(cluster, genesis)
+            return (*objects, config_map) if config_map else objects
         except Forbidden:  # another operator's namespace, or a right whose lack the review of permissions reports
             return None
 
     def read_objects() -> dict[str, tuple[Object, ...]]:
-        found = zip(own, apply_to_each(list_objects, own), strict=True)
-        return {each.name: objects for each, objects in found if objects is not None and each.cluster not in namesakes}
+        listed = pair_each(list_objects, own)
+        return {org.name: objects for org, objects in listed if objects is not None and org.cluster not in namesakes}
 
     namesakes = running.namesakes
     return past.recover(read_objects)
@@ -157,22 +154,20 @@ def has_created_genesis(founding: Network, running: Running) -> bool:
 
 def _has_genesis_release(founding: Network, running: Running) -> bool:
     first = founder(founding)
-    planned, installed = (
-        releases(founding, first),
-        running.namespace(first.cluster, namespace_of(founding, first)).releases,
-    )
+    planned = releases(founding, first)
+    installed = running.namespace(first.cluster, namespace_of(founding, first)).releases
     names = [each.name for each in planned if each.role == "genesis"] or [each.name for each in planned[:1]]
     return any(revision.status in {"deployed", "superseded"} for name in names for revision in installed.get(name, ()))
 
 
 def list_newest_revisions(network: Network, running: Running) -> dict[str, list[Record]]:
     """Return the newest revision of each release in the namespaces of this operator, by organization."""
-    own = [each for each in network.organizations if each.managed and each.cluster in running.clusters]
-    found = apply_to_each(lambda each: running.namespace(each.cluster, namespace_of(network, each)).releases, own)
-    return {
-        organization.name: [revisions[-1] for revisions in installed.values()]
-        for organization, installed in zip(own, found, strict=True)
-    }
+
+    def list_newest(organization: Organization) -> list[Record]:
+        installed = running.namespace(organization.cluster, namespace_of(network, organization)).releases
+        return [revisions[-1] for revisions in installed.values()]
+
+    return {org.name: revisions for org, revisions in pair_each(list_newest, running.select_own(network))}
 
 
 def presume_defaults(network: Network, running: Running) -> Network:
@@ -221,13 +216,12 @@ def _presume_adopted(network: Network, running: Running) -> Past | None:
         return None
     founding = network.model_copy(update={"organizations": existing})
     connected = [organization for organization in existing if organization.cluster in running.clusters]
-    missing = apply_to_each(lambda organization: _list_missing_nodes(founding, organization, running), connected)
-    if any(missing):
+    if missing := collect_each(lambda organization: _list_missing_nodes(founding, organization, running), connected):
         raise BevelError(
             Code.PRESET_INVALID,
             f"bevel-tui does not manage network {network.name} yet, and the preset has more nodes than the running "
             f"network.",
-            details=tuple(sentence for sentences in missing for sentence in sentences),
+            details=tuple(missing),
             remedy="First deploy the preset exactly as `bevel-tui adopt` generated it. Then add nodes.",
         )
     return replace(Past.of(founding), created=frozenset(organization.name for organization in existing))
@@ -239,7 +233,7 @@ def _list_missing_nodes(founding: Network, organization: Organization, running: 
     absent = [r for r in releases(founding, organization) if r.role in _KNOWN_BY_ALL and r.name not in installed]
     # Argo CD applies releases without Helm's records
     sets = running.list(organization.cluster, "apps/v1", "StatefulSet", namespace) if absent else ()
-    workloads = {("StatefulSet", get_name(stateful_set)) for stateful_set in sets}
+    workloads = {("StatefulSet", stateful_set.name) for stateful_set in map(Workload, sets)}
     return [
         f"{organization.name}: {release.role} {release.name} is not running in namespace {namespace}"
         for release in absent
@@ -281,20 +275,14 @@ def settle_past(past: Past, steps: Iterable[Step], running: Running, stage: Stag
     """Return `past` with what has happened of its `steps`. This is needed while the records call a deployment incomplete."""
     if platform(past.founding.platform.type).history() is None:
         return past.settle({}, stage)
-    own_steps = [step for step in steps if isinstance(step, ReleaseStep) and step.organization is not None]
-    states = apply_to_each(lambda step: _judge_progress(step, running, stage), own_steps)
-    installed = {step.organization for step, state in zip(own_steps, states, strict=True) if state.progress != "absent"}
+    own_steps = [step for step in select_releases(steps) if step.organization is not None]
+    states = pair_each(lambda step: _judge_progress(step, running, stage), own_steps)
     # the releases of an organization that had its keys were removed or lost, and no longer tell what they did
-    vanished = {
-        o.name for o in past.applied.organizations if not past.has_created or o.name in past.created
-    } - installed
-    return past.settle(
-        {
-            step.id: _UNKNOWN if step.organization in vanished else state
-            for step, state in zip(own_steps, states, strict=True)
-        },
-        stage,
-    )
+    vanished = {org.name for org in past.applied.organizations}
+    if past.has_created:
+        vanished &= past.created
+    vanished -= {step.organization for step, state in states if state.progress != "absent"}
+    return past.settle({step.id: _UNKNOWN if step.organization in vanished else state for step, state in states}, stage)
 
 
 def _judge_progress(step: ReleaseStep, running: Running, stage: Stage) -> Installed:
@@ -305,7 +293,7 @@ def _judge_progress(step: ReleaseStep, running: Running, stage: Stage) -> Instal
         return Installed("absent")
     if stage == "complete" and not step.later:
         return Installed("done", step.values)
-    jobs = [item.ref for item in step.expects if item.ref.kind == "Job" and not item.hook]
+    jobs = list_rendered(step, "Job", with_hooks=False)
     has_succeeded = all(judge_readiness("Job", running.find(step.cluster, job)).state == "ready" for job in jobs)
     values = running.answer(ReleaseValues(step.cluster, str(step.namespace), revisions[-1].secret))
     return Installed("done" if has_succeeded and revisions[-1].status == "deployed" else "begun", values)

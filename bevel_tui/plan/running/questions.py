@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from bevel_tui.plan.running.running import Question, Running
 from bevel_tui.records.network import Network
@@ -26,7 +26,7 @@ class ImportedBundles(Question[BundleReports]):
 
 
 @dataclass(frozen=True, slots=True)
-class ReleaseValues(Question[Mapping[str, Any]]):
+class ReleaseValues(Question[Mapping[str, object]]):
     """The values in the Secret with a record of Helm. Empty if it is absent or damaged."""
 
     cluster: str

@@ -15,7 +15,7 @@ from typing import Any
 
 import yaml
 
-from bevel_tui.records.objects import Object, get_metadata
+from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.text.text_files import decompress
 
@@ -29,7 +29,7 @@ PENDING = frozenset({"pending-install", "pending-upgrade", "pending-rollback", "
 #: labels that Helm sets itself; all others were given with ``--labels``
 _OWN_LABELS = frozenset({"name", "owner", "status", "version", "createdAt", "modifiedAt"})
 
-_Loader: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
+YAML_LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,7 +59,7 @@ class ReleaseRecord:
     chart: str
     chart_version: str
     labels: Mapping[str, str]
-    objects: tuple[Mapping[str, Any], ...]
+    objects: tuple[Object, ...]
     hooks: tuple[Hook, ...]
     description: str = ""
     modified: str | None = None
@@ -82,11 +82,11 @@ class ReleaseRecord:
         )
 
 
-def objects(text: str | bytes) -> tuple[dict[str, Any], ...]:
+def objects(text: str | bytes) -> tuple[MutableObject, ...]:
     """Return the Kubernetes objects in a stream of YAML documents, including the items of lists. Raises ValueError."""
-    kubernetes_objects: list[dict[str, Any]] = []
+    kubernetes_objects: list[MutableObject] = []
     try:
-        for document in yaml.load_all(text, _Loader):
+        for document in yaml.load_all(text, YAML_LOADER):
             if not isinstance(document, dict):
                 continue
             kind = document.get("kind")
@@ -106,7 +106,7 @@ def unpacked(secret: Object) -> dict[str, Any]:
     Raises ValueError if the object holds no record, or a damaged one.
     """
     try:
-        text = (secret.get("data") or {})["release"]
+        text = KubeObject(secret).data["release"]
         packed = base64.b64decode(text if secret.get("kind") == "ConfigMap" else base64.b64decode(text))
         release = json.loads(decompress(packed, RECORD_SIZE))
         if not isinstance(release, dict):
@@ -118,60 +118,57 @@ def unpacked(secret: Object) -> dict[str, Any]:
 
 def unreadable_record(secret: Object, error: Exception) -> ValueError:
     """Return the error for a Secret that is not a release record."""
-    name = get_metadata(secret).get("name") or "(no name)"
+    name = KubeObject(secret).name or "(no name)"
     return ValueError(f"Secret {name} is not a readable release record: {error}")
 
 
 def decode(secret: Object) -> ReleaseRecord:
     """Return the release record in a Secret of Helm. Raises ValueError if the Secret holds none, or a damaged one."""
-    meta, release = get_metadata(secret), unpacked(secret)
+    secret, release = KubeObject(secret), JsonView(unpacked(secret))
     try:
-        info = release.get("info") or {}
-        chart_metadata = get_metadata(release.get("chart") or {})
         return ReleaseRecord(
             name=release["name"],
-            namespace=release.get("namespace") or meta.get("namespace") or "",
+            namespace=release.text("namespace") or secret.namespace or "",
             revision=int(release["version"]),
             # Helm selects records by the label, and writes it together with the record.
-            status=str(info.get("status") or (meta.get("labels") or {}).get("status") or "unknown"),
-            chart=str(chart_metadata.get("name") or ""),
-            chart_version=str(chart_metadata.get("version") or ""),
-            labels={k: v for k, v in (meta.get("labels") or {}).items() if k not in _OWN_LABELS},
-            objects=objects(release.get("manifest") or ""),
-            hooks=tuple(_read_hook(raw) for raw in release.get("hooks") or ()),
-            description=str(info.get("description") or ""),
-            modified=info.get("last_deployed") or None,
-            secret=str(meta.get("name") or ""),
+            status=release.text("info", "status") or secret.labels.get("status") or "unknown",
+            chart=release.text("chart", "metadata", "name"),
+            chart_version=release.text("chart", "metadata", "version"),
+            labels={name: value for name, value in secret.labels.items() if name not in _OWN_LABELS},
+            objects=objects(release.text("manifest")),
+            hooks=tuple(map(_read_hook, release.parts("hooks"))),
+            description=release.text("info", "description"),
+            modified=release.text("info", "last_deployed") or None,
+            secret=secret.name,
         )
     except (KeyError, TypeError, AttributeError, ValueError) as error:
         raise unreadable_record(secret, error) from None
 
 
-def newest(secrets: Iterable[Mapping[str, Any]]) -> dict[tuple[str, str], ReleaseRecord]:
+def newest(secrets: Iterable[Object]) -> dict[tuple[str, str], ReleaseRecord]:
     """Return the newest revision of every release in a list of Secrets, by (namespace, name). Only these are decoded.
 
     Raises ValueError if a newest record is damaged.
     """
-    best: dict[tuple[str, str], tuple[int, Mapping[str, Any]]] = {}
-    for secret in secrets:
-        meta = get_metadata(secret)
-        name, dot, revision = str(meta.get("name") or "").removeprefix(SECRET_PREFIX).rpartition(".v")
-        if not dot or not revision.isdigit() or not str(meta.get("name")).startswith(SECRET_PREFIX):
+    best: dict[tuple[str, str], tuple[int, Object]] = {}
+    for secret in map(KubeObject, secrets):
+        name, dot, revision = secret.name.removeprefix(SECRET_PREFIX).rpartition(".v")
+        if not dot or not revision.isdigit() or not secret.name.startswith(SECRET_PREFIX):
             continue
-        key = (str(meta.get("namespace") or ""), name)
+        key = (secret.namespace or "", name)
         if key not in best or int(revision) > best[key][0]:
             best[key] = (int(revision), secret)
     return {key: decode(secret) for key, (_, secret) in best.items()}
 
 
-def _read_hook(raw: Mapping[str, Any]) -> Hook:
-    hook_objects = objects(raw.get("manifest") or "")
+def _read_hook(hook: JsonView) -> Hook:
+    hook_objects = objects(hook.text("manifest"))
     return Hook(
-        kind=str(raw.get("kind") or ""),
-        name=str(raw.get("name") or ""),
-        events=tuple(raw.get("events") or ()),
-        weight=int(raw.get("weight") or 0),
-        delete_policies=tuple(raw.get("delete_policies") or ()),
-        phase=(raw.get("last_run") or {}).get("phase") or None,
+        kind=hook.text("kind"),
+        name=hook.text("name"),
+        events=hook.texts("events"),
+        weight=hook.number("weight"),
+        delete_policies=hook.texts("delete_policies"),
+        phase=hook.text("last_run", "phase") or None,
         manifest=hook_objects[0] if hook_objects else {},
     )

@@ -30,22 +30,28 @@ class MissingRights(Question[tuple[Permission, ...]]):
 
 def describe_needs(needs: Iterable[Permission]) -> tuple[str, ...]:
     """Return one line for each namespace and resource: ``namespace x: create, patch deployments.apps``."""
-    grouped: dict[tuple[str | None, str, str], list[str]] = {}
-    for need in needs:
-        grouped.setdefault((need.namespace, need.group, need.resource), []).append(need.verb)
     return tuple(
         f"{f'namespace {namespace}' if namespace else 'cluster-wide'}: {', '.join(verbs)} "
         f"{resource}{f'.{group}' if group else ''}"
-        for (namespace, group, resource), verbs in grouped.items()
+        for (namespace, group, resource), verbs in _group_verbs(needs).items()
     )
+
+
+def _group_verbs(needs: Iterable[Permission]) -> dict[tuple[str, str, str], list[str]]:
+    """Return the verbs by namespace (empty: cluster-wide), group and resource."""
+    verbs: dict[tuple[str, str, str], list[str]] = {}
+    for need in needs:
+        verbs.setdefault((need.namespace or "", need.group, need.resource), []).append(need.verb)
+    return verbs
 
 
 def render_roles(needs: Iterable[Permission], name: str) -> str:
     """Return Roles and a ClusterRole that grant exactly these needs, as YAML for kubectl apply."""
-    lines: list[str] = []
-    needs = tuple(needs)
-    for namespace in sorted({need.namespace or "" for need in needs}):
-        here = [need for need in needs if (need.namespace or "") == namespace]
+    roles: dict[str, dict[tuple[str, str], list[str]]] = {}
+    for (namespace, group, resource), verbs in _group_verbs(needs).items():
+        roles.setdefault(namespace, {}).setdefault((group, ", ".join(verbs)), []).append(resource)
+    lines = []
+    for namespace, rules in sorted(roles.items()):
         lines += [
             "---",
             "apiVersion: rbac.authorization.k8s.io/v1",
@@ -53,17 +59,9 @@ def render_roles(needs: Iterable[Permission], name: str) -> str:
             f"metadata: {{name: {name}{f', namespace: {namespace}' if namespace else ''}}}",
             "rules:",
         ]
-        rules: dict[tuple[str, tuple[str, ...]], list[str]] = {}
-        by_resource: dict[tuple[str, str], list[str]] = {}
-        for need in here:
-            by_resource.setdefault((need.group, need.resource), []).append(need.verb)
-        for (group, resource), verbs in by_resource.items():
-            rules.setdefault((group, tuple(verbs)), []).append(resource)
-        lines += [
-            f'- {{apiGroups: ["{group}"], resources: [{", ".join(resources)}], verbs: [{", ".join(verbs)}]}}'
-            for (group, verbs), resources in rules.items()
-        ]
-    return "\n".join(lines) + "\n" if lines else ""
+        for (group, listed_verbs), resources in rules.items():
+            lines.append(f'- {{apiGroups: ["{group}"], resources: [{", ".join(resources)}], verbs: [{listed_verbs}]}}')
+    return "".join(f"{line}\n" for line in lines)
 
 
 def list_job_rights(namespace: str) -> frozenset[Permission]:

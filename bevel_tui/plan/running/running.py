@@ -10,7 +10,7 @@ another fact raises `NotObserved`, which names the questions. `clusters.observe`
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any, ClassVar, Generic, TypeVar, cast
@@ -18,8 +18,10 @@ from typing import Any, ClassVar, Generic, TypeVar, cast
 from bevel_tui.plan.running import cluster_identities, stored_records
 from bevel_tui.plan.running.stored_records import StoredHistory
 from bevel_tui.plan.running.volume_marks import is_claim_of
+from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, Object, get_metadata, get_name
+from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, KubeObject, Object
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
@@ -86,6 +88,21 @@ class NotObserved(Exception):  # noqa: N818
         super().__init__(*self.questions)
 
 
+def pair_each(rule: Callable[[Item], T], items: Iterable[Item]) -> list[tuple[Item, T]]:
+    """Like `apply_to_each`, with each item beside its result."""
+    return apply_to_each(lambda item: (item, rule(item)), items)
+
+
+def select_each(is_wanted: Callable[[Item], object], items: Iterable[Item]) -> list[Item]:
+    """Like `apply_to_each`, but return the items with a true result."""
+    return [item for item, result in pair_each(is_wanted, items) if result]
+
+
+def collect_each(rule: Callable[[Item], Iterable[T]], items: Iterable[Item]) -> list[T]:
+    """Like `apply_to_each`, with the parts of all results in one list."""
+    return [part for parts in apply_to_each(lambda item: list(rule(item)), items) for part in parts]
+
+
 def apply_to_each(rule: Callable[[Item], T], items: Iterable[Item]) -> list[T]:
     """Return the rule's result for each item. `NotObserved` names what all of them lack, so that one round reads it."""
     results: list[T] = []
@@ -98,6 +115,11 @@ def apply_to_each(rule: Callable[[Item], T], items: Iterable[Item]) -> list[T]:
     if questions:
         raise NotObserved(questions)
     return results
+
+
+def find_named(objects: Iterable[Object], name: str) -> Object | None:
+    """Return the object of a list that has this name."""
+    return next((obj for obj in objects if obj["metadata"]["name"] == name), None)
 
 
 @dataclass(frozen=True, slots=True)
@@ -134,6 +156,10 @@ class Running:
         """An object, or None if it is absent. Raises Forbidden and NoAnswer."""
         return self.answer(OneObject(cluster, ref))
 
+    def view(self, cluster: str, ref: ObjectRef) -> KubeObject:
+        """Like `get`, as a view. That of an absent object is empty."""
+        return KubeObject(self.get(cluster, ref))
+
     def get_if_connected(self, cluster: str, ref: ObjectRef) -> Object | None:
         """Like `get`. A cluster that is not connected, such as another operator's, has no objects."""
         return self.get(cluster, ref) if cluster in self.clusters else None
@@ -151,7 +177,7 @@ class Running:
             )
         except UnknownKind:
             return None
-        return next((obj for obj in objects if get_name(obj) == ref.name), None)
+        return find_named(objects, ref.name)
 
     def list(
         self, cluster: str, api_version: str, kind: str, namespace: str | None = None, *, labels: str | None = None
@@ -168,6 +194,10 @@ class Running:
         except Forbidden:
             return ()
 
+    def select_own(self, network: Network) -> Sequence[Organization]:
+        """The organizations of this operator whose clusters are connected."""
+        return [org for org in network.organizations if org.managed and org.cluster in self.clusters]
+
     def namespace(self, cluster: str, name: str | None) -> RunningNamespace:
         """The content of a namespace."""
         return RunningNamespace(self, cluster, str(name))
@@ -178,12 +208,12 @@ class Running:
 
     def claims_of(self, step: ReleaseStep) -> tuple[ObjectRef, ...]:
         """The claims of a release's StatefulSets."""
-        sets = [item.ref.name for item in step.expects if item.ref.kind == "StatefulSet"]
-        names = map(get_name, self.namespace(step.cluster, step.namespace).claims if sets else ())
+        sets = list_rendered(step, "StatefulSet")
+        claims = self.namespace(step.cluster, step.namespace).claims if sets else ()
         return tuple(
-            ObjectRef("v1", "PersistentVolumeClaim", name, step.namespace)
-            for name in names
-            if any(is_claim_of(name, stateful_set) for stateful_set in sets)
+            ObjectRef("v1", "PersistentVolumeClaim", claim.name, step.namespace)
+            for claim in map(KubeObject, claims)
+            if any(is_claim_of(claim.name, stateful_set.name) for stateful_set in sets)
         )
 
     def has_data(self, step: Step) -> bool:
@@ -195,7 +225,7 @@ class Running:
     def identity(self, cluster: str) -> str:
         """The uid of a cluster's namespace kube-system. Empty if it cannot be read."""
         try:
-            return str(get_metadata(self.get(cluster, cluster_identities.SYSTEM) or {}).get("uid") or "")
+            return self.view(cluster, cluster_identities.SYSTEM).uid
         except BevelError:
             return ""
 
@@ -207,8 +237,7 @@ class Running:
     @cached_property
     def identities(self) -> Mapping[str, str]:
         """The identity of each cluster that tells it."""
-        uids = apply_to_each(self.identity, self.clusters)
-        return {name: uid for name, uid in zip(self.clusters, uids, strict=True) if uid}
+        return {name: uid for name, uid in pair_each(self.identity, self.clusters) if uid}
 
     def records_in(self, cluster: str) -> StoredHistory:
         """The records under the network's name in one cluster."""
@@ -218,11 +247,10 @@ class Running:
     @cached_property
     def namesakes(self) -> tuple[str, ...]:
         """The clusters whose records are those of another network with the same name."""
-        stored = dict(zip(self.clusters, apply_to_each(self.records_in, self.clusters), strict=True))
         recorded = {
-            name: stored_records.recall_uids({name: each})
-            for name, each in stored.items()
-            if (each.founding or each.inventory) and not each.is_restored
+            name: stored_records.recall_uids({name: stored})
+            for name, stored in pair_each(self.records_in, self.clusters)
+            if (stored.founding or stored.inventory) and not stored.is_restored
         }
         return tuple(cluster_identities.find_namesakes(recorded, self.identities))
 
@@ -273,6 +301,11 @@ class RunningNamespace:
     def secrets(self) -> tuple[Object, ...]:
         """The Secrets, except for Helm's records."""
         return self.running.answer(ObjectList(self.cluster, "v1", "Secret", self.name, fields=WITHOUT_HELM_RECORDS))
+
+    @property
+    def secret_names(self) -> set[str]:
+        """The names of `secrets`."""
+        return {secret.name for secret in map(KubeObject, self.secrets)}
 
     @property
     def claims(self) -> tuple[Object, ...]:

@@ -5,16 +5,16 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
-from typing import Any, TypeVar
+from typing import TypeVar
 
 from bevel_tui.network.model import Network
 from bevel_tui.plan.running import stored_records
 from bevel_tui.plan.running.argocd_applications import API, KIND
 from bevel_tui.plan.running.release_records import unpacked
-from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each
+from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, collect_each, pair_each
 from bevel_tui.plan.running.step_questions import UnpackedRecord
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.objects import Object, get_name, get_namespace
+from bevel_tui.records.objects import JsonView, KubeObject, Object
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
@@ -51,20 +51,20 @@ class RunningCluster:
 
     def find_all(self, refs: Iterable[ObjectRef]) -> dict[ObjectRef, Object | None]:
         """Like `find`, in one round of the observation."""
-        wanted = tuple(refs)
-        return dict(zip(wanted, apply_to_each(self.find, wanted), strict=True))
+        return dict(pair_each(self.find, refs))
 
-    def unpack(self, step: ReleaseStep, record: Record, unpack: Callable[[Any], T]) -> T:
+    def unpack(self, step: ReleaseStep, record: Record, unpack: Callable[[Object], T]) -> T:
         """The content of a revision. Raises ValueError if it is absent or damaged."""
         secret = self.get(ObjectRef("v1", "Secret", record.secret, step.namespace))
         if secret is None:
             raise ValueError(f"Secret {record.secret} does not exist")
         return self.unpack_object(secret, unpack)
 
-    def unpack_object(self, stored: Object, unpack: Callable[[Any], T]) -> T:
+    def unpack_object(self, stored: Object, unpack: Callable[[Object], T]) -> T:
         """The content of a Secret or ConfigMap with a record of Helm. Raises ValueError if it is damaged."""
-        key = (self.name, str(stored["kind"]), str(get_namespace(stored)), get_name(stored))
-        content = self.running.answer(UnpackedRecord(key, unpack, stored))
+        stored = KubeObject(stored)
+        key = (self.name, stored.kind, str(stored.namespace), stored.name)
+        content = self.running.answer(UnpackedRecord(key, unpack, stored.json))
         if isinstance(content, ValueError):
             raise content
         return content
@@ -75,9 +75,7 @@ class RunningCluster:
 
     def inventory(self, network: str) -> Network | None:
         """The network that bevel-tui has applied to this cluster. None if there is none, or if it is unreadable."""
-        text = ((self.get(stored_records.inventory_ref(network)) or {}).get("data") or {}).get(
-            stored_records.NETWORK_KEY
-        )
+        text = self.running.view(self.name, stored_records.inventory_ref(network)).data.get(stored_records.NETWORK_KEY)
         try:
             return None if text is None else stored_records.parse_inventory(network, text)
         except BevelError:  # of a newer version
@@ -98,13 +96,13 @@ class RunningCluster:
         may not list these objects in all namespaces.
         """
         labels = f"owner=helm,name={release}"
-        secrets, config_maps = apply_to_each(lambda kind: self.everywhere("v1", kind, labels), ("Secret", "ConfigMap"))
+        candidates = collect_each(lambda kind: self.everywhere("v1", kind, labels), ("Secret", "ConfigMap"))
         by_version = {}
-        for stored in (*(each for each in secrets if get_namespace(each) != namespace), *config_maps):
+        for stored in map(KubeObject, candidates):
+            if (stored.kind, stored.namespace) == ("Secret", namespace):
+                continue
             with contextlib.suppress(ValueError):
-                record = self.unpack_object(stored, unpacked)
-                if record.get("namespace") == namespace:
-                    by_version[int(record.get("version") or 0)] = StoredRecord(
-                        stored["kind"], str(get_namespace(stored)), stored
-                    )
+                record = JsonView(self.unpack_object(stored, unpacked))
+                if record.text("namespace") == namespace:
+                    by_version[record.number("version")] = StoredRecord(stored.kind, str(stored.namespace), stored.json)
         return by_version[max(by_version)] if by_version else None

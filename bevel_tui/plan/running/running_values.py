@@ -12,7 +12,7 @@ from typing import Any
 
 from bevel_tui.plan.running.release_records import unpacked, unreadable_record
 from bevel_tui.records.argocd import MANAGER, TRACKING
-from bevel_tui.records.objects import Object, get_metadata
+from bevel_tui.records.objects import JsonView, KubeObject, Object
 
 FLUX = "Flux"
 #: label with the name of the HelmRelease
@@ -45,25 +45,23 @@ class RevisionValues:
 
 def running(secret: Object) -> RevisionValues:
     """Return the revision in a Secret of Helm. Raises ValueError if the Secret holds none, or a damaged one."""
-    release = unpacked(secret)
+    release = JsonView(unpacked(secret))
     try:
-        chart = release.get("chart") or {}
-        chart_metadata = get_metadata(chart)
         return RevisionValues(
             name=str(release["name"]),
-            namespace=str(release.get("namespace") or get_metadata(secret).get("namespace") or ""),
-            chart=str(chart_metadata.get("name") or ""),
-            chart_version=str(chart_metadata.get("version") or ""),
-            given=release.get("config") or {},
-            defaults=chart.get("values") or {},
-            manager=next((name for mark, name in _MANAGERS.items() if mark in str(release.get("manifest"))), ""),
-            manifest="\n---\n".join(str(one.get("manifest") or "") for one in (release, *(release.get("hooks") or ()))),
+            namespace=release.text("namespace") or KubeObject(secret).namespace or "",
+            chart=release.text("chart", "metadata", "name"),
+            chart_version=release.text("chart", "metadata", "version"),
+            given=release.value("config") or {},
+            defaults=release.value("chart", "values") or {},
+            manager=next((name for mark, name in _MANAGERS.items() if mark in release.text("manifest")), ""),
+            manifest="\n---\n".join(part.text("manifest") for part in (release, *release.parts("hooks"))),
         )
-    except (KeyError, AttributeError) as error:
+    except KeyError as error:
         raise unreadable_record(secret, error) from None
 
 
-def merge_values(under: Mapping[str, Any], over: Mapping[str, Any]) -> dict[str, Any]:
+def merge_values(under: Mapping[str, object], over: Mapping[str, object]) -> dict[str, Any]:
     """Merge two trees of values as Helm does: mappings key by key, other values replaced. Null removes a default."""
     merged = dict(under)
     for key, value in over.items():
@@ -77,9 +75,9 @@ def merge_values(under: Mapping[str, Any], over: Mapping[str, Any]) -> dict[str,
     return merged
 
 
-def nest_value(path: str, leaf: Any) -> dict[str, Any]:
+def nest_value(path: str, leaf: object) -> dict[str, object]:
     """The value tree that has `leaf` at a dotted path and nothing else. A dot that belongs to a key follows a backslash."""
-    for key in reversed(re.split(r"(?<!\\)\.", path)):
-        leaf = {key.replace("\\.", "."): leaf}
-    value_tree: dict[str, Any] = leaf
-    return value_tree
+    first, *inner = (key.replace("\\.", ".") for key in re.split(r"(?<!\\)\.", path))
+    for key in reversed(inner):
+        leaf = {key: leaf}
+    return {first: leaf}

@@ -18,7 +18,7 @@ T = TypeVar("T")
 class SecretValues(Protocol):
     """The values of the secret references of a plan."""
 
-    def fill(self, tree: Any) -> Any: ...
+    def fill(self, tree: object) -> Any: ...
     def data(self, step: SecretStep) -> dict[str, str]: ...
 
 
@@ -41,7 +41,7 @@ class UnpackedRecord(Question[T | ValueError]):
 
     is_large = True
     key: tuple[str, ...]
-    unpack: Callable[[Any], T]
+    unpack: Callable[[Object], T]
     record: Object = field(compare=False, repr=False)
 
 

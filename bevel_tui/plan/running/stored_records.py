@@ -20,7 +20,7 @@ from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, NETWORK, PART_OF, RESTORED, object_name
 from bevel_tui.records.network_record import founding_name
-from bevel_tui.records.objects import Object, get_annotations, get_labels, get_name
+from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ObjectRef
 
 #: what a record of a newer version, or an edited one, raises when it is read
@@ -45,8 +45,7 @@ def inventory_ref(network: str) -> ObjectRef:
 
 def read_backup_time(record: Object | None) -> str:
     """Return the time of the backup that a record comes from; empty for a record of a deployment."""
-    annotations = get_annotations(record or {})
-    return str(annotations.get(RESTORED) or "")
+    return KubeObject(record).annotations.get(RESTORED) or ""
 
 
 #: key in an inventory while releases are removed that its Network no longer contains; the value is the previous Network
@@ -104,11 +103,11 @@ class StoredHistory:
 
 def group_records(config_maps: Iterable[Object]) -> dict[str, StoredHistory]:
     """Return the records among the ConfigMaps of bevel-tui's namespace in one cluster, by network."""
-    by_name = {get_name(config_map): config_map for config_map in config_maps}
-    names = {labels.get(NETWORK) or labels.get(PART_OF) for labels in map(get_labels, by_name.values())}
+    by_name = {config_map.name: config_map for config_map in map(KubeObject, config_maps)}
+    names = {record.labels.get(NETWORK) or record.labels.get(PART_OF, "") for record in by_name.values()}
     histories = {
         name: make_history(by_name.get(inventory_ref(name).name), by_name.get(founding_name(name)))
-        for name in sorted(filter(None, names))
+        for name in sorted(names - {""})
     }
     return {name: each for name, each in histories.items() if NETWORK_KEY in each.inventory or each.founding}
 
@@ -122,7 +121,7 @@ def recall_network(name: str, histories: Collection[StoredHistory]) -> Network:
         return parse_inventory(name, text)
     try:
         past = parse_founding(select_latest((history.founding, history.founding_backup) for history in histories)[0])
-    except (ValueError, LookupError, TypeError, AttributeError, BevelError) as error:
+    except UNREADABLE as error:
         raise describe_unreadable(name, error) from None
     return add_joined(past, past.founding).applied
 
@@ -170,7 +169,7 @@ def recall_fingerprints(stored: Mapping[str, StoredHistory]) -> dict[str, finger
 
 def recall_uids(stored: Mapping[str, StoredHistory]) -> dict[str, str]:
     """Return the recorded identity of each cluster."""
-    histories = sorted(stored.values(), key=lambda history: not (history.inventory_backup or history.founding_backup))
+    histories = sorted(stored.values(), key=lambda history: not history.is_restored)
     return cluster_identities.recorded_uids(data for each in histories for data in (each.founding, each.inventory))
 
 
@@ -189,20 +188,16 @@ def select_latest(records: Iterable[tuple[Mapping[str, str], str]]) -> list[Mapp
 def add_joined(past: Past, network: Network) -> Past:
     """Return the past with the organizations that joined later, if the last inventory is lost or version 0.3 or earlier has
     deleted it. Only the record of each of them is left, and the preset has their clusters."""
-    present = {organization.name for organization in past.applied.organizations}
-    places = {cluster.name for cluster in past.applied.clusters}
-    added = {cluster.name: cluster for cluster in network.clusters if cluster.name not in places}
-    later = [o for name, o in past.joined.items() if name not in present and o.cluster in places | added.keys()]
+    applied = past.applied
+    present = {organization.name for organization in applied.organizations}
+    places = {cluster.name for cluster in (*applied.clusters, *network.clusters)}
+    later = [org for name, org in past.joined.items() if name not in present and org.cluster in places]
     if not later:
         return past
-    used = [cluster for name, cluster in added.items() if any(o.cluster == name for o in later)]
-    applied = past.applied.model_copy(
-        update={
-            "organizations": (*past.applied.organizations, *later),
-            "clusters": (*past.applied.clusters, *used),
-        }
-    )
-    return replace(past, applied=applied)
+    new_places = {org.cluster for org in later} - {cluster.name for cluster in applied.clusters}
+    clusters = (*applied.clusters, *(cluster for cluster in network.clusters if cluster.name in new_places))
+    update = {"organizations": (*applied.organizations, *later), "clusters": clusters}
+    return replace(past, applied=applied.model_copy(update=update))
 
 
 def find_applied_network(name: str, histories: Collection[StoredHistory]) -> Network | None:
@@ -233,13 +228,9 @@ def describe_unreadable(name: str, error: Exception) -> BevelError:
 
 def make_history(applied: Object | None, founding: Object | None) -> StoredHistory:
     """Return the data of an inventory and of a founding record. Either may be missing."""
-    return StoredHistory(
-        (applied or {}).get("data") or {},
-        (founding or {}).get("data") or {},
-        read_backup_time(applied),
-        read_backup_time(founding),
-        get_annotations(applied or {}).get(OWED),
-    )
+    applied, founding = KubeObject(applied), KubeObject(founding)
+    backups = read_backup_time(applied), read_backup_time(founding)
+    return StoredHistory(applied.data, founding.data, *backups, applied.annotations.get(OWED))
 
 
 @functools.lru_cache(maxsize=16)

@@ -41,10 +41,10 @@ class RevocationRecord:
 
 def find_record(org: OrganizationCertificates, running: Running) -> RevocationRecord:
     """The organization's record; an empty one if it has none."""
-    config_map = running.get(org.organization.cluster, ObjectRef("v1", "ConfigMap", REVOCATIONS, org.namespace))
-    if config_map is None:
+    config_map = running.view(org.organization.cluster, ObjectRef("v1", "ConfigMap", REVOCATIONS, org.namespace))
+    if not config_map:
         return RevocationRecord()
-    data = config_map.get("data") or {}
+    data = config_map.data
     return RevocationRecord(
         set(json.loads(data.get(LISTS_KEY, "[]"))),
         set(data.get(IDENTITIES_KEY, "").splitlines()),

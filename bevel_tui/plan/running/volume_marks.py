@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from bevel_tui.records.objects import Object, get_annotations, get_spec, get_status
+from bevel_tui.records.objects import ContainerStatus, KubeObject, Object, Pod, PodSpec
 
 ANNOTATION = "bevel-tui.dev/opened-by"
 
@@ -33,21 +33,22 @@ class VolumeMark:
 
 def list_images(pod_spec: Object) -> Images:
     """Return the images of the long-running containers."""
-    return frozenset((str(each["name"]), str(each.get("image", ""))) for each in pod_spec.get("containers") or ())
+    return frozenset((container.name, container.image) for container in PodSpec(pod_spec).containers)
 
 
 def read_mark(claim: Object, pod: Object | None) -> VolumeMark | None:
     """Return what the claim and its pod show together. None if neither tells anything."""
-    stored = _parse(get_annotations(claim).get(ANNOTATION))
+    stored = _parse(KubeObject(claim).annotations.get(ANNOTATION))
     if pod is None:
         return stored
-    statuses = {status.get("name"): status for status in get_status(pod).get("containerStatuses") or ()}
-    started = frozenset(pair for pair in list_images(get_spec(pod)) if _has_started(statuses.get(pair[0], {})))
+    pod = Pod(pod)
+    started_names = {status.name for status in pod.statuses if _has_started(status)}
+    started = frozenset((name, image) for name, image in list_images(pod.pod_spec) if name in started_names)
     if stored is None:
         return VolumeMark(started) if started else None
     # A ready container can read the data, whichever image wrote it. A possible image has started in the pod, or not yet.
-    earlier = frozenset(pair for pair in stored.opened if not statuses.get(pair[0], {}).get("ready"))
-    return VolumeMark(earlier | started)
+    ready_names = {status.name for status in pod.statuses if status.is_ready}
+    return VolumeMark(started.union((name, image) for name, image in stored.opened if name not in ready_names))
 
 
 def format_mark(mark: VolumeMark) -> str:
@@ -61,9 +62,9 @@ def find_pod(claim: Object, pods: Iterable[Object]) -> Object | None:
     return next((pod for pod in pods if name.endswith(f"-{pod['metadata']['name']}")), None)
 
 
-def _has_started(status: Object) -> bool:
-    state = status.get("state") or {}
-    return bool("running" in state or "terminated" in state or status.get("lastState") or status.get("restartCount"))
+def _has_started(status: ContainerStatus) -> bool:
+    state = status.part("state")
+    return "running" in state or "terminated" in state or status.flag("lastState") or status.restarts > 0
 
 
 def _parse(text: str | None) -> VolumeMark | None:

@@ -31,7 +31,7 @@ def judge_obstacles(proposal: Proposal) -> Proposal:
     warnings = [
         Notice(level="warning", cluster=each.cluster, text=str(each)) for each in obstacles if not each.is_certain
     ]
-    proposal = replace(proposal, obstacles=tuple(obstacles), notices=(*proposal.notices, *warnings))
+    proposal = replace(proposal, obstacles=tuple(obstacles)).add_notices(warnings)
     certain = [obstacle for obstacle in obstacles if obstacle.is_certain]
     if not certain:
         return proposal

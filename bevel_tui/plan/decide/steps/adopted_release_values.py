@@ -7,9 +7,8 @@ passwords. Instead, the label `DIGEST` has the value `KEPT` after bevel-tui has 
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any
 
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.decision import Decision
@@ -20,6 +19,7 @@ from bevel_tui.plan.masked_json import is_secret_key
 from bevel_tui.plan.running.argocd_applications import application_release
 from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.plan.running.running_values import FLUX, RevisionValues, merge_values, nest_value, running
+from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.chart_values import text, value
 from bevel_tui.platforms.common.release_steps import POD_PLACEMENT, expected_objects
 from bevel_tui.platforms.common.versions.version_facts import VERSION_PATCH
@@ -66,11 +66,8 @@ def decide_kept_release(
         applied = applied_by(step, observed.get, recorded=False)
         if applied is not None:
             return _decide_without_records(observed, step, applied.program)
-        return KeptReleaseDecision(
-            _with_common_values(proposal, observed, step),
-            TABLE["absent", hooks_of(step.expects)],
-            "it is not installed",
-        )
+        repair = TABLE["absent", hooks_of(step.expects)]
+        return KeptReleaseDecision(_with_common_values(proposal, observed, step), repair, repair.cause)
     newest = records[-1]
     installed_here = newest.network == owner
     # a failed upgrade by another program has left the previous revision running
@@ -84,33 +81,39 @@ def decide_kept_release(
     if installed_here and newest.status != "deployed":
         repair = TABLE[state, hooks_of(wanted_step.expects)]
         return KeptReleaseDecision(wanted_step, repair, repair.cause, installed_here)
-    changed_paths = [
-        path for path in determined_paths(step) if not _has_same_value(step.values, running_values.values, path)
-    ]
-    if not changed_paths:
-        return KeptReleaseDecision(wanted_step, TABLE["same", "none"], "its values are unchanged", installed_here)
-    changes_text = ", ".join(
-        f"{path} from {value(running_values.values, path)} to {value(step.values, path)}" for path in changed_paths
-    )
-    if running_values.manager:
-        cause = f"{running_values.manager} applies it: change {changes_text} in the Git repository that {running_values.manager} syncs from"
-        return KeptReleaseDecision(wanted_step, None, cause)
-    if value(running_values.given, "global.podPolicy") is not None:
+    action, cause = _compare_values(step, running_values, chart_version)
+    return KeptReleaseDecision(wanted_step, action, cause, installed_here and action is not None)
+
+
+def _compare_values(step: ReleaseStep, installed: RevisionValues, chart_version: str) -> tuple[Repair | None, str]:
+    """Return the action for a release without a pending operation, and its cause. None: it must not be changed."""
+    paths = _list_changed_paths(step, installed)
+    if not paths:
+        return TABLE["same", "none"], "its values are unchanged"
+    changes = ", ".join(f"{path} from {value(installed.values, path)} to {value(step.values, path)}" for path in paths)
+    if installed.manager:
+        return None, _refer_to_git(installed.manager, changes)
+    if value(installed.given, "global.podPolicy") is not None:
         # Only the patched chart of an export fills in its passwords. Bevel's own would leave them empty.
-        cause = f"it was installed from an export of bevel-tui: export the preset again, and apply that to change {changes_text}"
-        return KeptReleaseDecision(wanted_step, None, cause)
-    if running_values.chart_version != chart_version:
         cause = (
-            f"it is running version {running_values.chart_version} of its chart and {chart_version} would replace it, which changes more "
-            f"than {changes_text}; upgrade it with the charts that were used to install it"
+            f"it was installed from an export of bevel-tui: export the preset again, and apply that to change {changes}"
         )
-        return KeptReleaseDecision(wanted_step, None, cause)
-    return KeptReleaseDecision(
-        wanted_step,
-        replace(TABLE["different", "none"], cause=f"the preset changes {changes_text}"),
-        f"the preset changes {changes_text}",
-        installed_here,
-    )
+        return None, cause
+    if installed.chart_version != chart_version:
+        return None, (
+            f"it is running version {installed.chart_version} of its chart and {chart_version} would replace it, which changes more "
+            f"than {changes}; upgrade it with the charts that were used to install it"
+        )
+    cause = f"the preset changes {changes}"
+    return replace(TABLE["different", "none"], cause=cause), cause
+
+
+def _list_changed_paths(step: ReleaseStep, installed: RevisionValues) -> list[str]:
+    return [path for path in determined_paths(step) if not _has_same_value(step.values, installed.values, path)]
+
+
+def _refer_to_git(manager: str, changes: str) -> str:
+    return f"{manager} applies it: change {changes} in the Git repository that {manager} syncs from"
 
 
 def _decide_without_records(observed: RunningCluster, step: ReleaseStep, manager: str) -> KeptReleaseDecision:
@@ -122,9 +125,7 @@ def _decide_without_records(observed: RunningCluster, step: ReleaseStep, manager
     changes_text = ", ".join(f"{path} from {tag} to {text(step.values, path)}" for path, tag in changed_tags.items())
     if manager not in (FLUX, MANAGER):
         return KeptReleaseDecision(step, None, f"{manager} installed it: change {changes_text} with that program")
-    return KeptReleaseDecision(
-        step, None, f"{manager} applies it: change {changes_text} in the Git repository that {manager} syncs from"
-    )
+    return KeptReleaseDecision(step, None, _refer_to_git(manager, changes_text))
 
 
 def determined_paths(step: ReleaseStep) -> tuple[str, ...]:
@@ -132,24 +133,18 @@ def determined_paths(step: ReleaseStep) -> tuple[str, ...]:
     return tuple(path for path in (*(step.decided or ()), _PLACEMENT) if value(step.values, path) is not None)
 
 
-def with_values(step: ReleaseStep, found: RevisionValues) -> ReleaseStep:
+def with_values(step: ReleaseStep, installed: RevisionValues) -> ReleaseStep:
     """Return the step with the values of the installed release, and the preset's values for the determined paths.
 
     Of all chart patches, only those that such a value needs are applied, so that nothing else changes.
     """
-    values: dict[str, Any] = dict(found.given)
-    for path in determined_paths(step):
-        preset_value = value(step.values, path)
-        if not _has_same_value(step.values, found.values, path):
-            values = merge_values(values, nest_value(path, preset_value))
-    for_version = [patch for patch in step.patches if patch.startswith(VERSION_PATCH)]
-    form = replace(
-        step,
-        values=values,
-        patches=(*for_version, *((POD_PLACEMENT,) if value(values, _PLACEMENT) is not None else ())),
-        produces=(),
-        earlier=(),
-    )
+    values = dict(installed.given)
+    for path in _list_changed_paths(step, installed):
+        values = merge_values(values, nest_value(path, value(step.values, path)))
+    patches = [patch for patch in step.patches if patch.startswith(VERSION_PATCH)]
+    if value(values, _PLACEMENT) is not None:
+        patches.append(POD_PLACEMENT)
+    form = replace(step, values=values, patches=tuple(patches), produces=(), earlier=())
     return replace(form, expects=expected_objects(manifests(form)))
 
 
@@ -157,35 +152,34 @@ def _with_common_values(proposal: Proposal, observed: RunningCluster, step: Rele
     """Return the step for a new release, with the common values of the organization's other releases in its namespace."""
     installed_values = _values_of_others(proposal, observed, step)
     adoption = platform(proposal.network.platform.type).adoption()
-    values: dict[str, Any] = dict(step.values)
+    values = dict(step.values)
     for path in (*_COMMON, *(adoption.COMMON if adoption else ())):
         if (common := value(installed_values, path)) is not None and _has_parent_value(step.values, path):
             values = merge_values(values, nest_value(path, common))
     return replace(step, values=values)
 
 
-def _values_of_others(proposal: Proposal, observed: RunningCluster, step: ReleaseStep) -> Mapping[str, Any]:
+def _values_of_others(proposal: Proposal, observed: RunningCluster, step: ReleaseStep) -> Mapping[str, object]:
     """Return the values of a running release in the same namespace, preferably one with the same chart."""
-    other_releases = [
-        other_release
-        for other_release in proposal.plan.steps
-        if isinstance(other_release, ReleaseStep)
-        and (other_release.cluster, other_release.namespace) == (step.cluster, step.namespace)
-    ]
-    for other_release in sorted(other_releases, key=lambda other_release: other_release.chart != step.chart):
-        records = observed.records(str(other_release.namespace), other_release.release)
-        if records and records[-1].status == "deployed" and keeps_values(other_release, records):
-            return (_read_running_values(observed, other_release, records[-1])).given
-    for other_release in sorted(other_releases, key=lambda other_release: other_release.chart != step.chart):
-        stored = observed.stored_elsewhere(str(other_release.namespace), other_release.release)
-        if stored is not None:
+    namespace = str(step.namespace)
+    others = [s for s in select_releases(proposal.plan.steps) if (s.cluster, s.namespace) == (step.cluster, namespace)]
+    others.sort(key=lambda other: other.chart != step.chart)
+    for other in others:
+        records = observed.records(namespace, other.release)
+        if records and records[-1].status == "deployed" and keeps_values(other, records):
+            return _read_running_values(observed, other, records[-1]).given
+    for other in others:
+        if (stored := observed.stored_elsewhere(namespace, other.release)) is not None:
             return observed.unpack_object(stored.content, running).given
-    names = {other_release.release for other_release in other_releases}
-    applied = [
-        release for application in observed.applications() if (release := application_release(application)) is not None
+    return _read_argocd_values(observed, step, {other.release for other in others})
+
+
+def _read_argocd_values(observed: RunningCluster, step: ReleaseStep, names: Collection[str]) -> Mapping[str, object]:
+    applied = map(application_release, observed.applications())
+    beside = [
+        release for release in applied if release and release.namespace == step.namespace and release.name in names
     ]
-    same = [release for release in applied if release.namespace == step.namespace and release.name in names]
-    return next((r.given for r in sorted(same, key=lambda r: r.chart != step.chart)), {})
+    return min(beside, key=lambda release: release.chart != step.chart).given if beside else {}
 
 
 def _read_running_values(observed: RunningCluster, step: ReleaseStep, record: Record) -> RevisionValues:
@@ -199,19 +193,19 @@ def _read_running_values(observed: RunningCluster, step: ReleaseStep, record: Re
         ) from None
 
 
-def _has_same_value(first_values: Mapping[str, Any], second_values: Mapping[str, Any], path: str) -> bool:
+def _has_same_value(first_values: Mapping[str, object], second_values: Mapping[str, object], path: str) -> bool:
     """Whether templates read the same value at `path`. For example, a tag may be a number in one of the trees."""
     first, second = value(first_values, path), value(second_values, path)
     return bool(first == second) or text(first_values, path) == text(second_values, path)
 
 
-def _has_parent_value(values: Mapping[str, Any], path: str) -> bool:
+def _has_parent_value(values: Mapping[str, object], path: str) -> bool:
     """Whether a chart reads a value at `path`: its values contain the parent."""
     parent = path.rpartition(".")[0]
     return not parent or value(values, parent) is not None
 
 
-def list_secret_texts(values: Any, key: str = "") -> Iterator[str]:
+def list_secret_texts(values: object, key: str = "") -> Iterator[str]:
     """Yield the texts under keys that look secret. They must not appear in events."""
     if isinstance(values, Mapping):
         for name, child in values.items():

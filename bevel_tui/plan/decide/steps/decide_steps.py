@@ -65,7 +65,7 @@ def _warn_of_skipped(proposal: Proposal) -> Proposal:
     if not names:
         return proposal
     text = f"This run leaves {', '.join(names)} alone, although a deployment without --as would change something there."
-    return replace(proposal, notices=(*proposal.notices, Notice(level="warning", text=text, code="others-differ")))
+    return proposal.add_notices([Notice(level="warning", text=text, code="others-differ")])
 
 
 def _add_repairs(proposal: Proposal) -> Proposal:

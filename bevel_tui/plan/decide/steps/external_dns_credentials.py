@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 from bevel_tui.gateways import external_dns
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running.running import Running
+from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.step_ids import external_dns_id
 from bevel_tui.reachability.dns.external_dns import find_controllers
 from bevel_tui.records.errors import BevelError, Code
@@ -31,9 +32,9 @@ class MissingCredentials:
 def find(proposal: Proposal) -> list[MissingCredentials]:
     """Return the missing credentials of each external-dns that has to start. Pure."""
     missing = []
-    for step in proposal.plan.steps:
+    for step in select_releases(proposal.plan.steps):
         decision = proposal.decisions.get(step.id)
-        if not isinstance(step, ReleaseStep) or step.id != external_dns_id(step.cluster) or decision is None:
+        if step.id != external_dns_id(step.cluster) or decision is None:
             continue
         if decision.action == "refuse" or (decision.ready and not decision.changes):
             continue
@@ -45,13 +46,13 @@ def find(proposal: Proposal) -> list[MissingCredentials]:
 
 def _check_secret(running: Running, step: ReleaseStep, name: str, key: str) -> list[MissingCredentials]:
     access, namespace = running.clusters[step.cluster], str(step.namespace)
-    secret = running.get(step.cluster, ObjectRef("v1", "Secret", name, namespace))
-    if secret is not None and (secret.get("data") or {}).get(key):
+    secret = running.view(step.cluster, ObjectRef("v1", "Secret", name, namespace))
+    if secret.data.get(key):
         return []
-    command = advise_credentials(access.context, namespace, name, key, exists=secret is not None)
+    command = advise_credentials(access.context, namespace, name, key, exists=bool(secret))
     if running.namespace(step.cluster, namespace).manifest is None:
         command = f"{kubectl(access.context)} create namespace {namespace} && {command}"
-    problem = "does not exist" if secret is None else f"has no key {key}"
+    problem = f"has no key {key}" if secret else "does not exist"
     cause = f"Secret {namespace}/{name} {problem} in cluster {step.cluster}"
     return [MissingCredentials(step.id, cause, key, use_kubeconfig(command, access.kubeconfig or ""))]
 

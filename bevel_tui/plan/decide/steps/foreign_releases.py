@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
-from typing import Any
+from functools import partial
 
 from bevel_tui.gateways.running import RunningGateway, running_gateways
 from bevel_tui.network.model import Network
@@ -17,14 +17,14 @@ from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.repair_table import TABLE, TAKE_OVER, Repair, find_situation, hooks_of
 from bevel_tui.plan.decide.steps.gitops_releases import WORKLOADS, program_of, release_of
-from bevel_tui.plan.running.running import apply_to_each
+from bevel_tui.plan.running.running import apply_to_each, find_named
 from bevel_tui.plan.running.running_cluster import RunningCluster
+from bevel_tui.plan.step_queries import list_rendered, locate_release, select_releases
 from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.kubernetes.readiness import is_being_deleted
 from bevel_tui.records.labels import is_ours
-from bevel_tui.records.objects import Object
+from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import quoted
@@ -35,7 +35,7 @@ _SINGLE = frozenset({"CustomResourceDefinition", "Namespace"})
 
 def full_name(step: ReleaseStep) -> str:
     """Return the only name for ``--allow-destructive`` that permits to replace a release of another program."""
-    return f"{step.cluster}/{step.namespace}/{step.release}"
+    return "/".join(locate_release(step))
 
 
 def choose_action(
@@ -66,60 +66,72 @@ def _choose_for_recorded(
         return replace(inherited, cause=cause) if state == "different" else inherited
     if newest.network is None and any(record.network == owner for record in records):
         return replace(TABLE["different", "none"], cause="it was upgraded without bevel-tui")
-    existing = _find_existing_objects(observed, step)
-    program = next((applied.program for obj in existing if (applied := program_of(obj))), "")
+    is_adopted = newest.network is None and _was_adopted(inventory, step)
+    return _choose_for_foreign(proposal, observed, step, newest, is_adopted=is_adopted)
+
+
+def _choose_for_foreign(
+    proposal: Proposal, observed: RunningCluster, step: ReleaseStep, newest: Record, *, is_adopted: bool
+) -> Repair:
+    """Take over a release of another program or network if that is permitted and possible. Otherwise refuse it."""
+    program = _name_program(_find_existing_objects(observed, step))
     replaceable = not program and not newest.status.startswith("pending-")
-    permitted = full_name(step) in proposal.command.allowed
-    if replaceable and (permitted or (newest.network is None and _was_adopted(inventory, step))):
+    if replaceable and (is_adopted or full_name(step) in proposal.command.allowed):
         return TAKE_OVER
     installer = program or (f"network {newest.network}" if newest.network else "another program")
-    return _make_refusal(
-        f"{installer} installed it with Helm", _how_to_use(proposal, observed, step), replaceable=replaceable
-    )
+    way = _how_to_use(proposal, observed, step)
+    return Repair("refuse", f"{installer} installed it with Helm. {way}", replaceable=replaceable)
 
 
 def _choose_for_unrecorded(proposal: Proposal, observed: RunningCluster, step: ReleaseStep) -> Repair | None:
     """Return the action for a release without a record in its namespace, whose objects may exist all the same."""
     existing = _find_existing_objects(observed, step)
-    own_release = (str(step.namespace), step.release)
     # an organization that moves leaves cluster-wide objects of its former releases, which this run removes
-    removed_releases = {
-        (str(removal.namespace), removal.release)
-        for removal in proposal.removed
-        if isinstance(removal, ReleaseStep) and removal.cluster == step.cluster
+    own_releases = {
+        (s.namespace, s.release) for s in (step, *select_releases(proposal.removed)) if s.cluster == step.cluster
     }
-    foreign_objects = [obj for obj in existing if release_of(obj) not in {own_release, *removed_releases}]
-    if foreign_objects:
-        if len(foreign_objects) == len([item for item in step.expects if not item.hook]) and _defines_kinds(
-            foreign_objects
-        ):
-            return replace(
-                TABLE["same", "none"], cause="another program installed its definitions; they are left unchanged"
-            )
-        names = ", ".join(f"{obj['kind']} {obj['metadata']['name']}" for obj in foreign_objects[:3])
-        more = f" and {len(foreign_objects) - 3} more objects" if len(foreign_objects) > 3 else ""
-        return _make_refusal(
-            f"{_describe_owner(foreign_objects[0])} created {names}{more}", _how_to_use(proposal, observed, step)
+    foreign = [obj for obj in existing if release_of(obj) not in own_releases]
+    if _are_all_definitions(foreign, step):
+        return replace(
+            TABLE["same", "none"], cause="another program installed its definitions; they are left unchanged"
         )
-    if any(obj["kind"] in WORKLOADS for obj in existing):
-        stored = observed.stored_elsewhere(*own_release)
-        program = next((applied.program for obj in existing if (applied := program_of(obj))), "")
-        if stored is not None or program:
-            place = (
-                f", which stores the release record in {stored.kind}s in namespace {stored.namespace}" if stored else ""
-            )
-            return _make_refusal(
-                f"{program or 'another program'} installed it with Helm{place}", _how_to_use(proposal, observed, step)
-            )
-        if not _inventory_contains(observed.inventory(proposal.plan.network_name), step):
-            reason = "it is running, but bevel-tui cannot find a Helm record for it"
-            return _make_refusal(reason, _how_to_use(proposal, observed, step))
-    if step.id == gateway_ready_id(step.cluster) and not existing:
-        running = [gateway for gateway in _find_running_gateways(proposal, observed) if gateway.serves_default]
-        if running:
-            reason = f"another program is running a gateway in namespace {running[0].namespace}, which would serve the same routes"
-            return _make_refusal(reason, _how_to_use(proposal, observed, step))
-    return None
+    if foreign:
+        reason = _describe_creation(foreign)
+    elif existing:
+        reason = _describe_unrecorded_workload(proposal, observed, step, existing)
+    else:
+        reason = _describe_rival_gateway(proposal, observed, step)
+    return Repair("refuse", f"{reason}. {_how_to_use(proposal, observed, step)}") if reason else None
+
+
+def _are_all_definitions(objects: Sequence[KubeObject], step: ReleaseStep) -> bool:
+    """Whether the objects are all that a release of definitions has."""
+    is_complete = len(objects) == len(list_rendered(step, with_hooks=False))
+    return is_complete and any(obj.kind == "CustomResourceDefinition" for obj in objects)
+
+
+def _describe_unrecorded_workload(
+    proposal: Proposal, observed: RunningCluster, step: ReleaseStep, existing: Sequence[KubeObject]
+) -> str:
+    if not any(obj.kind in WORKLOADS for obj in existing):
+        return ""
+    stored, program = observed.stored_elsewhere(str(step.namespace), step.release), _name_program(existing)
+    if stored is not None:
+        place = f"{stored.kind}s in namespace {stored.namespace}"
+        return f"{program or 'another program'} installed it with Helm, which stores the release record in {place}"
+    if program:
+        return f"{program} installed it with Helm"
+    if not _inventory_contains(observed.inventory(proposal.plan.network_name), step):
+        return "it is running, but bevel-tui cannot find a Helm record for it"
+    return ""
+
+
+def _describe_rival_gateway(proposal: Proposal, observed: RunningCluster, step: ReleaseStep) -> str:
+    if step.id == gateway_ready_id(step.cluster):
+        for gateway in _find_running_gateways(proposal, observed):
+            if gateway.serves_default:
+                return f"another program is running a gateway in namespace {gateway.namespace}, which would serve the same routes"
+    return ""
 
 
 def defer_to_gitops(observed: RunningCluster, step: ReleaseStep, repair: Repair) -> Repair:
@@ -129,9 +141,7 @@ def defer_to_gitops(observed: RunningCluster, step: ReleaseStep, repair: Repair)
     """
     if repair.word not in ("upgrade", "repair"):
         return repair
-    program = next(
-        (applied.program for obj in _find_existing_objects(observed, step) if (applied := program_of(obj))), ""
-    )
+    program = _name_program(_find_existing_objects(observed, step))
     if not program:
         return repair
     if repair.word == "repair":
@@ -151,11 +161,8 @@ def list_replacements(proposal: Proposal, decisions: Mapping[str, Decision]) -> 
     for name, decided in decisions.items():
         step = steps[name]
         # an operation in progress ends the step, not the run
-        if (
-            isinstance(step, ReleaseStep)
-            and decided.action == "refuse"
-            and decided.repair is not TABLE["unknown", "none"]
-        ):
+        is_refused = decided.action == "refuse" and decided.repair is not TABLE["unknown", "none"]
+        if is_refused and isinstance(step, ReleaseStep):
             permission = full_name(step) if decided.repair is not None and decided.repair.replaceable else ""
             subject = f"{full_name(step)}: {decided.cause}"
             changes.append(Effect(action="replace-release", subject=subject, steps=(name,), name=permission))
@@ -165,54 +172,48 @@ def list_replacements(proposal: Proposal, decisions: Mapping[str, Decision]) -> 
 # ---------------------------------------------------------------- what exists
 
 
-def _find_existing_objects(observed: RunningCluster, step: ReleaseStep) -> list[Object]:
+def _find_existing_objects(observed: RunningCluster, step: ReleaseStep) -> list[KubeObject]:
     """Return the existing objects of a release that bevel-tui did not create, without hooks."""
-
-    def get(ref: ObjectRef) -> Object | None:
-        if ref.namespace is None and ref.kind not in _SINGLE:  # one list serves all releases
-            all_objects = observed.everywhere(ref.api_version, ref.kind)
-            if all_objects:
-                return next((obj for obj in all_objects if obj["metadata"]["name"] == ref.name), None)
-        try:
-            return observed.get(ref)
-        except BevelError as error:
-            if error.code is Code.ACCESS_DENIED:  # `judge_permissions` lists all missing permissions later
-                return None
-            raise
-
-    refs = [item.ref for item in step.expects if not item.hook]
-    if get(ObjectRef("v1", "Namespace", str(step.namespace))) is None:
+    refs = list_rendered(step, with_hooks=False)
+    if _get_if_allowed(observed, ObjectRef("v1", "Namespace", str(step.namespace))) is None:
         refs = [ref for ref in refs if ref.namespace != step.namespace]
-    existing_objects = apply_to_each(get, refs)
-    return [obj for obj in existing_objects if obj is not None and not is_being_deleted(obj) and not is_ours(obj)]
+    objects = map(KubeObject, apply_to_each(partial(_get_if_allowed, observed), refs))
+    return [obj for obj in objects if obj and not obj.is_being_deleted and not is_ours(obj)]
 
 
-def _defines_kinds(objects: Iterable[Mapping[str, Any]]) -> bool:
-    return any(obj["kind"] == "CustomResourceDefinition" for obj in objects)
+def _get_if_allowed(observed: RunningCluster, ref: ObjectRef) -> Object | None:
+    is_listed = ref.namespace is None and ref.kind not in _SINGLE  # one list serves all releases
+    if is_listed and (all_objects := observed.everywhere(ref.api_version, ref.kind)):
+        return find_named(all_objects, ref.name)
+    try:
+        return observed.get(ref)
+    except BevelError as error:
+        if error.code is Code.ACCESS_DENIED:  # `judge_permissions` lists all missing permissions later
+            return None
+        raise
 
 
-def _describe_owner(obj: Mapping[str, Any]) -> str:
-    """Return the release or program that an object belongs to, as the beginning of a sentence."""
-    if (applied := program_of(obj)) is not None:
-        return applied.program
-    release = release_of(obj)
-    return f"Helm release {'/'.join(release)}" if release else "another program"
+def _name_program(objects: Iterable[Object]) -> str:
+    """Return the GitOps program that applies one of the objects. Empty if there is none."""
+    return next((applied.program for obj in objects if (applied := program_of(obj))), "")
+
+
+def _describe_creation(objects: Sequence[KubeObject]) -> str:
+    """Return a sentence about the release or program that the objects belong to."""
+    release = release_of(objects[0])
+    owner = _name_program(objects[:1]) or (f"Helm release {'/'.join(release)}" if release else "another program")
+    names = ", ".join(f"{obj.kind} {obj.name}" for obj in objects[:3])
+    more = f" and {len(objects) - 3} more objects" if len(objects) > 3 else ""
+    return f"{owner} created {names}{more}"
 
 
 def _find_running_gateways(proposal: Proposal, observed: RunningCluster) -> Sequence[RunningGateway]:
     """Return the gateways of the network's type that run in a cluster, whoever installed them."""
-    workloads = [
-        *observed.everywhere("apps/v1", "Deployment"),
-        *observed.everywhere("apps/v1", "DaemonSet"),
-    ]
+    workloads = [*observed.everywhere("apps/v1", "Deployment"), *observed.everywhere("apps/v1", "DaemonSet")]
     return running_gateways(proposal.network.gateway.type, workloads, observed.everywhere("v1", "Service"))
 
 
 # ---------------------------------------------------------------- the way to use it
-
-
-def _make_refusal(cause: str, way: str, *, replaceable: bool = False) -> Repair:
-    return Repair("refuse", f"{cause}. {way}", replaceable=replaceable)
 
 
 def _how_to_use(proposal: Proposal, observed: RunningCluster, step: ReleaseStep) -> str:

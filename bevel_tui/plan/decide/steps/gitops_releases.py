@@ -5,13 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import Any
 
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.running.running import apply_to_each
 from bevel_tui.plan.running.running_values import FLUX, FLUX_NAME, merge_values, nest_value
+from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.argocd import MANAGER, TRACKING, application_of
-from bevel_tui.records.objects import Object, get_annotations, get_labels, get_pod_spec
+from bevel_tui.records.objects import KubeObject, Object, Workload
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import quoted
 
@@ -38,18 +38,18 @@ class ApplyingProgram:
 
 def program_of(obj: Object) -> ApplyingProgram | None:
     """Return the GitOps program that applies an object, by its marks. None for objects of Helm, kubectl and others."""
-    labels = get_labels(obj)
-    if TRACKING in get_annotations(obj):
+    obj = KubeObject(obj)
+    if TRACKING in obj.annotations:
         return ApplyingProgram(MANAGER, application_of(obj))
     for label in (FLUX_NAME, _KUSTOMIZATION):
-        if label in labels:
-            return ApplyingProgram(FLUX, str(labels[label]))
+        if label in obj.labels:
+            return ApplyingProgram(FLUX, obj.labels[label])
     return None
 
 
 def release_of(obj: Object) -> tuple[str, str] | None:
     """Return the namespace and name of the Helm release that an object belongs to."""
-    annotations = get_annotations(obj)
+    annotations = KubeObject(obj).annotations
     return (str(annotations.get(_HELM_NAMESPACE)), str(annotations[_HELM])) if _HELM in annotations else None
 
 
@@ -60,7 +60,7 @@ def applied_by(step: ReleaseStep, get: Get, *, recorded: bool) -> ApplyingProgra
     Helm installed belongs to a program that keeps its records in another place.
     """
     unknown = None
-    for obj in apply_to_each(get, (item.ref for item in step.expects if not item.hook)):
+    for obj in apply_to_each(get, list_rendered(step, with_hooks=False)):
         if obj is None:
             continue
         if (program := program_of(obj)) is not None:
@@ -92,34 +92,24 @@ def staying_releases(found: Iterable[tuple[ReleaseStep, ApplyingProgram]], *, pu
 
 def _removal_steps(program: str, releases: Sequence[tuple[ReleaseStep, ApplyingProgram]], purge: bool) -> str:
     """Return the steps that remove the releases of a program."""
-    sources = sorted({applied.source for _, applied in releases if applied.source})
+    sources = sorted({applied.source for _, applied in releases} - {""})
     values = sorted({path for step, _ in releases for path in deleting_values(step.values)})
     switch = f"set {', '.join(values)} to false in their values" if values else "disable their pre-delete hooks"
     if program == FLUX:
-        first = (
-            ""
-            if purge
-            else (
-                "To keep the keys and genesis, first set spec.uninstall.disableHooks to true in their HelmReleases, and wait until "
-                "Flux has applied the change. Then remove "
-            )
+        switch = "set spec.uninstall.disableHooks to true in their HelmReleases"
+        removal = f"their HelmReleases from the Git repository: {', '.join(sources)}"
+    elif sources:
+        removal = (
+            f"their Applications from the Git repository, or run: argocd app delete {' '.join(map(quoted, sources))}"
         )
-        return f"{first or 'Remove '}their HelmReleases from the Git repository: {', '.join(sources)}"
-    first = (
-        ""
-        if purge
-        else f"To keep the keys and genesis, first {switch}, and wait until {program} has applied the change. "
-    )
-    if not sources:
-        return f"{first}{'Remove' if purge else 'Then remove'} the releases with that program."
-    names = " ".join(map(quoted, sources))
-    return (
-        f"{first}{'Remove' if purge else 'Then remove'} their Applications from the Git repository, or run: "
-        f"argocd app delete {names}"
-    )
+    else:
+        removal = "the releases with that program."
+    if purge:
+        return f"Remove {removal}"
+    return f"To keep the keys and genesis, first {switch}, and wait until {program} has applied the change. Then remove {removal}"
 
 
-def deleting_values(values: Mapping[str, Any], path: str = "") -> Iterator[str]:
+def deleting_values(values: Mapping[str, object], path: str = "") -> Iterator[str]:
     """Yield the dotted paths of the values that let a chart delete keys, certificates or genesis with its release."""
     for key, value in values.items():
         place = f"{path}{key}"
@@ -131,19 +121,17 @@ def deleting_values(values: Mapping[str, Any], path: str = "") -> Iterator[str]:
 
 def running_tags(step: ReleaseStep, paths: Iterable[str], get: Get) -> dict[str, str]:
     """The image tags that run, by the dotted path of the value that sets each. Paths that set no tag are left out."""
-    tags: dict[str, str] = {}
-    for path in paths:
-        if not path.endswith(".tag"):
+    tags = {path: _find_running_tag(step, path, get) for path in paths if path.endswith(".tag")}
+    return {path: tag for path, tag in tags.items() if tag is not None}
+
+
+def _find_running_tag(step: ReleaseStep, path: str, get: Get) -> str | None:
+    marked_step = replace(step, values=merge_values(step.values, nest_value(path, _MARK)))
+    for planned in map(Workload, manifests(marked_step)):
+        marked = {container.name for container in planned.pod_spec.containers if container.image.endswith(f":{_MARK}")}
+        if not marked:
             continue
-        for manifest in manifests(replace(step, values=merge_values(step.values, nest_value(path, _MARK)))):
-            pod = get_pod_spec(manifest)
-            marked = {c["name"] for c in pod.get("containers") or () if str(c["image"]).endswith(f":{_MARK}")}
-            if not marked or path in tags:
-                continue
-            meta = manifest["metadata"]
-            live = get(ObjectRef(manifest["apiVersion"], manifest["kind"], meta["name"], step.namespace))
-            containers = live["spec"]["template"]["spec"]["containers"] if live else ()
-            for container in containers:
-                if container["name"] in marked:
-                    tags[path] = str(container["image"]).rpartition(":")[2]
-    return tags
+        live = Workload(get(replace(planned.ref, namespace=step.namespace)))
+        if images := [container.image for container in live.pod_spec.containers if container.name in marked]:
+            return images[-1].rpartition(":")[2]
+    return None

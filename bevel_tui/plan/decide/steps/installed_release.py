@@ -10,14 +10,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from bevel_tui.plan.corrections import list_missing_corrections, take_back_corrections, takes_corrections
+from bevel_tui.plan.decide.lost_keys import has_unfinished_jobs
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.steps.recorded_values import (
-    find_difference,
-    has_unfinished_job,
-    has_values,
-    list_chart_files,
-    read_release,
-)
+from bevel_tui.plan.decide.steps.recorded_values import find_difference, has_values, list_chart_files, read_release
 from bevel_tui.plan.decide.steps.release_digests import expected_digest, release_digest
 from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.plan.running.step_questions import (
@@ -25,10 +20,10 @@ from bevel_tui.plan.running.step_questions import (
     ChartPin,
     GivenSecrets,
     PatchedDigest,
+    PinnedChart,
     UncorrectedChart,
 )
 from bevel_tui.records.located_chart import LocatedChart
-from bevel_tui.records.objects import get_metadata
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Correction, EarlierForm, ReleaseStep
 
@@ -90,7 +85,7 @@ def _find_expected_digest(
     if installed.digest is None or installed.digest == digest:
         return digest, defect
     difference = find_difference(proposal, cluster, step, installed, files)
-    if difference == "policy" and has_unfinished_job(cluster, step):
+    if difference == "policy" and has_unfinished_jobs(cluster.running, step, with_hooks=False):
         return digest, ""
     if difference != "other" or _is_permanent(proposal, step, installed):
         return installed.digest, ""
@@ -137,14 +132,16 @@ def _find_repository_form(
     release = read_release(cluster, step, record)
     if release is None:
         return None
-    chart, installed = release.get("chart") or {}, list_chart_files(release)
-    if get_metadata(chart).get("version") != pin.version or not followed.items() <= installed.items():
+    installed = list_chart_files(release)
+    if release.text("chart", "metadata", "version") != pin.version or not followed.items() <= installed.items():
         return None
     for form in (EarlierForm(step.values, step.patches), *step.earlier):
-        if not has_values(release.get("config"), proposal.running.answer(GivenSecrets()).fill(form.values)):
-            continue
-        planned = proposal.running.answer(ChartFiles(step.id, tuple(form.patches), step))
-        templates = {path for path in (*planned, *installed) if path.startswith("templates/")}
-        if all(planned.get(path) == installed.get(path) for path in templates.difference(pin.changed_templates)):
-            return form
+        if has_values(release.value("config"), proposal.running.answer(GivenSecrets()).fill(form.values)):
+            planned = proposal.running.answer(ChartFiles(step.id, tuple(form.patches), step))
+            if _select_templates(planned, pin) == _select_templates(installed, pin):
+                return form
     return None
+
+
+def _select_templates(files: Mapping[str, bytes], pin: PinnedChart) -> dict[str, bytes]:
+    return {path: files[path] for path in files.keys() - pin.changed_templates if path.startswith("templates/")}

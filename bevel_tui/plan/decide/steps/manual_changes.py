@@ -12,13 +12,14 @@ import re
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from functools import partial
-from itertools import chain
 from operator import call
 
 from bevel_tui.plan.decide.steps.adopted_release_values import KEPT
+from bevel_tui.plan.decide.steps.gitops_releases import release_of
 from bevel_tui.plan.running.release_records import decode, objects, unpacked
-from bevel_tui.plan.running.running import Forbidden, apply_to_each
+from bevel_tui.plan.running.running import Forbidden, apply_to_each, collect_each
 from bevel_tui.plan.running.running_cluster import RunningCluster
+from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.kubernetes.changed_objects import (
@@ -32,15 +33,7 @@ from bevel_tui.records.kubernetes.changed_objects import (
 )
 from bevel_tui.records.kubernetes.comparison import compare_object, list_editors
 from bevel_tui.records.kubernetes.kinds import known_resource
-from bevel_tui.records.objects import (
-    Object,
-    get_annotations,
-    get_metadata,
-    get_name,
-    get_namespace,
-    get_spec,
-    parse_time,
-)
+from bevel_tui.records.objects import KubeObject, Object, Workload
 from bevel_tui.records.release_revision import HELM_RECORDS, Record, group_revisions
 from bevel_tui.records.snapshot import ChangedObject
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
@@ -80,7 +73,7 @@ def list_namespace_changes(observed: RunningCluster, namespace: str) -> tuple[Ch
     deployed = [records[-1] for records in releases.values() if records[-1].status == "deployed"]
     comparisons = [partial(list_changes, observed, namespace, record) for record in deployed]
     comparisons.append(partial(_list_added_policies, observed, namespace, deployed))
-    return tuple(chain.from_iterable(apply_to_each(call, comparisons)))
+    return tuple(collect_each(call, comparisons))
 
 
 def _list_added_policies(
@@ -89,17 +82,12 @@ def _list_added_policies(
     """Policies that are older than the releases belong to the namespace: the network has worked with them."""
     installed = min((record.modified for record in records if record.modified), default=math.inf)
     added = []
-    for policy in observed.running.list_if_allowed(observed.name, "networking.k8s.io/v1", "NetworkPolicy", namespace):
-        created = str(get_metadata(policy).get("creationTimestamp"))
+    policies = observed.running.list_if_allowed(observed.name, "networking.k8s.io/v1", "NetworkPolicy", namespace)
+    for policy in map(KubeObject, policies):
         editors = [entry["manager"] for entry in list_editors(policy) if entry["manager"] != "bevel-tui"]
-        if (
-            editors
-            and "meta.helm.sh/release-name" not in get_annotations(policy)
-            and (parse_time(created) or 0.0) > installed
-        ):
-            added.append(
-                ChangedObject("NetworkPolicy", namespace, get_name(policy), "", 0, (CREATED,), editors[0], created)
-            )
+        if editors and release_of(policy) is None and (policy.created_at or 0.0) > installed:
+            created = policy.meta.text("creationTimestamp")
+            added.append(ChangedObject("NetworkPolicy", namespace, policy.name, "", 0, (CREATED,), editors[0], created))
     return tuple(added)
 
 
@@ -107,14 +95,15 @@ def _read_compared_objects(stored: Object) -> tuple[Object, ...]:
     """Parsing takes most of the comparison's time, so hooks and other kinds are left out before it."""
     documents = str(unpacked(stored).get("manifest") or "").split("\n---\n")
     compared = "\n---\n".join(text for text in documents if not _UNCOMPARED_DOCUMENT.search(text))
-    return tuple(obj for obj in objects(compared) if is_compared(obj) and get_name(obj))
+    return tuple(obj.json for obj in map(KubeObject, objects(compared)) if is_compared(obj) and obj.name)
 
 
 def is_compared(deployed: Object) -> bool:
     """Whether an object of a manifest is expected to stay as it was deployed."""
-    if deployed.get("kind") == "ConfigMap":
-        return not any(get_name(deployed) in each.rewritten_config_maps for each in PLATFORMS.values())
-    return deployed.get("kind") not in _UNCOMPARED_KINDS
+    deployed = KubeObject(deployed)
+    if deployed.kind == "ConfigMap":
+        return not any(deployed.name in record.rewritten_config_maps for record in PLATFORMS.values())
+    return deployed.kind not in _UNCOMPARED_KINDS
 
 
 def _compare_with_live(
@@ -136,12 +125,10 @@ def _compare_with_live(
 
 def locate_object(deployed: Object, namespace: str) -> ObjectRef:
     """Return the place of an object in the manifest of a release in `namespace`."""
-    api_version, kind = str(deployed.get("apiVersion")), str(deployed["kind"])
-    resource = known_resource(api_version, kind)
-    is_namespaced = resource is None or resource.namespaced
-    return ObjectRef(
-        api_version, kind, get_name(deployed), (get_namespace(deployed) or namespace) if is_namespaced else None
-    )
+    deployed = KubeObject(deployed)
+    resource = known_resource(deployed.api_version, deployed.kind)
+    place = (deployed.namespace or namespace) if resource is None or resource.namespaced else None
+    return ObjectRef(deployed.api_version, deployed.kind, deployed.name, place)
 
 
 def changed_workload(
@@ -152,9 +139,8 @@ def changed_workload(
     The programs of an `adopted` release belong to whoever installed it, so only a stop counts there. Raises BevelError
     if the cluster cannot be used.
     """
-    refs = [item.ref for item in step.expects if item.ref.kind in KINDS and not item.hook]
-    workloads = filter(None, observed.find_all(refs).values())
-    if not records or not any(list_editors(live) or get_spec(live).get("replicas") == 0 for live in workloads):
+    workloads = map(Workload, observed.find_all(list_rendered(step, *KINDS, with_hooks=False)).values())
+    if not records or not any(list_editors(live) or live.replicas == 0 for live in workloads):
         return ""
     for change in list_changes(observed, str(step.namespace), records[-1]):
         if is_stopped(change):
@@ -205,4 +191,4 @@ def is_in_manifest(observed: RunningCluster, step: ReleaseStep, records: Sequenc
 
 def find_object(ref: ObjectRef, manifest: Iterable[Object]) -> Object | None:
     """The object with this kind and name."""
-    return next((obj for obj in manifest if (obj.get("kind"), get_name(obj)) == (ref.kind, ref.name)), None)
+    return next((obj.json for obj in map(KubeObject, manifest) if (obj.kind, obj.name) == (ref.kind, ref.name)), None)

@@ -6,21 +6,16 @@ from dataclasses import replace
 
 from bevel_tui.plan.decide import auto_domains
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.step_queries import add_needed_ids
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import AddressStep, Step
 
 
 def select_gateway_steps(steps: tuple[Step, ...], clusters: tuple[str, ...]) -> tuple[Step, ...]:
     """Return the steps that give the gateways of these clusters an address."""
-    by_id = {step.id: step for step in steps}
-    needed = [step.id for step in steps if isinstance(step, AddressStep) and step.cluster in clusters]
-    selected: set[str] = set()
-    while needed:
-        name = needed.pop()
-        if name not in selected:
-            selected.add(name)
-            needed += by_id[name].needs
-    return tuple(step for step in steps if step.id in selected)
+    address_ids = [step.id for step in steps if isinstance(step, AddressStep) and step.cluster in clusters]
+    needed_ids = add_needed_ids(steps, address_ids)
+    return tuple(step for step in steps if step.id in needed_ids)
 
 
 def judge_missing_addresses(proposal: Proposal) -> Proposal:

@@ -5,25 +5,19 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from bevel_tui.plan.decide.decision import NOTHING, Decision
+from bevel_tui.plan.decide.decision import NOTHING, Decision, will_change
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.private_material_filter import extract, recode_data
 from bevel_tui.plan.producers import find_producer, list_private_keys
 from bevel_tui.plan.running.gateway_service import find_gateway_service
 from bevel_tui.plan.running.running_cluster import RunningCluster
-from bevel_tui.plan.running.step_questions import (
-    GivenSecrets,
-    ImportedSource,
-    ZoneChange,
-)
+from bevel_tui.plan.running.step_questions import GivenSecrets, ImportedSource, ZoneChange
+from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS, announced, list_names
-from bevel_tui.records.kubernetes.readiness import (
-    balancer_addresses,
-    is_being_deleted,
-)
+from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.labels import is_ours
-from bevel_tui.records.objects import Object
+from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import (
     AddressStep,
@@ -38,10 +32,20 @@ from bevel_tui.records.steps import (
     Step,
 )
 
+_ABSENT = Decision("create", "it does not exist", ready=False)
+
 
 def decide_object(proposal: Proposal, observed: Mapping[str, RunningCluster], step: Step) -> Decision | None:
     """Return the decision for a namespace or a Secret. None for other steps."""
-    return _decide_object(proposal, observed, step) if isinstance(step, NamespaceStep | SecretStep | KeysStep) else None
+    if isinstance(step, NamespaceStep):
+        namespace = KubeObject(observed[step.cluster].get(ObjectRef("v1", "Namespace", str(step.namespace))))
+        if namespace.is_being_deleted:
+            return Decision("create", "it is still being deleted", ready=False)
+        return NOTHING if namespace else _ABSENT
+    if isinstance(step, SecretStep | KeysStep):
+        secret = KubeObject(observed[step.cluster].get(ObjectRef("v1", "Secret", step.name, step.namespace)))
+        return _compare_secret(proposal, step, secret) if secret else _ABSENT
+    return None
 
 
 def decide_after_releases(
@@ -71,20 +75,20 @@ def _decide_annotation(
     decisions: Mapping[str, Decision],
 ) -> Decision:
     """Decide whether the annotation for external-dns must change on the gateway's Service."""
-    for release in proposal.plan.steps:
-        is_gateway = isinstance(release, ReleaseStep) and release.namespace == gateway.service.namespace
-        if is_gateway and release.id in decisions and decisions[release.id].changes:
+    for release in select_releases(proposal.plan.steps):
+        if release.namespace == gateway.service.namespace and will_change(release, decisions):
             return NOTHING  # Helm sets the annotation
     if service is None and not step.annotate:
         return NOTHING  # likewise
-    announced_names = [{name.strip(".") for name in announced(service, annotation)} for annotation in ANNOTATIONS]
-    missing_names = [
-        name for name in list_names(step.domain, step.hosts) if not all(name in each for each in announced_names)
-    ]
+    missing_names = [name for name in list_names(step.domain, step.hosts) if not _is_announced(name, service)]
     if not missing_names:
         return NOTHING
     cause = f"{gateway.title} is missing the names {', '.join(missing_names)} for external-dns"
     return Decision("update", cause, ready=False)
+
+
+def _is_announced(name: str, service: Object | None) -> bool:
+    return all(name in {host.strip(".") for host in announced(service, annotation)} for annotation in ANNOTATIONS)
 
 
 def _decide_records(proposal: Proposal, step: DnsStep, gateway: AddressStep, service: Object | None) -> Decision:
@@ -108,27 +112,13 @@ def _list_handoffs_into(proposal: Proposal, release: ReleaseStep) -> list[Handof
     return [step for step in proposal.plan.steps if isinstance(step, HandoffStep) and step.target_step == release.id]
 
 
-def _decide_object(
-    proposal: Proposal, observed: Mapping[str, RunningCluster], step: NamespaceStep | SecretStep | KeysStep
-) -> Decision:
-    if isinstance(step, NamespaceStep):
-        existing_object = observed[step.cluster].get(ObjectRef("v1", "Namespace", str(step.namespace)))
-        if is_being_deleted(existing_object):
-            return Decision("create", "it is still being deleted", ready=False)
-        return NOTHING if existing_object is not None else Decision("create", "it does not exist", ready=False)
-    existing_object = observed[step.cluster].get(ObjectRef("v1", "Secret", step.name, step.namespace))
-    if existing_object is None:
-        return Decision("create", "it does not exist", ready=False)
+def _compare_secret(proposal: Proposal, step: SecretStep | KeysStep, secret: KubeObject) -> Decision:
     if isinstance(step, PasswordsStep):
-        missing = [
-            password.key for password in step.passwords if password.key not in (existing_object.get("data") or {})
-        ]
+        missing = [password.key for password in step.passwords if password.key not in secret.data]
         return Decision("update", f"it lacks {', '.join(missing)}", ready=False) if missing else NOTHING
-    if isinstance(step, KeysStep):
+    if isinstance(step, KeysStep) or secret.data == proposal.running.answer(GivenSecrets()).data(step):
         return NOTHING
-    if (existing_object.get("data") or {}) == proposal.running.answer(GivenSecrets()).data(step):
-        return NOTHING
-    if not is_ours(existing_object):
+    if not is_ours(secret):
         return Decision("none", "it exists with different content, and bevel-tui did not create it")
     if step.fixed_reason:
         return Decision("refuse", f"its content differs from the preset, but {step.fixed_reason}", ready=False)
@@ -162,12 +152,7 @@ def defer_for_sources(
         return decision
     for handoff in _list_handoffs_into(proposal, step):
         source = find_producer(proposal.plan.steps, handoff.source, handoff.cluster)
-        if (
-            handoff.policy == "follow"
-            and source is not None
-            and source.id in decisions
-            and decisions[source.id].changes
-        ):
+        if handoff.policy == "follow" and will_change(source, decisions):
             return replace(decision, ready=False, digest=None)
     return decision
 
@@ -201,20 +186,18 @@ def _decide_handoff_object(
     if step.target_cluster not in observed:
         return NOTHING
     existing_target = observed[step.target_cluster].get(target)
-    if existing_target is None and _is_done_without(proposal, step, decisions):
-        return NOTHING
     if existing_target is None:
-        return Decision("create", "it does not exist there yet", ready=False)
-    source_step = find_producer(proposal.plan.steps, step.source, step.cluster)
+        is_unneeded = _is_done_without(proposal, step, decisions)
+        return NOTHING if is_unneeded else Decision("create", "it does not exist there yet", ready=False)
     if step.policy == "frozen" or step.log is not None:
         return NOTHING
-    if source_step is not None and source_step.id in decisions and decisions[source_step.id].changes:
+    if will_change(find_producer(proposal.plan.steps, step.source, step.cluster), decisions):
         return Decision("update", "its source will change", ready=False)
     source = _read_source(proposal, observed, step)
-    if source is None and step.crossing == "import":
-        return NOTHING  # the received object exists, and no newer bundle has changed it
     if source is None:
+        if step.crossing == "import":
+            return NOTHING  # the received object exists, and no newer bundle has changed it
         return Decision("update", "its source does not exist yet", ready=False)
     material = extract(step, source, list_private_keys(proposal.plan.steps, step.source, step.cluster))
-    is_current = (existing_target.get("data") or {}) == recode_data(material.data, step.source.kind, target.kind)
+    is_current = KubeObject(existing_target).data == recode_data(material.data, step.source.kind, target.kind)
     return NOTHING if is_current else Decision("update", "it differs from its source", ready=False)

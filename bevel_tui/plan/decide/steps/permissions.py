@@ -8,8 +8,9 @@ from itertools import product
 
 from bevel_tui.network.model import Network
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.plan.decide.decision import Decision, will_change
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.removal_order import cluster_of, step_object
 from bevel_tui.plan.running.rights import (
     MissingRights,
     Permission,
@@ -18,6 +19,7 @@ from bevel_tui.plan.running.rights import (
     list_job_rights,
 )
 from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.kubernetes.kinds import known_resource
@@ -26,13 +28,11 @@ from bevel_tui.records.steps import (
     AddressStep,
     CheckStep,
     DnsStep,
-    HandoffStep,
     KeysStep,
     NamespaceStep,
     ObjectRef,
     PasswordsStep,
     ReleaseStep,
-    SecretStep,
     Step,
 )
 
@@ -40,63 +40,54 @@ _WRITE = ("get", "list", "create", "patch", "delete")
 _WATCH = ("get", "list", "watch")
 _WATCHED = ("Pod", "Event", "Job", "StatefulSet", "PersistentVolumeClaim", "Secret", "ConfigMap")
 CREATE_NAMESPACES = Permission(None, "", "namespaces", "create")
+_FOR_RECORDS = (
+    *(Permission(HOME, "", "configmaps", verb) for verb in ("get", "list", "create", "update")),
+    *(Permission(HOME, "coordination.k8s.io", "leases", verb) for verb in ("get", "create", "update", "delete")),
+)
 _VERSION = {"Job": "batch/v1", "StatefulSet": "apps/v1"}
 
 
 def needed_permissions(steps: Iterable[Step], decisions: Mapping[str, Decision]) -> dict[str, set[Permission]]:
     """Return the permissions for the steps that change something, by cluster."""
-    permissions: dict[str, set[Permission]] = {}
     steps = tuple(steps)
+    changing = [step for step in steps if will_change(step, decisions)]
+    permissions: dict[str, set[Permission]] = {}
+    for step in changing:
+        permissions.setdefault(cluster_of(step), set(_FOR_RECORDS)).update(_permissions_of(step))
     for step in steps:
-        decision = decisions.get(step.id)
-        if decision is None or not decision.changes:
-            continue
-        cluster = step.target_cluster if isinstance(step, HandoffStep) else step.cluster
-        permissions.setdefault(cluster, set()).update(_permissions_of(step))
-    for gateway in steps:
-        if not isinstance(gateway, AddressStep) or not gateway.managed or gateway.cluster not in permissions:
-            continue
-        # the address of an existing gateway's Service is read too, and its annotation is changed for external-dns
-        if gateway.address is None:
-            permissions[gateway.cluster].update(_permissions_on(gateway.service, _WATCH))
-        names = [s for s in steps if isinstance(s, DnsStep) and s.address_step == gateway.id]
-        if any(s.mode == "external-dns" and s.id in decisions and decisions[s.id].changes for s in names):
-            permissions[gateway.cluster].update(_permissions_on(gateway.annotated_service, ("get", "update")))
-    for cluster, rights in permissions.items():
-        permissions[cluster] = (
-            rights
-            | {Permission(HOME, "", "configmaps", verb) for verb in ("get", "list", "create", "update")}
-            | {
-                Permission(HOME, "coordination.k8s.io", "leases", verb)
-                for verb in ("get", "create", "update", "delete")
-            }
-        )
+        if isinstance(step, AddressStep) and step.managed and step.cluster in permissions:
+            permissions[step.cluster].update(_permissions_on_gateway(step, changing))
     return permissions
+
+
+def _permissions_on_gateway(gateway: AddressStep, changing: Iterable[Step]) -> Iterator[Permission]:
+    """The address of an existing gateway's Service is read too, and its annotation is changed for external-dns."""
+    if gateway.address is None:
+        yield from _permissions_on(gateway.service, _WATCH)
+    if any(isinstance(s, DnsStep) and (s.address_step, s.mode) == (gateway.id, "external-dns") for s in changing):
+        yield from _permissions_on(gateway.annotated_service, ("get", "update"))
 
 
 def _permissions_of(step: Step) -> Iterator[Permission]:
     if isinstance(step, NamespaceStep):
         yield CREATE_NAMESPACES
-    elif isinstance(step, SecretStep | PasswordsStep):
-        yield from (Permission(step.namespace, "", "secrets", verb) for verb in ("get", "create", "update"))
-    elif isinstance(step, KeysStep):
-        yield from (Permission(step.namespace, "", "secrets", verb) for verb in ("get", "create"))
-    elif isinstance(step, HandoffStep) and step.target_object is not None:
-        yield from _permissions_on(step.target_object, ("get", "create", "update"))
     elif isinstance(step, ReleaseStep):
-        for item in step.expects:
-            yield from _permissions_on(item.ref, _WRITE)
+        for ref in list_rendered(step):
+            yield from _permissions_on(ref, _WRITE)
         # Helm stores its records in Secrets, and the engine watches them.
-        yield from (Permission(step.namespace, "", "secrets", verb) for verb in ("list", "update", *_WRITE))
+        yield from _permissions_on(ObjectRef("v1", "Secret", "", step.namespace), ("update", *_WRITE))
         for kind in _WATCHED:
             yield from _permissions_on(ObjectRef(_VERSION.get(kind, "v1"), kind, "", step.namespace), _WATCH)
         yield Permission(step.namespace, "", "pods/log", "get")
         yield from _permissions_in_roles(step)
+    elif (own_object := step_object(step)) is not None:
+        is_permanent = isinstance(step, KeysStep) and not isinstance(step, PasswordsStep)
+        yield from _permissions_on(own_object, ("get", "create") if is_permanent else ("get", "create", "update"))
 
 
 def _permissions_in_roles(step: ReleaseStep) -> Iterator[Permission]:
     """Yield what the release's Roles grant, because Kubernetes lets users grant only permissions that they have."""
-    if step.origin == "gateways" or not any(item.ref.kind == "Role" for item in step.expects):
+    if step.origin == "gateways" or not list_rendered(step, "Role"):
         return
     for manifest in manifests(step):
         for rule in manifest.get("rules") or () if manifest["kind"] == "Role" else ():
@@ -140,7 +131,7 @@ def judge_permissions(proposal: Proposal) -> Proposal:
     if not changing or not proposal.command.checks_inside:
         return proposal
     checked = [step.cluster for step in proposal.plan.steps if isinstance(step, CheckStep) and step.managed]
-    return replace(proposal, notices=(*proposal.notices, *_describe_skipped_checks(proposal, checked)))
+    return proposal.add_notices(_describe_skipped_checks(proposal, checked))
 
 
 def _find_denied(running: Running, needs: Mapping[str, Iterable[Permission]]) -> dict[str, tuple[Permission, ...]]:

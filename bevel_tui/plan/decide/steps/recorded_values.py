@@ -10,18 +10,16 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Mapping
-from typing import Any, Literal
+from typing import Literal
 
 from bevel_tui.plan.corrections import has_only_jobs
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.object_values import put_object_values
 from bevel_tui.plan.running.release_records import unpacked
 from bevel_tui.plan.running.running_cluster import RunningCluster
-from bevel_tui.plan.running.step_questions import (
-    GivenSecrets,
-)
+from bevel_tui.plan.running.step_questions import GivenSecrets
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.kubernetes.readiness import judge_readiness
+from bevel_tui.records.objects import JsonView
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ClusterFact, ObjectValue, ReleaseStep
 
@@ -42,29 +40,28 @@ def find_difference(
         planned = proposal.running.answer(GivenSecrets()).fill(put_object_values(step.values, cluster.get))
     except BevelError:  # the step that creates the object has not run
         return "other"
-    recorded = release.get("config") or {}
+    recorded = release.mapping("config")
     if has_values(recorded, planned):
         return "chart" if step.origin == "own" else "other"
     is_policy = has_only_jobs(step) and has_values(_without_policy(recorded), _without_policy(planned))
     return "policy" if is_policy else "other"
 
 
-def read_release(cluster: RunningCluster, step: ReleaseStep, record: Record) -> dict[str, Any] | None:
+def read_release(cluster: RunningCluster, step: ReleaseStep, record: Record) -> JsonView | None:
     """Return Helm's record with its values, which must not be shown. None if it is damaged."""
     try:
-        return cluster.unpack(step, record, unpacked)
+        return JsonView(cluster.unpack(step, record, unpacked))
     except ValueError:
         return None
 
 
-def list_chart_files(release: Mapping[str, Any]) -> dict[str, bytes]:
+def list_chart_files(release: JsonView) -> dict[str, bytes]:
     """Return the templates and files in Helm's record by their paths. It has no subcharts."""
-    chart = release.get("chart") or {}
-    entries = (*(chart.get("templates") or ()), *(chart.get("files") or ()))
-    return {entry["name"]: base64.b64decode(entry.get("data") or "") for entry in entries}
+    entries = release.parts("chart", "templates") + release.parts("chart", "files")
+    return {entry["name"]: base64.b64decode(entry.text("data")) for entry in entries}
 
 
-def has_values(installed: Any, planned: Any) -> bool:
+def has_values(installed: object, planned: object) -> bool:
     """Whether two trees of values are equal. As in the digest, values that only the cluster knows do not count."""
     if isinstance(planned, ClusterFact | ObjectValue):
         return True
@@ -76,11 +73,5 @@ def has_values(installed: Any, planned: Any) -> bool:
     return bool(installed == planned)
 
 
-def _without_policy(values: Mapping[str, Any]) -> dict[str, Any]:
-    return {**values, "global": {**(values.get("global") or {}), "podPolicy": None}}
-
-
-def has_unfinished_job(cluster: RunningCluster, step: ReleaseStep) -> bool:
-    """Whether a Job of the release exists and has not succeeded. Hooks do not count."""
-    jobs = [cluster.find(item.ref) for item in step.expects if item.ref.kind == "Job" and not item.hook]
-    return any(job is not None and judge_readiness("Job", job).state != "ready" for job in jobs)
+def _without_policy(values: Mapping[str, object]) -> dict[str, object]:
+    return {**values, "global": {**JsonView(values).part("global"), "podPolicy": None}}

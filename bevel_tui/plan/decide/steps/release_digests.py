@@ -12,7 +12,6 @@ import hashlib
 import json
 from collections.abc import Mapping
 from dataclasses import replace
-from typing import Any
 
 from bevel_tui.records.steps import ClusterFact, ObjectValue, ReleaseStep, SecretValue
 
@@ -49,12 +48,10 @@ def expected_digest(
     return digest, ""
 
 
-def _without_secret_values(tree: Any) -> Any:
+def _without_secret_values(tree: object) -> object:
     if isinstance(tree, SecretValue):
         return {"$secret": str(tree)}
-    if isinstance(
-        tree, ClusterFact
-    ):  # the value at the time of the installation remains: a StorageClass cannot be changed
+    if isinstance(tree, ClusterFact):  # the value of the installation remains: a StorageClass cannot be changed
         return {"$cluster": str(tree)}
     if isinstance(tree, ObjectValue):  # an identity of a node; it depends on the keys, which are never replaced
         return {"$object": str(tree)}

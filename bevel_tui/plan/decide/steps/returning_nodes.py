@@ -10,27 +10,29 @@ validator can make blocks, the gate has refused the run (`lost_volumes`).
 from __future__ import annotations
 
 import re
-from collections.abc import Container
+from collections import defaultdict
+from collections.abc import Container, Sequence
 from dataclasses import replace
-from itertools import compress
+from itertools import pairwise
+from typing import Literal
 
+from bevel_tui.network.model import Network
 from bevel_tui.plan.decide import lost_volumes
 from bevel_tui.plan.decide.decision import Decision, ForgetfulNodes, ReturningNodes
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.lost_objects import find_lost_results
 from bevel_tui.plan.running.node_roles import find_consensus_container, list_consensus_sets
-from bevel_tui.plan.running.questions import NewestBlocks
-from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.plan.running.running import Running, pair_each
 from bevel_tui.plan.running.step_questions import LastLogLines
+from bevel_tui.plan.step_queries import list_founder_ids
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import GENESIS, Effect
 from bevel_tui.records.events import Notice
 from bevel_tui.records.kubernetes.readiness import judge_readiness
-from bevel_tui.records.steps import (
-    ObjectRef,
-    ReleaseStep,
-)
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
+#: what has become of the blocks of a node that orders transactions
+_Memory = Literal["absent", "emptied", "crashed", "uninstalled", "intact"]
 #: blocks that a node may be behind the others although it has the ledger
 _LAG = 3
 _UNKNOWN = (
@@ -66,30 +68,42 @@ def _accept_lost_keys(proposal: Proposal) -> dict[str, Decision]:
 
 def _order_validators(proposal: Proposal) -> Proposal:
     """Group the validators that would begin a new ledger although other nodes have the old one."""
-    network, steps, decisions = proposal.network, proposal.plan.steps, proposal.decisions
-    majority = platform(network.platform.type).checks().majority
+    majority = platform(proposal.network.platform.type).checks().majority
     if majority is None or proposal.former_state is None or GENESIS in proposal.command.allowed:
         return proposal
     enough = majority(proposal.former_state.applied)
-    nodes = lost_volumes.list_reachable_nodes(network, steps)
-    validator_ids = lost_volumes.list_founder_validators(proposal.former_state.applied)
+    validators, absent, other_nodes = _divide_nodes(proposal, proposal.former_state.applied)
+    newest = lost_volumes.read_newest_blocks(proposal, absent[0], other_nodes) if absent else None
+    if newest is None:
+        return proposal
+    if not newest and len(absent) >= enough and any(step.cluster != absent[0].cluster for step in other_nodes):
+        return proposal.add_notices([Notice(level="warning", text=_UNKNOWN)])
+    height = max(newest.values(), default=0)
+    holders = tuple(step for step in other_nodes if newest.get(step.id, 0) >= max(height - _LAG, 1))
+    order = [*(step for step in validators if step not in (*absent, *holders)), *absent]
+    if not holders or not 1 < enough <= len(order):
+        return proposal
+    return replace(proposal, returning=ReturningNodes(_chain_groups(order, absent, enough - 1), holders, height))
+
+
+def _divide_nodes(
+    proposal: Proposal, applied: Network
+) -> tuple[list[ReleaseStep], list[ReleaseStep], list[ReleaseStep]]:
+    """Return this operator's founding validators, those of them that will be installed, and the other existing nodes."""
+    nodes, decisions = lost_volumes.list_reachable_nodes(proposal.network, proposal.plan.steps), proposal.decisions
+    validator_ids = list_founder_ids(applied, "validator")
     validators = [step for step in nodes if step.id in validator_ids and step.managed]
     absent = [step for step in validators if _will_install(decisions[step.id])]
     other_nodes = [step for step in nodes if step not in absent and (not step.managed or decisions[step.id].records)]
-    if not absent or not other_nodes or not lost_volumes.has_same_genesis(proposal, absent[0], other_nodes):
-        return proposal
-    newest = proposal.running.answer(NewestBlocks(tuple(step.id for step in other_nodes), network, steps))
-    if not newest and len(absent) >= enough and any(step.cluster != absent[0].cluster for step in other_nodes):
-        return replace(proposal, notices=(*proposal.notices, Notice(level="warning", text=_UNKNOWN)))
-    height = max(newest.values(), default=0)
-    holders = tuple(step for step in other_nodes if newest.get(step.id, 0) >= max(height - _LAG, 1))
-    without_ledger = [step for step in validators if step not in absent and step not in holders]
-    if not holders or len(without_ledger) + len(absent) < enough or enough == 1:
-        return proposal
-    order, size = [*without_ledger, *absent], enough - 1
+    return validators, absent, other_nodes
+
+
+def _chain_groups(
+    order: Sequence[ReleaseStep], absent: Container[ReleaseStep], size: int
+) -> dict[str, tuple[ReleaseStep, ...]]:
+    """Cut `order` into groups of `size`, and return for each absent validator the group before its own."""
     groups = [tuple(order[start : start + size]) for start in range(0, len(order), size)]
-    after = {step.id: groups[i - 1] for i, group in enumerate(groups) if i for step in group if step in absent}
-    return replace(proposal, returning=ReturningNodes(after, holders, height))
+    return {step.id: earlier for earlier, group in pairwise(groups) for step in group if step in absent}
 
 
 def _will_install(decision: Decision) -> bool:
@@ -105,23 +119,29 @@ def find_forgetful_nodes(
     """
     running, orderers = proposal.running, lost_volumes.list_orderers(proposal)
     own_nodes = [step for step in orderers if step.managed]
-    absent = list(
-        compress(own_nodes, apply_to_each(lambda s: not running.revisions(s) and not running.claims_of(s), own_nodes))
-    )
-    present = [step for step in own_nodes if step not in absent]
-    new = [step for step in present if any((step.cluster, ref) in emptied for ref in list_consensus_sets(step))]
-    old = [step for step in present if step not in new]
-    crashed = tuple(compress(old, apply_to_each(lambda step: _has_lost_blocks(running, step), old)))
-    returning = (*absent, *new, *crashed)
+    nodes: defaultdict[_Memory, list[ReleaseStep]] = defaultdict(list)
+    for step, memory in pair_each(lambda step: _judge_memory(running, step, emptied), own_nodes):
+        nodes[memory].append(step)
+    absent = nodes["absent"]
+    returning = (*absent, *nodes["emptied"], *nodes["crashed"])
     # Volumes without a release may come from a backup. Only a majority of running nodes can have kept a leader.
-    restored = [step for step in present if step not in returning and not running.revisions(step)]
-    if (len(returning) + len(restored)) * 2 < len(orderers):
-        returning = (*returning, *restored)
+    if (len(returning) + len(nodes["uninstalled"])) * 2 < len(orderers):
+        returning = (*returning, *nodes["uninstalled"])
     others = tuple(step for step in orderers if step not in returning)
     if returning and len(others) * 2 > len(orderers):
-        return ForgetfulNodes(returning, others, crashed), []
+        return ForgetfulNodes(returning, others, tuple(nodes["crashed"])), []
     # together with nodes that run without their blocks, the absent ones are the majority
     return None, lost_volumes.list_lost_majority(proposal, absent, len(orderers)) if absent else []
+
+
+def _judge_memory(running: Running, step: ReleaseStep, emptied: Container[tuple[str, ObjectRef]]) -> _Memory:
+    if not running.revisions(step) and not running.claims_of(step):
+        return "absent"
+    if any((step.cluster, ref) in emptied for ref in list_consensus_sets(step)):
+        return "emptied"
+    if _has_lost_blocks(running, step):
+        return "crashed"
+    return "intact" if running.revisions(step) else "uninstalled"
 
 
 def _has_lost_blocks(running: Running, step: ReleaseStep) -> bool:

@@ -12,11 +12,8 @@ from dataclasses import replace
 
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running import user_states
-from bevel_tui.plan.running.organization_certificates import (
-    OrganizationCertificates,
-    list_own_organizations,
-)
-from bevel_tui.plan.running.running import apply_to_each
+from bevel_tui.plan.running.organization_certificates import OrganizationCertificates, list_own_organizations
+from bevel_tui.plan.running.running import pair_each
 from bevel_tui.plan.running.user_states import RevocationRecord, is_published
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.effects import CERTIFICATE, IDENTITY, USER, USER_STAYS, Effect, make_effect
@@ -28,19 +25,15 @@ def plan_revocations(proposal: Proposal) -> Proposal:
     running = proposal.running
     organizations = [] if proposal.former_state is None else list_own_organizations(proposal.network, running)
     organizations = [org for org in organizations if org.organization.state == "new"]
-    records = apply_to_each(lambda org: user_states.find_record(org, running), organizations)
+    records = pair_each(lambda org: user_states.find_record(org, running), organizations)
     _refuse_unusable_consents(proposal, [org.organization.name for org in organizations])
     judged_names = {effect.name for effect in proposal.effects if effect.is_guarded}
     all_effects, revoking = list(proposal.effects), {}
-    for org, record in zip(organizations, records, strict=True):
+    for org, record in records:
         effects = [effect for effect in _list_effects(proposal, org, record) if effect.name not in judged_names]
         all_effects += effects
-        if (
-            any(effect.code != USER_STAYS for effect in effects)
-            or select_subjects(judged_names, USER, org)
-            or not is_published(org, record)
-            or ((record.lists or user_states.find_users(org)) and _may_lack_lists(proposal, org))
-        ):
+        is_revoking = any(effect.code != USER_STAYS for effect in effects) or select_subjects(judged_names, USER, org)
+        if is_revoking or _may_lack_lists(proposal, org, record):
             revoking[org.organization.name] = org.organization.cluster
     return replace(proposal, effects=tuple(all_effects), revoking=revoking)
 
@@ -81,8 +74,12 @@ def _list_effects(proposal: Proposal, org: OrganizationCertificates, record: Rev
         yield make_effect("strangers-revoked", name, sentence, "warning")
 
 
-def _may_lack_lists(proposal: Proposal, org: OrganizationCertificates) -> bool:
-    """Whether a channel is new, or the CA is installed again: the record or the ledger may then be from a backup."""
+def _may_lack_lists(proposal: Proposal, org: OrganizationCertificates, record: RevocationRecord) -> bool:
+    """Whether a channel may lack revocations. If the CA is installed again, the record or the ledger may be from a backup."""
+    if not is_published(org, record):
+        return True
+    if not record.lists and not user_states.find_users(org):
+        return False
     ca = release_id(org.organization.cluster, org.namespace, org.own.authority(proposal.network, org.organization))
     is_returning = ca in proposal.decisions and proposal.decisions[ca].action == "install"
     return is_returning or any(effect.code == "channel-created" for effect in proposal.effects)

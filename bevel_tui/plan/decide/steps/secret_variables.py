@@ -15,12 +15,10 @@ from typing import Any
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.release_digests import LENGTH
 from bevel_tui.plan.running.running_cluster import RunningCluster
-from bevel_tui.plan.running.step_questions import (
-    GivenSecrets,
-)
+from bevel_tui.plan.running.step_questions import GivenSecrets
 from bevel_tui.platforms.common.pod_policy import extend_policy, read_policy
 from bevel_tui.records.labels import is_ours
-from bevel_tui.records.objects import Object, get_metadata
+from bevel_tui.records.objects import JsonView, KubeObject, Object
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ReleaseStep, SecretStep
 
@@ -29,7 +27,8 @@ STAMP_VARIABLE = "BEVEL_TUI_ENV_STAMP"
 
 def stamp_secret(secret: Object) -> str:
     """Return a text that changes with the content of a Secret."""
-    text = json.dumps([get_metadata(secret).get("uid"), secret.get("data")], sort_keys=True)
+    secret = KubeObject(secret)
+    text = json.dumps([secret.meta.value("uid"), secret.value("data")], sort_keys=True)
     return hashlib.sha256(text.encode()).hexdigest()[:LENGTH]
 
 
@@ -46,10 +45,10 @@ def has_old_secrets(proposal: Proposal, cluster: RunningCluster, step: ReleaseSt
     return stamp_secret(secret) != installed.env_stamp
 
 
-def add_stamp(values: Mapping[str, Any], secret_name: str, stamp: str) -> dict[str, Any]:
+def add_stamp(values: Mapping[str, object], secret_name: str, stamp: str) -> dict[str, Any]:
     """Return the values of a release with the stamp in each container that reads the Secret."""
     variables = dict(read_policy(values)["variables"])
     for container, own in variables.items():
-        if any(one.get("valueFrom", {}).get("secretKeyRef", {}).get("name") == secret_name for one in own):
+        if any(variable.text("valueFrom", "secretKeyRef", "name") == secret_name for variable in map(JsonView, own)):
             variables[container] = [*own, {"name": STAMP_VARIABLE, "value": stamp}]
     return extend_policy(values, variables=variables)

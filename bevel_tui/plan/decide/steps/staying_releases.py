@@ -8,7 +8,8 @@ from functools import partial
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removals import is_removable
 from bevel_tui.plan.decide.steps.gitops_releases import ApplyingProgram, applied_by, staying_releases
-from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.plan.running.running import Running, pair_each
+from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ReleaseStep, Step
 
@@ -18,12 +19,11 @@ InstalledReleases = dict[str, dict[tuple[str, str], tuple[Record, ...]]]
 
 def list_installed_releases(running: Running, steps: Iterable[Step]) -> InstalledReleases:
     """Return the records of all releases in the namespaces of `steps`. Pure."""
-    places = sorted(
-        {(s.cluster, str(s.namespace)) for s in steps if isinstance(s, ReleaseStep) and s.cluster in running.clusters}
-    )
-    found = apply_to_each(lambda place: running.namespace(*place).releases, places)
+    places = {
+        (step.cluster, str(step.namespace)) for step in select_releases(steps) if step.cluster in running.clusters
+    }
     records_by_cluster: InstalledReleases = {}
-    for (cluster, namespace), releases in zip(places, found, strict=True):
+    for (cluster, namespace), releases in pair_each(lambda place: running.namespace(*place).releases, sorted(places)):
         records_by_cluster.setdefault(cluster, {}).update({(namespace, name): each for name, each in releases.items()})
     return records_by_cluster
 
@@ -31,9 +31,9 @@ def list_installed_releases(running: Running, steps: Iterable[Step]) -> Installe
 def describe_staying_releases(proposal: Proposal, steps: Sequence[Step]) -> tuple[str, ...]:
     """Return sentences about the releases among `steps` that other programs apply or installed. They stay. Pure."""
     running, installed = proposal.running, list_installed_releases(proposal.running, steps)
-    planned = [step for step in steps if isinstance(step, ReleaseStep) and step.cluster in running.clusters]
-    programs = apply_to_each(lambda step: find_applying_program(running, step, installed), planned)
-    applied = [(step, program) for step, program in zip(planned, programs, strict=True) if program is not None]
+    planned = [step for step in select_releases(steps) if step.cluster in running.clusters]
+    programs = pair_each(lambda step: find_applying_program(running, step, installed), planned)
+    applied = [(step, program) for step, program in programs if program is not None]
     foreign_notices = [
         f"Release {step.namespace}/{step.release} in {step.cluster} is kept because another program installed it."
         for step in planned

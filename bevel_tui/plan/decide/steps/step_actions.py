@@ -10,10 +10,10 @@ from functools import partial
 from bevel_tui.plan.decide.decision import NOTHING, Decision
 from bevel_tui.plan.decide.lost_keys import has_failed_to_found
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.repair_table import FOUND_AGAIN, TABLE, find_situation, hooks_of
+from bevel_tui.plan.decide.repair_table import FOUND_AGAIN, TABLE, Situation, find_situation, hooks_of
 from bevel_tui.plan.decide.steps import foreign_releases
 from bevel_tui.plan.decide.steps.adopted_release_values import KEPT, decide_kept_release, keeps_values
-from bevel_tui.plan.decide.steps.installed_release import compare_release
+from bevel_tui.plan.decide.steps.installed_release import Comparison, compare_release
 from bevel_tui.plan.decide.steps.manual_changes import changed_workload, is_in_manifest
 from bevel_tui.plan.decide.steps.object_actions import (
     decide_after_releases,
@@ -22,25 +22,17 @@ from bevel_tui.plan.decide.steps.object_actions import (
     followed_files,
 )
 from bevel_tui.plan.decide.steps.secret_variables import has_old_secrets
-from bevel_tui.plan.ownership import acting_in
-from bevel_tui.plan.running.running import Question, apply_to_each
+from bevel_tui.plan.ownership import select_reachable
+from bevel_tui.plan.running.running import Question, pair_each
 from bevel_tui.plan.running.running_cluster import RunningCluster
-from bevel_tui.plan.running.step_questions import (
-    GivenSecrets,
-)
+from bevel_tui.plan.running.step_questions import GivenSecrets
+from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.kubernetes.readiness import (
-    has_readiness_rule,
-    is_being_deleted,
-    is_complete,
-    judge_readiness,
-)
+from bevel_tui.records.kubernetes.readiness import has_readiness_rule, is_being_deleted, is_complete, judge_readiness
 from bevel_tui.records.located_chart import LocatedChart
+from bevel_tui.records.objects import Object
 from bevel_tui.records.release_revision import Record
-from bevel_tui.records.steps import (
-    ReleaseStep,
-    Step,
-)
+from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,13 +46,24 @@ class PlannedCharts(Question[Mapping[str, LocatedChart]]):
 
 def add_decisions(proposal: Proposal, only: str | None = None) -> Proposal:
     """Decide each step of this operator that can change something, or `only` one. Other decisions stay. Raises BevelError."""
-    running = proposal.running
-    steps = [step for step in proposal.plan.steps if step.managed and only in (None, step.id)]
-    steps = [step for step in steps if all(name in running.clusters for name in acting_in(step))]
-    charts = running.answer(PlannedCharts(proposal, tuple(step for step in steps if isinstance(step, ReleaseStep))))
+    wanted = [step for step in proposal.plan.steps if step.managed and only in (None, step.id)]
+    steps = select_reachable(wanted, proposal.running.clusters)
+    kept = {name: decision for name, decision in proposal.decisions.items() if only not in (None, name)}
+    decisions, skipped = _decide_steps(proposal, steps, kept), set(proposal.skipped)
+    for step in steps:
+        if step.organization in proposal.command.left_alone and step.kind != "handoff" and step.id in decisions:
+            if decisions[step.id].changes:
+                skipped.add(step.id)
+            decisions[step.id] = NOTHING
+    return replace(proposal, decisions=decisions, skipped=frozenset(skipped))
+
+
+def _decide_steps(proposal: Proposal, steps: Sequence[Step], earlier: Mapping[str, Decision]) -> dict[str, Decision]:
+    """Return the `earlier` decisions with those for `steps`."""
+    running, decisions = proposal.running, dict(earlier)
+    charts = running.answer(PlannedCharts(proposal, tuple(select_releases(steps))))
     running.answer(GivenSecrets())  # asked early, so that it costs the rules below no round
     observed = {name: RunningCluster(running, name) for name in running.clusters}
-    decisions = {name: decision for name, decision in proposal.decisions.items() if only not in (None, name)}
 
     def decide_alone(step: Step) -> Decision | None:
         if isinstance(step, ReleaseStep):
@@ -68,16 +71,13 @@ def add_decisions(proposal: Proposal, only: str | None = None) -> Proposal:
         return decide_object(proposal, observed, step)
 
     for decide_step in (decide_alone, partial(decide_after_releases, proposal, observed, decisions)):
-        for step, decision in zip(steps, apply_to_each(decide_step, steps), strict=True):
+        for step, decision in pair_each(decide_step, steps):
             # in the order of the plan, because a release waits if the source of a followed file will change
             if decision is not None and isinstance(step, ReleaseStep):
                 decisions[step.id] = defer_for_sources(proposal, step, decision, decisions)
             elif decision is not None:
                 decisions[step.id] = decision
-    left_alone = [step for step in steps if step.organization in proposal.command.left_alone and step.kind != "handoff"]
-    ignored = {step.id: NOTHING for step in left_alone if step.id in decisions}
-    skipped = proposal.skipped | {name for name in ignored if decisions[name].changes}
-    return replace(proposal, decisions=decisions | ignored, skipped=skipped)
+    return decisions
 
 
 def _decide_release(
@@ -90,62 +90,64 @@ def _decide_release(
     foreign_repair = foreign_releases.choose_action(proposal, cluster, step, records)
     if foreign_repair is not None:
         return Decision(foreign_repair.action, foreign_repair.cause, True, foreign_repair, records, located)
-    if records and records[-1].status == "deployed" and has_failed_to_found(proposal, step):
-        return Decision(FOUND_AGAIN.action, FOUND_AGAIN.cause, False, FOUND_AGAIN, records, located)
-    if records and records[-1].status == "deployed":  # asked early, so that the digests are not computed for each round
-        with contextlib.suppress(BevelError):
-            cluster.find_all(item.ref for item in step.expects if not item.hook)
+    if records and records[-1].status == "deployed":
+        if has_failed_to_found(proposal, step):
+            return Decision(FOUND_AGAIN.action, FOUND_AGAIN.cause, False, FOUND_AGAIN, records, located)
+        with contextlib.suppress(BevelError):  # asked early, so that the digests are not computed for each round
+            cluster.find_all(list_rendered(step, with_hooks=False))
     files = followed_files(proposal, observed, step) if records else None
+    return _decide_own_release(proposal, cluster, step, located, files)
+
+
+def _decide_own_release(
+    proposal: Proposal,
+    cluster: RunningCluster,
+    step: ReleaseStep,
+    located: LocatedChart,
+    files: Mapping[str, bytes] | None,
+) -> Decision:
+    """Return the decision for a release that bevel-tui has installed, or will. `files` are its followed files."""
+    records = cluster.records(str(step.namespace), step.release)
     compared = compare_release(proposal, cluster, step, records, located, files)
     network = proposal.shared.owner(step, proposal.plan.network_name)
     situation = find_situation(records, digest=compared.digest, network=network, now=proposal.running.time)
     cause, ready = "", False
     if situation == "same":
-        damage, ready = inspect_objects(cluster, step, records)
-        if damage := damage or changed_workload(cluster, step, records):
-            situation, cause = "damaged", f"it is installed, but {damage}"
-        elif has_old_secrets(proposal, cluster, step, records[-1]):
-            situation, cause, ready = "different", "a secret in its `env` has changed", False
-        elif compared.corrections and proposal.command.corrections:
-            situation, cause, ready = "different", "this version of bevel-tui corrects it", False
-    repair = TABLE[situation, hooks_of(step.expects)]
-    gitops_repair = foreign_releases.defer_to_gitops(cluster, step, repair)
-    if gitops_repair is not repair:
-        installed_digest = records[-1].digest
-        return Decision(
-            gitops_repair.action,
-            gitops_repair.cause,
-            ready,
-            gitops_repair,
-            records,
-            located,
-            installed_digest,
-            files=files,
-        )
-    cause = cause or compared.defect or repair.cause
-    decision = Decision(
-        repair.action,
-        cause,
-        ready,
-        repair,
-        records,
-        located,
-        compared.digest,
-        corrections=compared.corrections,
-        files=files,
-    )
-    if (
-        compared.defect and not proposal.command.corrections
-    ):  # the preset is unchanged, so the pods must stay if they can
+        situation, cause, ready = _examine_unchanged(proposal, cluster, step, compared)
+    own_repair = TABLE[situation, hooks_of(step.expects)]
+    repair = foreign_releases.defer_to_gitops(cluster, step, own_repair)
+    decision = Decision(repair.action, repair.cause, ready, repair, records, located, compared.digest, files=files)
+    if repair is not own_repair:
+        return replace(decision, digest=records[-1].digest)
+    decision = replace(decision, cause=cause or compared.defect or repair.cause, corrections=compared.corrections)
+    if compared.defect and not proposal.command.corrections:  # the preset is unchanged: the pods stay if they can
         return replace(decision, located=compared.located, uncorrected=compared.uncorrected)
-    if (
-        situation == "different" and compared.digest == records[-1].digest
-    ):  # its pods change, although the digest does not
+    if situation == "different" and compared.digest == records[-1].digest:  # the pods change, but not the digest
         decision = replace(decision, digest=None)
-    if decision.changes and decision.corrections:
-        names = ", ".join(correction.name for correction in decision.corrections)
-        return replace(decision, digest=None, cause=f"{cause}; its pods may restart for these corrections: {names}")
-    return decision
+    return _announce_corrections(decision)
+
+
+def _examine_unchanged(
+    proposal: Proposal, cluster: RunningCluster, step: ReleaseStep, compared: Comparison
+) -> tuple[Situation, str, bool]:
+    """Return the situation of a release that has the planned digest, its cause, and whether all objects are ready."""
+    records = cluster.records(str(step.namespace), step.release)
+    damage, ready = inspect_objects(cluster, step, records)
+    if damage := damage or changed_workload(cluster, step, records):
+        return "damaged", f"it is installed, but {damage}", ready
+    if has_old_secrets(proposal, cluster, step, records[-1]):
+        return "different", "a secret in its `env` has changed", False
+    if compared.corrections and proposal.command.corrections:
+        return "different", "this version of bevel-tui corrects it", False
+    return "same", "", ready
+
+
+def _announce_corrections(decision: Decision) -> Decision:
+    if not decision.changes or not decision.corrections:
+        return decision
+    names = ", ".join(correction.name for correction in decision.corrections)
+    cause = f"{decision.cause}; its pods may restart for these corrections: {names}"
+    return replace(decision, digest=None, cause=cause)
 
 
 def _decide_kept_release(
@@ -171,30 +173,28 @@ def inspect_objects(observed: RunningCluster, step: ReleaseStep, records: Sequen
 
     With its `records`, an object that the installed chart does not contain is no damage: an upgrade would not create it.
     """
-    refs = (*(item.ref for item in step.produces), *(item.ref for item in step.expects if not item.hook), *step.awaits)
-    found = observed.find_all(refs)
-    all_produced = all(is_complete(item, found[item.ref]) for item in step.produces)
-    ready = all_produced
-    for item in step.expects:
-        if item.hook:
+    rendered = list_rendered(step, with_hooks=False)
+    live = observed.find_all((*(product.ref for product in step.produces), *rendered, *step.awaits))
+    all_produced = all(is_complete(product, live[product.ref]) for product in step.produces)
+    awaited = list(step.awaits)
+    for ref in rendered:
+        # A completed Job may have been deleted. Another run could create a second genesis.
+        if ref.kind == "Job" and all_produced and _is_gone(live[ref]):
             continue
-        existing_object = found[item.ref]
-        if existing_object is None or is_being_deleted(existing_object):
-            # A completed Job may have been deleted. Another run could create a second genesis.
-            if item.ref.kind == "Job" and all_produced:
-                continue
-            if existing_object is None and not is_in_manifest(observed, step, records, item.ref):
-                continue
-            return (
-                f"{item.ref.kind} {item.ref.name} is {'missing' if existing_object is None else 'being deleted'}",
-                False,
-            )
-        state = judge_readiness(item.ref.kind, existing_object)
-        if item.ref.kind == "Job" and state.state == "failed":
-            return f"Job {item.ref.name} has failed", False
-        if has_readiness_rule(item.ref.kind) and state.state != "ready" and item.ref not in step.later:
-            ready = False
-    for ref in step.awaits:
-        if judge_readiness(ref.kind, found[ref]).state != "ready":
-            ready = False
-    return "", ready
+        if live[ref] is None and not is_in_manifest(observed, step, records, ref):
+            continue
+        if damage := _describe_damage(ref, live[ref]):
+            return damage, False
+        if has_readiness_rule(ref.kind) and ref not in step.later:
+            awaited.append(ref)
+    return "", all_produced and all(judge_readiness(ref.kind, live[ref]).state == "ready" for ref in awaited)
+
+
+def _is_gone(obj: Object | None) -> bool:
+    return obj is None or is_being_deleted(obj)
+
+
+def _describe_damage(ref: ObjectRef, obj: Object | None) -> str:
+    if _is_gone(obj):
+        return f"{ref.kind} {ref.name} is {'missing' if obj is None else 'being deleted'}"
+    return f"Job {ref.name} has failed" if ref.kind == "Job" and judge_readiness("Job", obj).state == "failed" else ""

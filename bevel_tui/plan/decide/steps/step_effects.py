@@ -4,20 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Collection, Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Any
 
 from bevel_tui.network.node_effects import NodeAction, NodeChange, list_node_effects
 from bevel_tui.network.services import list_services
 from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes
-from bevel_tui.plan.decide.decision import Decision, may_change
+from bevel_tui.plan.decide.decision import NOTHING, Decision, may_change
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.manual_changes import describe_overwritten, is_stopped, list_changes, restarts_pods
 from bevel_tui.plan.running.node_roles import plan_stop_lanes
 from bevel_tui.plan.running.node_volumes import NodeVolume, list_volumes, plan_images, presume_mark
-from bevel_tui.plan.running.running import apply_to_each
+from bevel_tui.plan.running.running import pair_each
 from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.plan.running.volume_marks import Images
+from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.patches.routes import NO_CHART_ROUTES
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
@@ -36,8 +36,7 @@ def judge_step_effects(proposal: Proposal) -> Proposal:
     manual_changes = _find_manual_changes(proposal)
     effects = list_step_effects(proposal, proposal.decisions, manual_changes)
     notices = _describe_staying_changes(proposal, manual_changes)
-    completed = replace(proposal, effects=(*proposal.effects, *effects), notices=(*proposal.notices, *notices))
-    return completed.judge(effects)
+    return replace(proposal, effects=(*proposal.effects, *effects)).add_notices(notices).judge(effects)
 
 
 def _find_manual_changes(proposal: Proposal) -> ManualChanges:
@@ -48,13 +47,13 @@ def _find_manual_changes(proposal: Proposal) -> ManualChanges:
         changes = list_changes(observed, str(step.namespace), newest)
         return [change for change in changes if newest.status == "deployed" or change.by]
 
-    decided = [step for step in _select_releases(proposal.plan.steps) if step.id in proposal.decisions]
+    decided = [step for step in select_releases(proposal.plan.steps) if step.id in proposal.decisions]
     steps = [step for step in decided if proposal.decisions[step.id].records]
-    return dict(zip((step.id for step in steps), apply_to_each(compare, steps), strict=True))
+    return {step.id: changes for step, changes in pair_each(compare, steps)}
 
 
 def _describe_staying_changes(proposal: Proposal, manual_changes: ManualChanges) -> Iterator[Notice]:
-    for step in _select_releases(proposal.plan.steps):
+    for step in select_releases(proposal.plan.steps):
         for change in manual_changes.get(step.id, ()):
             is_applied = may_change(proposal.decisions[step.id])
             fields = tuple(field for field in change.fields if not is_applied or field.endswith(ADDED))
@@ -68,26 +67,23 @@ def list_step_effects(
     proposal: Proposal, decisions: Mapping[str, Decision], manual_changes: ManualChanges | None = None
 ) -> list[Effect]:
     """Return what happens to nodes, to gateways and to manual changes."""
-    applied = [step for step in _select_releases(proposal.plan.steps) if step.id in decisions]
-    applied = [step for step in applied if may_change(decisions[step.id])]
-    overwritten = {step.id: (manual_changes or {}).get(step.id, ()) for step in applied}
+    manual_changes = manual_changes or {}
+    applied = [step for step in select_releases(proposal.plan.steps) if may_change(decisions.get(step.id, NOTHING))]
+    overwritten = [(step, change) for step in applied for change in manual_changes.get(step.id, ())]
     nodes = _list_changed_nodes(proposal, decisions)
-    nodes += _list_repaired_nodes(proposal, applied, overwritten, {node.step for node in nodes})
-    restarting = {node.step for node in nodes if node.action == "restart"}
-    past = proposal.former_state
-    updated = [step for step in list_changed_releases(proposal, decisions) if decisions[step.id].records]
-    updated += [step for step in applied if any(map(restarts_pods, overwritten[step.id]))]
+    nodes += _list_repaired_nodes(proposal, applied, manual_changes, {node.step for node in nodes})
+    effects = [*_describe_nodes(proposal, decisions, nodes), *_list_gateway_restarts(proposal, decisions, overwritten)]
+    for step, change in overwritten:
+        effects += describe_overwritten(step.cluster, change)
+    return effects + _list_corrections(proposal, decisions)
+
+
+def _describe_nodes(proposal: Proposal, decisions: Mapping[str, Decision], nodes: Sequence[NodeChange]) -> list[Effect]:
+    """Return what happens to the nodes, and the pauses of the ledger that their restarts cause."""
+    past, restarting = proposal.former_state, {node.step for node in nodes if node.action == "restart"}
     return [
         *list_node_effects(nodes, _list_lanes(proposal, decisions) if restarting else ()),
         *list_pauses(past.deployed if past else proposal.network, restarting),
-        *_list_gateway_restarts(proposal, updated),
-        *(
-            effect
-            for step in applied
-            for one in overwritten[step.id]
-            for effect in describe_overwritten(step.cluster, one)
-        ),
-        *_list_corrections(proposal, decisions),
     ]
 
 
@@ -97,12 +93,9 @@ def _list_repaired_nodes(
     """Return the nodes whose pods start or restart only because a manual change is overwritten."""
     roles, nodes = find_roles(proposal.network), []
     for step in steps:
-        is_resumed = any(map(is_stopped, overwritten[step.id]))
-        if (
-            step.id not in known
-            and _is_node(step, roles)
-            and (is_resumed or any(map(restarts_pods, overwritten[step.id])))
-        ):
+        changes = overwritten.get(step.id, ())
+        is_resumed = any(map(is_stopped, changes))
+        if step.id not in known and _is_node(step, roles) and (is_resumed or any(map(restarts_pods, changes))):
             action: NodeAction = "resume" if is_resumed else "restart"
             nodes.append(NodeChange(step.id, str(step.organization), step.release, roles[step.id], action))
     return nodes
@@ -113,12 +106,12 @@ def _list_changed_nodes(proposal: Proposal, decisions: Mapping[str, Decision]) -
     past = proposal.former_state
     roles = {**(find_roles(past.applied) if past else {}), **find_roles(proposal.network)}
     rebuilt_ids = {step.id.removeprefix(PREFIX) for step in proposal.removals.early}
-    removed = [step for step in _select_releases(proposal.removed) if _is_node(step, roles)]
-    changed = [step for step in list_changed_releases(proposal, decisions) if _is_node(step, roles)]
-    volumes = list_volumes(proposal.running, [*(step for step in changed if step.id not in rebuilt_ids), *removed])
+    releases = (*list_changed_releases(proposal, decisions), *select_releases(proposal.removed))
+    steps = [step for step in releases if _is_node(step, roles)]
+    volumes = list_volumes(proposal.running, (step for step in steps if step.id not in rebuilt_ids))
     former_steps = {step.id: step for step in proposal.former_steps}
     nodes = []
-    for step in (*changed, *removed):
+    for step in steps:
         own_volumes = [volume for volume in volumes if volume.step is step]
         step_id, decision = step.id.removeprefix(PREFIX), decisions.get(step.id)
         if decision is not None and _keeps_pods(proposal, step, former_steps.get(step_id), decision):
@@ -131,7 +124,7 @@ def _list_changed_nodes(proposal: Proposal, decisions: Mapping[str, Decision]) -
 
 def _list_lanes(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[set[str]]:
     """Return the step ids of the nodes that the deployment stops in turn."""
-    releases = {step.id: step for step in _select_releases(proposal.plan.steps) if step.id in decisions}
+    releases = {step.id: step for step in select_releases(proposal.plan.steps) if step.id in decisions}
     nodes = [node for node in list_stoppable_nodes(proposal.network) if node.managed and node.id in releases]
     return [{node.id for node in lane} for lane in plan_stop_lanes(list_services(proposal.network), nodes, releases)]
 
@@ -139,7 +132,7 @@ def _list_lanes(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[s
 def list_changed_releases(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[ReleaseStep]:
     """Return the releases that get another chart or other values. A repair applies what is installed, and is left out."""
     changed = []
-    for step in _select_releases(proposal.plan.steps):
+    for step in select_releases(proposal.plan.steps):
         decision = decisions.get(step.id)
         if decision is None or not decision.changes:
             continue
@@ -149,13 +142,9 @@ def list_changed_releases(proposal: Proposal, decisions: Mapping[str, Decision])
     return changed
 
 
-def _select_releases(steps: Iterable[Step]) -> list[ReleaseStep]:
-    return [step for step in steps if isinstance(step, ReleaseStep)]
-
-
 def _is_node(step: ReleaseStep, roles: Container[str]) -> bool:
     """The Jobs that install or approve a chaincode have its role, too."""
-    has_pods = any(item.ref.kind in ("StatefulSet", "Deployment") for item in step.expects)
+    has_pods = bool(list_rendered(step, "StatefulSet", "Deployment"))
     return has_pods and step.id.removeprefix(PREFIX) in roles
 
 
@@ -166,14 +155,13 @@ def _keeps_pods(proposal: Proposal, step: ReleaseStep, former: Step | None, deci
     if step.values == former.values:
         return set(step.patches) ^ set(former.patches) == {NO_CHART_ROUTES}
     paths = platform(proposal.network.platform.type).job_values.get(step.chart, ())
-    return set(step.patches) == set(former.patches) and _omit_paths(step.values, paths) == _omit_paths(
-        former.values, paths
-    )
+    has_same_values = _omit_paths(step.values, paths) == _omit_paths(former.values, paths)
+    return has_same_values and set(step.patches) == set(former.patches)
 
 
-def _omit_paths(values: Mapping[str, Any], paths: Collection[str]) -> dict[str, Any]:
+def _omit_paths(values: Mapping[str, object], paths: Collection[str]) -> dict[str, object]:
     """Return the values without these dotted paths, and without the mappings that are then empty."""
-    kept = {}
+    kept: dict[str, object] = {}
     for key, value in values.items():
         inner = [path.partition(".")[2] for path in paths if path.partition(".")[0] == key]
         rest = _omit_paths(value, inner) if inner and isinstance(value, Mapping) else value
@@ -196,17 +184,20 @@ def _collect_images(
     """Return the planned images of the workloads with volumes, and those that have opened these, or may have."""
     images: Mapping[str, Images] = plan_images(step) if volumes and decision is not None else {}
     marks = [volume.mark or presume_mark(volume, former_step) for volume in volumes]
-    planned = frozenset(pair for volume in volumes for pair in images.get(volume.workload, ()))
-    if (
-        decision is not None and decision.form is not None
-    ):  # an adopted release keeps the images that the preset does not change
+    planned = Images().union(*(images.get(volume.workload, ()) for volume in volumes))
+    if decision is not None and decision.form is not None:
+        # an adopted release keeps the images that the preset does not change
         kept = plan_images(former_step).values() if isinstance(former_step, ReleaseStep) else [planned]
         planned = planned.difference(*kept)
-    opened = frozenset(pair for mark in marks for pair in mark.opened)
-    return planned, opened, frozenset(pair for mark in marks for pair in mark.possible) - opened
+    opened = Images().union(*(mark.opened for mark in marks))
+    return planned, opened, Images().union(*(mark.possible for mark in marks)) - opened
 
 
-def _list_gateway_restarts(proposal: Proposal, updated: Iterable[ReleaseStep]) -> list[Effect]:
+def _list_gateway_restarts(
+    proposal: Proposal, decisions: Mapping[str, Decision], overwritten: Iterable[tuple[ReleaseStep, ChangedObject]]
+) -> list[Effect]:
+    updated = [step for step in list_changed_releases(proposal, decisions) if decisions[step.id].records]
+    updated += [step for step, change in overwritten if restarts_pods(change)]
     clusters = {step.cluster: None for step in updated if step.origin == "gateways" and _is_gateway(proposal, step)}
     return [
         make_effect("gateway-changes", name, f"the gateway of cluster {name} is updated; open connections may close")
