@@ -33,8 +33,8 @@ class GenesisField:
     kind: Kind = "found"
 
 
-def _platform_reader(field: str) -> Observe:
-    return lambda network: getattr(network.platform, field, None)
+def _platform_field(name: str, reason: str, kind: Kind = "found") -> GenesisField:
+    return GenesisField(f"platform.{name}", lambda network: getattr(network.platform, name, None), reason, kind)
 
 
 def _read_fixed_block_period(network: Network) -> object:
@@ -44,25 +44,14 @@ def _read_fixed_block_period(network: Network) -> object:
 
 
 TABLE: tuple[GenesisField, ...] = (
-    GenesisField("platform.type", lambda n: n.platform.type, "a different ledger requires a new network", "never"),
-    GenesisField("platform.consensus", _platform_reader("consensus"), "the genesis contains the consensus protocol"),
-    GenesisField(
-        "platform.chain_id",
-        _platform_reader("chain_id"),
-        "the genesis and every transaction contain the chain ID",
-    ),
-    GenesisField(
-        "platform.network_id",
-        _platform_reader("network_id"),
-        "nodes with a different ID do not connect to the running nodes",
-    ),
+    _platform_field("type", "a different ledger requires a new network", "never"),
+    _platform_field("consensus", "the genesis contains the consensus protocol"),
+    _platform_field("chain_id", "the genesis and every transaction contain the chain ID"),
+    _platform_field("network_id", "nodes with a different ID do not connect to the running nodes"),
     GenesisField("platform.block_period", _read_fixed_block_period, "the genesis contains the time between blocks"),
-    GenesisField("platform.chain", _platform_reader("chain"), "the genesis contains the chain name"),
-    GenesisField(
-        "platform.bootnodes",
-        _platform_reader("bootnodes"),
-        "a bootnode is registered by a hook that runs only during the first installation",
-        "never",
+    _platform_field("chain", "the genesis contains the chain name"),
+    _platform_field(
+        "bootnodes", "a bootnode is registered by a hook that runs only during the first installation", "never"
     ),
     GenesisField(
         "organizations[0].name",
@@ -110,20 +99,14 @@ def _find_moves(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
 
     After `destroy`, `past.applied` lacks the organizations that joined later. Their keys are still where they joined.
     """
-    old_organizations = {
-        **past.joined,
-        **{organization.name: organization for organization in past.applied.organizations},
-    }
+    old_organizations = {**past.joined, **{org.name: org for org in past.applied.organizations}}
     for index, organization in enumerate(wanted.organizations):
         old_organization = old_organizations.get(organization.name)
         if old_organization is None:
             continue
         for path, old_value, new_value in _compare_places(past.applied, old_organization, wanted, organization, index):
-            if old_value == new_value:
-                continue
-            yield _judge_move(
-                past, organization.name, (path, old_value, new_value), is_in_genesis(past, organization.name)
-            )
+            if old_value != new_value:
+                yield _judge_move(past, organization.name, (path, old_value, new_value))
 
 
 def is_in_genesis(past: PermanentFacts, organization: str) -> bool:
@@ -135,20 +118,15 @@ def is_in_genesis(past: PermanentFacts, organization: str) -> bool:
     )
 
 
-def _judge_move(past: PermanentFacts, name: str, change: tuple[str, str, str], in_genesis: bool) -> Effect:
-    if in_genesis:
-        return Effect(
-            *change, "found", GENESIS, f"the genesis and all other organizations use this value to refer to {name}"
-        )
+def _judge_move(past: PermanentFacts, name: str, change: tuple[str, str, str]) -> Effect:
+    if is_in_genesis(past, name):
+        reason = f"the genesis and all other organizations use this value to refer to {name}"
+        return Effect(*change, "found", GENESIS, reason)
     rules = platform(past.founding.platform.type).change_rules()
-    if rules and (reason := rules.bound(past, name)):
-        return Effect(*change, "never", "", reason)
-    return Effect(
-        *change,
-        "move",
-        name,
-        f"the nodes of {name} are recreated in the new location, with new keys and an empty ledger",
-    )
+    if rules and (binding := rules.bound(past, name)):
+        return Effect(*change, "never", "", binding)
+    reason = f"the nodes of {name} are recreated in the new location, with new keys and an empty ledger"
+    return Effect(*change, "move", name, reason)
 
 
 def _compare_places(
@@ -170,12 +148,8 @@ def _compare_places(
         position = next((i for i, c in enumerate(new_network.clusters) if c.name == new_organization.cluster), 0)
         yield (
             f"clusters[{position}].domain",
-            _domain_or_none(old_network, old_organization),
-            _domain_or_none(new_network, new_organization),
+            domain_of(old_network, old_organization) or "none",
+            domain_of(new_network, new_organization) or "none",
         )
         if not is_gateway_move(old_network, new_network):
             yield "gateway.type", old_network.gateway.type, new_network.gateway.type
-
-
-def _domain_or_none(network: Network, organization: Organization) -> str:
-    return domain_of(network, organization) or "none"

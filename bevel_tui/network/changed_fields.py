@@ -28,37 +28,53 @@ class ChangedField:
     path: YamlPath
     name: str
     key: str
-    before: Any
-    after: Any
+    before: object
+    after: object
     is_entry: bool = False
 
 
 def list_changed_fields(former: Network, wanted: Network) -> list[ChangedField]:
     """Return the changes between two Networks of one ledger."""
-    nodes_field = platform(wanted.platform.type).roles_field
+    top = _FieldPlace(platform(wanted.platform.type).roles_field)
+    return list(_compare_values(_with_stated_nodes(former), _with_stated_nodes(wanted), top))
 
-    def compare(before: Any, after: Any, path: YamlPath, names: tuple[str, ...]) -> Iterator[ChangedField]:
-        key = ".".join(NODES if part == nodes_field else part for part in path if isinstance(part, str))
-        if before == after:
-            return
-        if isinstance(after, Model) and type(before) is type(after) and not isinstance(after, SecretRef):
-            for field in type(after).model_fields:
-                yield from compare(getattr(before, field), getattr(after, field), (*path, field), (*names, field))
-        elif _has_names(before) and _has_names(after):
-            positions = {entry.name: index for index, entry in enumerate(after)}
-            for entry in before:
-                if (index := positions.get(entry.name)) is None:
-                    yield ChangedField(path, ".".join((*names, entry.name)), key, entry, None, is_entry=True)
-                else:
-                    yield from compare(entry, after[index], (*path, index), (*names, entry.name))
-            former_names = {entry.name for entry in before}
-            for entry in after:
-                if entry.name not in former_names:
-                    yield ChangedField(path, ".".join((*names, entry.name)), key, None, entry, is_entry=True)
+
+@dataclass(frozen=True, slots=True)
+class _FieldPlace:
+    nodes_field: str
+    path: YamlPath = ()
+    names: tuple[str, ...] = ()
+
+    def enter(self, part: str | int, name: str) -> _FieldPlace:
+        return _FieldPlace(self.nodes_field, (*self.path, part), (*self.names, name))
+
+    def describe(self, before: object, after: object, entry_name: str | None = None) -> ChangedField:
+        key = ".".join(NODES if part == self.nodes_field else part for part in self.path if isinstance(part, str))
+        names = self.names if entry_name is None else (*self.names, entry_name)
+        return ChangedField(self.path, ".".join(names), key, before, after, is_entry=entry_name is not None)
+
+
+def _compare_values(before: Any, after: Any, place: _FieldPlace) -> Iterator[ChangedField]:
+    if before == after:
+        return
+    if isinstance(after, Model) and type(before) is type(after) and not isinstance(after, SecretRef):
+        for field in type(after).model_fields:
+            yield from _compare_values(getattr(before, field), getattr(after, field), place.enter(field, field))
+    elif _has_names(before) and _has_names(after):
+        yield from _compare_entries(before, after, place)
+    else:
+        yield place.describe(before, after)
+
+
+def _compare_entries(before: Sequence[Any], after: Sequence[Any], place: _FieldPlace) -> Iterator[ChangedField]:
+    positions = {entry.name: index for index, entry in enumerate(after)}
+    for entry in before:
+        if (index := positions.get(entry.name)) is None:
+            yield place.describe(entry, None, entry.name)
         else:
-            yield ChangedField(path, ".".join(names), key, before, after)
-
-    return list(compare(_with_stated_nodes(former), _with_stated_nodes(wanted), (), ()))
+            yield from _compare_values(entry, after[index], place.enter(index, entry.name))
+    former_names = {entry.name for entry in before}
+    yield from (place.describe(None, entry, entry.name) for entry in after if entry.name not in former_names)
 
 
 def undo_change(wanted: Network, change: ChangedField) -> Network | None:

@@ -22,15 +22,9 @@ def use_contexts(network: Network, contexts: Iterable[str]) -> Network:
     chosen: dict[str, str] = {}
     names = [cluster.name for cluster in network.clusters]
     for option in contexts:
-        cluster, separator, context = option.partition("=")
-        if not separator or cluster not in names:
-            if len(names) != 1:
-                raise _usage_error(f"--context {option} does not match a cluster in network {network.name}.", names)
-            cluster, context = names[0], option
-        if not context or cluster in chosen:
-            raise _usage_error(
-                f"--context specifies cluster {cluster} {'without a context' if not context else 'twice'}.", names
-            )
+        cluster, context = _split_option(option, network.name, names)
+        if cluster in chosen:
+            raise _usage_error(f"--context specifies cluster {cluster} twice.", names)
         chosen[cluster] = context
     clusters = tuple(
         cluster.model_copy(update={"context": chosen[cluster.name], "kubeconfig": None})
@@ -39,6 +33,17 @@ def use_contexts(network: Network, contexts: Iterable[str]) -> Network:
         for cluster in network.clusters
     )
     return network.model_copy(update={"clusters": clusters}) if chosen else network
+
+
+def _split_option(option: str, network: str, names: list[str]) -> tuple[str, str]:
+    cluster, separator, context = option.partition("=")
+    if not separator or cluster not in names:
+        if len(names) != 1:
+            raise _usage_error(f"--context {option} does not match a cluster in network {network}.", names)
+        cluster, context = names[0], option
+    if not context:
+        raise _usage_error(f"--context specifies cluster {cluster} without a context.", names)
+    return cluster, context
 
 
 def use_access_of(preset: Network, deployed: Network) -> Network:

@@ -7,7 +7,6 @@ The models' own defaults never change, because stored records omit values that e
 from __future__ import annotations
 
 from collections.abc import Container
-from typing import Any
 
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.registry import platform
@@ -22,31 +21,30 @@ def resolve_defaults(network: Network, running: Network | None = None, founding:
     if running is not None and running.platform.type != network.platform.type:
         running = founding = None  # another ledger, which `change_rules` refuses
     network = _choose_shipped_settings(network, running)
-    if network.defaults is not None:
-        defaults = network.defaults
-    elif running is not None:
-        defaults = running.defaults or BEVEL_DEFAULTS
-    elif any(organization.state == "existing" for organization in network.organizations):
-        defaults = BEVEL_DEFAULTS
-    else:
-        defaults = platform(network.platform.type).new_defaults(network)
-    settings: dict[str, Any] = {}
-    for name, new_value in platform(network.platform.type).new_settings(network).items():
-        if name in network.platform.model_fields_set:
-            continue
-        if running is not None:
-            settings[name] = getattr(running.platform, name)
-        else:
-            settings[name] = new_value if defaults == CURRENT_DEFAULTS else getattr(network.platform, name)
-    for name in platform(network.platform.type).kept_settings:
-        if name not in network.platform.model_fields_set:
-            settings[name] = getattr((running or network).platform, name)
+    defaults = network.defaults or _choose_defaults(network, running)
+    settings = _choose_omitted_settings(network, running, is_current=defaults == CURRENT_DEFAULTS)
     resolved = network.model_copy(
         update={"defaults": defaults, "platform": network.platform.model_copy(update=settings)}
     )
     if running is not None and network.pods.size is None:
         resolved = with_small_size(resolved, {one.name for one in running.clusters if one.pods.size == "small"})
     return resolved if founding is None else resolved.founded_with(founding.defaults or BEVEL_DEFAULTS)
+
+
+def _choose_defaults(network: Network, running: Network | None) -> int:
+    if running is not None:
+        return running.defaults or BEVEL_DEFAULTS
+    is_adopted = any(organization.state == "existing" for organization in network.organizations)
+    return BEVEL_DEFAULTS if is_adopted else platform(network.platform.type).new_defaults(network)
+
+
+def _choose_omitted_settings(network: Network, running: Network | None, *, is_current: bool) -> dict[str, object]:
+    record = platform(network.platform.type)
+    new_settings = record.new_settings(network)
+    settings = {name: getattr((running or network).platform, name) for name in (*new_settings, *record.kept_settings)}
+    if running is None and is_current:
+        settings |= {name: value for name, value in new_settings.items() if name not in record.kept_settings}
+    return {name: value for name, value in settings.items() if name not in network.platform.model_fields_set}
 
 
 def _choose_shipped_settings(network: Network, running: Network | None) -> Network:

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.network.stop_rule import is_stoppable, list_paused_services
-from bevel_tui.platforms.common.quorums import LedgerNode, Service
+from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.records.network import Network
 from bevel_tui.records.text.enumerations import join_names
 
@@ -64,6 +64,11 @@ def list_fatal_losses(services: Sequence[Service], hosts: Mapping[LedgerNode, Co
 def describe_weak_points(network: Network) -> Iterator[str]:
     """Clauses about what a resolved network cannot survive, wherever its pods run."""
     services = list_services(network)
+    yield from _describe_single_points(network, services)
+    yield from _describe_crowded_voters(services)
+
+
+def _describe_single_points(network: Network, services: Sequence[Service]) -> Iterator[str]:
     nodes_by_services: dict[str, list[LedgerNode]] = {}
     for node in list_ledger_nodes(network):
         if is_stoppable(node) or not has_second_server(network, node.cluster):
@@ -72,12 +77,14 @@ def describe_weak_points(network: Network) -> Iterator[str]:
                 nodes_by_services.setdefault(_name_services(stopped), []).append(node)
     for names, nodes in nodes_by_services.items():
         yield f"the loss of {_abbreviate(nodes, 'or')} stops {names}"
-    by_quorum: dict[object, list[Service]] = {}
+
+
+def _describe_crowded_voters(services: Sequence[Service]) -> Iterator[str]:
+    by_quorum: dict[NodeQuorum, list[Service]] = {}
     for service in services:
         if service.kind == "consensus":
             by_quorum.setdefault(service.quorum, []).append(service)
-    for same_services in by_quorum.values():
-        quorum = same_services[0].quorum
+    for quorum, same_services in by_quorum.items():
         spare_count = len(quorum.parts) - quorum.needed
         for cluster, count in Counter(node.cluster for node in quorum.list_nodes()).items():
             if 0 < spare_count < count:
@@ -100,6 +107,4 @@ def _name_services(services: Iterable[Service]) -> str:
 
 
 def _abbreviate(names: Sequence[object], conjunction: str) -> str:
-    if len(names) > _NAMED + 1:
-        names = [*names[:_NAMED], f"{len(names) - _NAMED} more"]
-    return join_names(names, conjunction)
+    return join_names(names, conjunction, most=_NAMED if len(names) > _NAMED + 1 else None)

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from pydantic import ValidationError
+from pydantic_core import ErrorDetails
 
 from bevel_tui.network import rules, shipped, validation_messages
 from bevel_tui.network.defaults import assume_running
@@ -123,7 +124,7 @@ def _parse_yaml(text: str, source: str) -> Tree:
     return tree
 
 
-def validate_data(data: dict[str, Any]) -> tuple[Network | None, list[PresetProblem]]:
+def validate_data(data: Mapping[str, object]) -> tuple[Network | None, list[PresetProblem]]:
     """The Network of a document that is plain data, or None, with all problems and warnings.
 
     This is for unfinished documents, as in a wizard: problems are returned with their paths, never raised.
@@ -165,16 +166,19 @@ def _read_preset(path_or_name: str) -> bytes:
     shipped_preset = shipped.read(path_or_name)
     if shipped_preset is not None:
         return shipped_preset
-    close = spelling_suggestions.find_nearest(path.name.removesuffix(".yaml").removesuffix(".yml"), shipped.names())
-    shipped_names = ", ".join(shipped.names())
-    raise BevelError(
-        Code.PRESET_MISSING,
+    message = (
         f"{preset_name} is a folder, not a preset."
         if folder
-        else f"There is no file or shipped preset named {preset_name}.",
-        remedy=(f"Did you mean {close}? " if close else "")
-        + (f"Shipped presets: {shipped_names}." if shipped_names else "Specify a preset file."),
+        else f"There is no file or shipped preset named {preset_name}."
     )
+    raise BevelError(Code.PRESET_MISSING, message, remedy=_suggest_presets(path.name))
+
+
+def _suggest_presets(file_name: str) -> str:
+    names = shipped.names()
+    close = spelling_suggestions.find_nearest(file_name.removesuffix(".yaml").removesuffix(".yml"), names)
+    choice = f"Shipped presets: {', '.join(names)}." if names else "Specify a preset file."
+    return f"Did you mean {close}? {choice}" if close else choice
 
 
 def _resolve_path(name: str) -> Path:
@@ -216,14 +220,14 @@ def _validate_tree(tree: Tree, folder: Path | None = None) -> tuple[Network | No
     return None, validation_messages.without_echoes(problems)
 
 
-def _build_network(data: Any, folder: Path | None = None) -> tuple[Network | None, Sequence[Mapping[str, Any]]]:
+def _build_network(data: object, folder: Path | None = None) -> tuple[Network | None, Sequence[ErrorDetails]]:
     try:
         return Network.model_validate(data, strict=True, context=folder), []
     except ValidationError as exc:
         return None, exc.errors(include_url=False)
 
 
-def _judge_intended_values(tree: Tree, errors: Sequence[Mapping[str, Any]]) -> Sequence[Mapping[str, Any]]:
+def _judge_intended_values(tree: Tree, errors: Sequence[ErrorDetails]) -> Sequence[ErrorDetails]:
     """Where the right type would not help, replace the error about the type by the one that would follow."""
     retyped, locations = _thaw_value(tree.data), set()
     for error in errors:
@@ -246,10 +250,10 @@ def _do_overlap(first: YamlPath, second: YamlPath) -> bool:
     return first[:size] == second[:size]
 
 
-def _replace_invalid_values(data: dict[str, Any], refused: list[PresetProblem]) -> dict[str, Any] | None:
+def _replace_invalid_values(data: object, refused: list[PresetProblem]) -> object:
     """The document without invalid optional values, and with valid ones for some required fields. None if that is not
     possible."""
-    patched: Any = _thaw_value(data)
+    patched = _thaw_value(data)
     for problem in refused:
         path = problem.path
         if problem.code == "missing":  # the path is the parent's
@@ -268,7 +272,7 @@ def _replace_invalid_values(data: dict[str, Any], refused: list[PresetProblem]) 
             parent[name] = "x" + "".join(str(part) for part in path if isinstance(part, int))
         else:
             parent.pop(name, None)
-    return _freeze_value(patched)  # type: ignore[no-any-return]
+    return _freeze_value(patched)
 
 
 def _get_value(data: Any, path: YamlPath) -> Any:
@@ -280,13 +284,13 @@ def _get_value(data: Any, path: YamlPath) -> Any:
     return data
 
 
-def _thaw_value(value: Any) -> Any:
+def _thaw_value(value: object) -> object:
     if isinstance(value, dict):
         return {k: _thaw_value(v) for k, v in value.items()}
     return [_thaw_value(v) for v in value] if isinstance(value, tuple) else value
 
 
-def _freeze_value(value: Any) -> Any:
+def _freeze_value(value: object) -> object:
     if isinstance(value, dict):
         return {k: _freeze_value(v) for k, v in value.items()}
     return tuple(_freeze_value(v) for v in value) if isinstance(value, list) else value

@@ -99,13 +99,16 @@ def _identify_members(
         if remaining.pop(key, None) is not None:
             members.append(recorded.get(node) or Member(*node, is_recorded=False))
     for member in recorded.values():
-        is_new = member in joining and member.has_key
-        names = {member.release} if is_new else {member.release, ""}
-        keys = [key for key, name in remaining.items() if name.partition(".")[0] in names]
-        if keys and member.node not in node_keys:
-            del remaining[keys[0]]
+        if member.node not in node_keys and (guess := _guess_key(member, remaining, joining)) is not None:
+            del remaining[guess]
             members.append(member)
     return members + [Member("", name or key, is_recorded=False) for key, name in remaining.items()]
+
+
+def _guess_key(member: Member, listed: Mapping[str, str], joining: Collection[Member]) -> str | None:
+    is_new = member in joining and member.has_key
+    names = {member.release} if is_new else {member.release, ""}
+    return next((key for key, name in listed.items() if name.partition(".")[0] in names), None)
 
 
 def _judge_departure(membership: Membership, absent: list[Member], leaving: list[Member]) -> Iterator[Effect]:
@@ -113,26 +116,33 @@ def _judge_departure(membership: Membership, absent: list[Member], leaving: list
     departing = [*leaving, *membership.removed]
     if not departing or not membership.needed:
         return
-    total, role = len(membership.members), membership.role
-    remaining = total - len(absent)
     subject = membership.subject or ", ".join(dict.fromkeys(member.organization for member in departing))
-    kept = [one for one in leaving if membership.keeps_leavers or not (one.is_recorded or membership.is_interim)]
-    if remaining < membership.needed:
-        count = (
-            f"it needs {membership.needed} of the {total} {role}s that the ledger lists, and {remaining} would remain"
-        )
-        if strangers := [member.release for member in absent if not member.organization]:
-            count += f" (bevel-tui does not count on {join_names(strangers)}, which no node of the preset owns)"
+    spare = len(membership.members) - len(absent) - membership.needed
+    if spare < 0:
         sentence = f"without {join_names(departing)}, {membership.service} would stop for good: "
-        sentence += f"{count}; " if total > 1 else ""
-        yield make_effect(membership.code, subject, sentence + membership.advice, "risk", membership.consent)
-    elif kept:
-        spare = remaining - membership.needed
+        sentence += _count_remaining(membership, absent) + membership.advice
+        yield make_effect(membership.code, subject, sentence, "risk", membership.consent)
+    elif kept := [member for member in leaving if _stays_listed(membership, member)]:
         sentence = (
-            f"the ledger keeps {join_names(kept)} in its list of {total} {role}s as failed, so it tolerates the failure "
-            f"of {spare or 'no'} more"
+            f"the ledger keeps {join_names(kept)} in its list of {len(membership.members)} {membership.role}s as failed, "
+            f"so it tolerates the failure of {spare or 'no'} more"
         )
         yield make_effect("member-stays-listed", subject, sentence, "warning")
+
+
+def _stays_listed(membership: Membership, member: Member) -> bool:
+    return membership.keeps_leavers or not (member.is_recorded or membership.is_interim)
+
+
+def _count_remaining(membership: Membership, absent: Sequence[Member]) -> str:
+    """A clause that precedes the advice. A list with one member needs none."""
+    total = len(membership.members)
+    if total <= 1:
+        return ""
+    count = f"it needs {membership.needed} of the {total} {membership.role}s that the ledger lists, and {total - len(absent)} would remain"
+    if strangers := [member.release for member in absent if not member.organization]:
+        count += f" (bevel-tui does not count on {join_names(strangers)}, which no node of the preset owns)"
+    return f"{count}; "
 
 
 def _judge_return(membership: Membership, returning: list[Member]) -> Iterator[Effect]:

@@ -7,7 +7,7 @@ classes of this module; they are subclasses of those in `records.network`, which
 from __future__ import annotations
 
 from importlib import import_module
-from typing import TYPE_CHECKING, Annotated, Any, Union
+from typing import TYPE_CHECKING, Annotated, Union
 
 from pydantic import ConfigDict, Field, create_model
 
@@ -91,7 +91,7 @@ else:
             description=network.Network.model_fields["organizations"].description
         )
 
-    def __getattr__(name: str) -> Any:
+    def __getattr__(name: str) -> object:
         """Settings and roles of platforms, which users of the released version import from here."""
         for record in PLATFORMS.values():
             settings = import_module(record.settings.__module__)

@@ -49,21 +49,26 @@ def list_node_effects(nodes: Sequence[NodeChange], lanes: Sequence[Collection[st
 
     Each of `lanes` has the step ids of nodes that take turns. A node that is in no lane waits for no other node.
     """
-    for action, (singular, plural) in _VERBS.items():
-        for role in dict.fromkeys(node.role for node in nodes if node.action == action):
-            group = [node for node in nodes if (node.action, node.role) == (action, role)]
-            verb = singular if len(group) == 1 else plural
-            if action == "remove" and not any(node.opened or node.possible for node in group):
-                verb = verb.partition(" with ")[0]
-            if action == "restart" and len(group) > 1:
-                verb = _describe_restarts(group, lanes)
-            yield make_effect(f"nodes-{action}", role, f"{_name_nodes(group)} {verb}")
+    groups: dict[tuple[NodeAction, str], list[NodeChange]] = {}
+    for node in sorted(nodes, key=lambda node: list(_VERBS).index(node.action)):
+        groups.setdefault((node.action, node.role), []).append(node)
+    for (action, role), group in groups.items():
+        yield make_effect(f"nodes-{action}", role, f"{_name_nodes(group)} {_describe_action(action, group, lanes)}")
     nodes_by_change: dict[tuple[ImageChange, bool], list[NodeChange]] = {}
     for node in nodes:
         for key in dict.fromkeys(_list_image_changes(node)):
             nodes_by_change.setdefault(key, []).append(node)
     for (change, is_certain), group in nodes_by_change.items():
         yield _describe_image_change(change, group, is_certain=is_certain)
+
+
+def _describe_action(action: NodeAction, nodes: Sequence[NodeChange], lanes: Sequence[Collection[str]]) -> str:
+    if action == "restart" and len(nodes) > 1:
+        return _describe_restarts(nodes, lanes)
+    singular, plural = _VERBS[action]
+    verb = singular if len(nodes) == 1 else plural
+    has_data = any(node.opened or node.possible for node in nodes)
+    return verb.partition(" with ")[0] if action == "remove" and not has_data else verb
 
 
 def _describe_restarts(nodes: Sequence[NodeChange], lanes: Sequence[Collection[str]]) -> str:
@@ -90,9 +95,8 @@ def _list_image_changes(node: NodeChange) -> Iterator[tuple[ImageChange, bool]]:
         changes = [(change, is_certain) for old, is_certain in earlier if (change := compare_images(old, image))]
         if newer := [pair for pair in changes if pair[0].is_downgrade]:
             yield max(newer, key=lambda pair: (bool(pair[0].conversion), pair[1]))
-        elif (
-            changes and (container, image) not in node.opened
-        ):  # the newest earlier image has made the other conversions
+        elif changes and (container, image) not in node.opened:
+            # the newest earlier image has made the other conversions
             yield min(changes, key=lambda pair: (not pair[1], bool(pair[0].conversion)))
 
 

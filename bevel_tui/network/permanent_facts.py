@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
+from itertools import count
 from typing import TypeVar
 
 from bevel_tui.network.defaults import resolve_defaults
@@ -84,20 +85,14 @@ def grown_ports(
         for organization, release in nodes(network)
         if release.chart in record.ports_per_chart
     ]
-    remembered = {**given_ports(network), **(known or {})}
-    ports = {node: remembered[node] for node in port_nodes if node in remembered}
-    used: dict[str, set[int]] = {cluster: set(numbers) for cluster, numbers in (taken or {}).items()}
-    # a node that leaves keeps its route until the new ones run
-    for (cluster, _, _), port in {**(known or {}), **ports}.items():
-        used.setdefault(cluster, set()).add(port)
-    low = p2p_range(network).start
+    ports = {node: port for node, port in given_ports(network).items() if node in port_nodes}
+    ports.update(known or {})  # a node that leaves keeps its route until the new ones run
     for node in port_nodes:
-        if node in ports:
-            continue
-        cluster_ports = used.setdefault(node[0], set())
-        port = low
-        while port in cluster_ports:
-            port += 1
-        cluster_ports.add(port)
-        ports[node] = port
+        if node not in ports:
+            ports[node] = _find_free_port(network, node[0], ports, taken or {})
     return {node: ports[node] for node in port_nodes}
+
+
+def _find_free_port(network: Network, cluster: str, ports: PortMap, taken: TakenPorts) -> int:
+    used = {port for node, port in ports.items() if node[0] == cluster}.union(taken.get(cluster, ()))
+    return next(port for port in count(p2p_range(network).start) if port not in used)

@@ -24,7 +24,7 @@ class _PresetDumper(yaml.SafeDumper):
     """Indents lists below their key, uses no aliases, and quotes strings that one of the YAML versions would read
     differently."""
 
-    def ignore_aliases(self, data: Any) -> bool:
+    def ignore_aliases(self, data: object) -> bool:
         return True
 
     def increase_indent(self, flow: bool = False, indentless: bool = False) -> None:

@@ -10,6 +10,7 @@ from functools import cache
 from typing import Any
 
 from bevel_tui.network.model import Network
+from bevel_tui.records.objects import JsonView
 from bevel_tui.records.preset_problem import YamlPath
 
 DIALECT = "https://json-schema.org/draft/2020-12/schema"
@@ -36,12 +37,11 @@ def _render_json() -> str:
 
 
 @cache
-def _load_schema() -> dict[str, Any]:
-    """The schema for functions in this module. Do not change it."""
-    return schema()
+def _load_schema() -> JsonView:
+    return JsonView(schema())
 
 
-def _tidy_schema(node: Any) -> None:
+def _tidy_schema(node: object) -> None:
     """Remove pydantic's additions without information: titles that repeat the field name, and defaults of whole
     sections."""
     if isinstance(node, list):
@@ -60,36 +60,41 @@ def _tidy_schema(node: Any) -> None:
             _tidy_schema(value)
 
 
-def at(path: YamlPath) -> list[dict[str, Any]]:
+def at(path: YamlPath) -> list[JsonView]:
     """The object schemas for the value at `path`: several for a union, none for an unknown path.
 
     All branches of a union are returned, because only the caller knows the data.
     """
-    root = _load_schema()
-    schemas = _resolve_node(root, root)
+    schemas = _resolve_node(_load_schema())
     for part in path:
-        below: list[dict[str, Any]] = []
-        for node in schemas:
-            if isinstance(part, int):
-                child = node.get("items")
-            else:
-                child = node.get("properties", {}).get(part)
-                if child is None and isinstance(node.get("additionalProperties"), dict):
-                    child = node["additionalProperties"]
-            if isinstance(child, dict):
-                below += _resolve_node(child, root)
-        schemas = below
+        children = (_find_child(node, part) for node in schemas)
+        schemas = [
+            resolved for child in children if isinstance(child, dict) for resolved in _resolve_node(JsonView(child))
+        ]
     return schemas
 
 
-def _resolve_node(node: dict[str, Any], root: dict[str, Any]) -> list[dict[str, Any]]:
+def list_settings(platform: str) -> JsonView:
+    """The schemas of a platform's settings, by their names. Empty for an unknown platform."""
+    settings = (node.part("properties") for node in at(("platform",)))
+    return next((own for own in settings if own.text("type", "const") == platform), JsonView())
+
+
+def _find_child(node: JsonView, part: str | int) -> object:
+    if isinstance(part, int):
+        return node.value("items")
+    return node.part("properties").get(part, node.value("additionalProperties"))
+
+
+def _resolve_node(node: JsonView) -> list[JsonView]:
     """Resolve references and split unions, without null branches. The field's description is kept."""
     if "$ref" in node:
-        target = root["$defs"][node["$ref"].rsplit("/", 1)[1]]
-        return _resolve_node({**target, **{k: v for k, v in node.items() if k != "$ref"}}, root)
-    for union in ("anyOf", "oneOf"):
-        if union in node:
-            outer = {k: v for k, v in node.items() if k in ("description", "default")}
-            branches = [b for b in node[union] if b.get("type") != "null"]
-            return [{**opened, **outer} for b in branches for opened in _resolve_node(b, root)]
-    return [node]
+        resolved = {**_load_schema().part("$defs", node.text("$ref").rpartition("/")[2]), **node}
+        del resolved["$ref"]
+        return _resolve_node(JsonView(resolved))
+    branches = node.parts("anyOf") or node.parts("oneOf")
+    if not branches:
+        return [node]
+    outer = {key: node[key] for key in ("description", "default") if key in node}
+    opened = (option for branch in branches if branch.text("type") != "null" for option in _resolve_node(branch))
+    return [JsonView({**option, **outer}) for option in opened]

@@ -52,10 +52,9 @@ def find_objection(
         return None
     remaining = {other for other, state in states.items() if state == "working"} - {node}
     for service in services:
-        others = [other for other in service.quorum.list_nodes() if other != node]
-        missing = {other: states.get(other, "unknown") for other in others if other not in remaining}
         if not _is_broken_by(service.quorum, node, remaining):
             continue
+        missing = _describe_missing(service, {node, *remaining}, states)
         if _can_spare(service, node):
             return Objection(service, missing)
         if service.kind == "consensus" and "down" in missing.values():  # the last voters may hold the only copies
@@ -67,12 +66,19 @@ def find_objection_to_removal(
     services: Iterable[Service], node: LedgerNode, states: Mapping[LedgerNode, State]
 ) -> Objection | None:
     """Why the node may not leave for good now, or None if it may. `services` are those that it served, without it."""
+    if states.get(node) == "down":
+        return None
     working = {other for other, state in states.items() if state == "working"}
-    for service in () if states.get(node) == "down" else services:
+    for service in services:
         if not service.quorum.is_met(working):
-            others = [other for other in service.quorum.list_nodes() if other not in working]
-            return Objection(service, {other: states.get(other, "unknown") for other in others})
+            return Objection(service, _describe_missing(service, working, states))
     return None
+
+
+def _describe_missing(
+    service: Service, present: Collection[LedgerNode], states: Mapping[LedgerNode, State]
+) -> dict[LedgerNode, State]:
+    return {node: states.get(node, "unknown") for node in service.quorum.list_nodes() if node not in present}
 
 
 def sees_everybody(peer_counts: Sequence[int | None], node: LedgerNode, nodes: Collection[LedgerNode]) -> bool:

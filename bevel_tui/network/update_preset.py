@@ -43,7 +43,7 @@ def update_text(text: str, before: Network, after: Network) -> str:
     return _put_comments(output.getvalue(), comments, renamed)
 
 
-def _dump_all(network: Network) -> dict[str, Any]:
+def _dump_all(network: Network) -> dict[str, object]:
     return network.model_dump(mode="json", by_alias=True)
 
 
@@ -69,7 +69,7 @@ def _update_mapping(
             node.pop(key, None)
 
 
-def _has_named_entries(value: Any) -> bool:
+def _has_named_entries(value: object) -> bool:
     return isinstance(value, list) and all(isinstance(entry, dict) and "name" in entry for entry in value)
 
 

@@ -9,9 +9,9 @@ import re
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from decimal import Decimal
-from typing import Any
 
 from pydantic import ValidationError
+from pydantic_core import ErrorDetails
 
 from bevel_tui.network import schema
 from bevel_tui.records import pods
@@ -23,6 +23,21 @@ from bevel_tui.records.text.strict_yaml_parser import scalar
 TAGGED: dict[YamlPath, str] = {("platform",): "type"}
 #: ends the location of each error of a field that takes one of several patterns
 _ALTERNATIVE = "constrained-str"
+
+#: what a value must be, by the type of pydantic's error
+_TYPES = {
+    "string_type": "a string",
+    **dict.fromkeys(("int_type", "int_parsing", "int_from_float"), "an integer"),
+    **dict.fromkeys(("float_type", "float_parsing"), "a number"),
+    **dict.fromkeys(("tuple_type", "list_type"), "a list (lines beginning with `- `)"),
+    **dict.fromkeys(("model_type", "model_attributes_type", "dict_type"), "a mapping (lines of `key: value`)"),
+}
+#: the same for limits, each with its key in the error's context
+_BOUNDS = {
+    "greater_than_equal": ("at least", "ge"),
+    "greater_than": ("greater than", "gt"),
+    "less_than_equal": ("at most", "le"),
+}
 
 _NAME = "can contain only lower-case letters, digits and hyphens, and must start and end with a letter or digit"
 _WORD = "can contain only lower-case letters, digits and hyphens, must start with a letter, and must end with a letter or digit"
@@ -80,31 +95,31 @@ PATTERNS: dict[str, str] = {
 
 
 def translate_errors(
-    errors: Iterable[Mapping[str, Any]], texts: Mapping[YamlPath, str] | None = None
+    errors: Iterable[ErrorDetails], texts: Mapping[YamlPath, str] | None = None
 ) -> list[PresetProblem]:
     """Pydantic's `ValidationError.errors()` as problems, in the same order, without consequences of other errors.
 
     `texts` are numbers as the document writes them, by path.
     """
     problems: list[PresetProblem] = []
-    for e in errors:
-        if _is_consequence(e):
+    for detail in errors:
+        if _is_consequence(detail):
             continue
-        problem = _translate_error(e, texts or {})
-        if e["loc"][-1:] != (_ALTERNATIVE,) or not problems or problems[-1].path != problem.path:
+        problem = _translate_error(detail, texts or {})
+        if detail["loc"][-1:] != (_ALTERNATIVE,) or not problems or problems[-1].path != problem.path:
             problems.append(problem)
         elif problem != problems[-1]:
             problems[-1] = replace(problem, message=f"{problems[-1].message}, or it {problem.message}")
     return problems
 
 
-def find_intended_value(e: Mapping[str, Any], texts: Mapping[YamlPath, str]) -> object:
+def find_intended_value(detail: ErrorDetails, texts: Mapping[YamlPath, str]) -> object:
     """The refused scalar in the type that its field needs, such as "3.1" for 3.1, or 4 for "4". None if it has no such form."""
-    value, path = e["input"], path_of(e["loc"])
+    value, path = detail["input"], path_of(detail["loc"])
     if not isinstance(value, str | int | float):
         return None
     text = value if isinstance(value, str) else texts.get(path) or format_value(value)
-    match e["type"]:
+    match detail["type"]:
         case "string_type":
             return text
         case "int_type":
@@ -114,7 +129,7 @@ def find_intended_value(e: Mapping[str, Any], texts: Mapping[YamlPath, str]) -> 
         case "bool_type" if isinstance(scalar(text), bool):
             return scalar(text)
         case "literal_error":
-            return next((choice for choice in _list_choices(path, e) if str(choice) == text), None)
+            return next((choice for choice in _list_choices(path, detail) if str(choice) == text), None)
     return None
 
 
@@ -128,12 +143,12 @@ def _read_integer(text: str) -> int | None:
     return int(number) if number == int(number) else None
 
 
-def _list_choices(path: YamlPath, e: Mapping[str, Any]) -> list[object]:
+def _list_choices(path: YamlPath, detail: ErrorDetails) -> list[object]:
     """The values of a field with choices. Several platforms have a field of one name; the error is about one of them."""
     constants = (c for node in schema.at(path) for c in node.get("enum", [node.get("const")]) if c is not None)
-    keys = (c for node in schema.at(path[:-1]) for c in node.get("propertyNames", {}).get("enum", ()))
-    candidates = keys if e["loc"][-1] == "[key]" else constants
-    return [c for c in dict.fromkeys(candidates) if repr(c) in str(e["ctx"]["expected"])]
+    keys = (c for node in schema.at(path[:-1]) for c in node.value("propertyNames", "enum") or ())
+    candidates = keys if detail["loc"][-1] == "[key]" else constants
+    return [c for c in dict.fromkeys(candidates) if repr(c) in str(detail["ctx"]["expected"])]
 
 
 def _advise_spelling(value: object, intended: object) -> str:
@@ -153,10 +168,10 @@ def without_echoes(found: list[PresetProblem]) -> list[PresetProblem]:
     return [p for p in found if ((*p.path, p.field) if p.code == "missing" else p.path) not in mistyped]
 
 
-def _is_consequence(e: Mapping[str, Any]) -> bool:
+def _is_consequence(detail: ErrorDetails) -> bool:
     """Whether the error follows from another one: pydantic also reports a list as too short if its entries are
     invalid."""
-    return bool(e["type"] == "too_short" and len(e["input"]) >= e["ctx"]["min_length"])
+    return bool(detail["type"] == "too_short" and len(detail["input"]) >= detail["ctx"]["min_length"])
 
 
 def path_of(loc: tuple[int | str, ...]) -> YamlPath:
@@ -173,26 +188,26 @@ def path_of(loc: tuple[int | str, ...]) -> YamlPath:
     return path
 
 
-def _translate_error(e: Mapping[str, Any], texts: Mapping[YamlPath, str]) -> PresetProblem:
-    path, kind = path_of(e["loc"]), e["type"]
-    advice = _advise_spelling(e["input"], find_intended_value(e, texts))
-    if path in texts and isinstance(e["input"], int | float):
-        e = {**e, "input": _NumberAsWritten(texts[path])}
+def _translate_error(detail: ErrorDetails, texts: Mapping[YamlPath, str]) -> PresetProblem:
+    path, kind = path_of(detail["loc"]), detail["type"]
+    advice = _advise_spelling(detail["input"], find_intended_value(detail, texts))
+    if path in texts and isinstance(detail["input"], int | float):
+        detail = {**detail, "input": _NumberAsWritten(texts[path])}
     if kind == "missing":
         return error("missing", path[:-1], f"`{path[-1]}` is missing{_describe_field(path)}", str(path[-1]))
     if kind == "extra_forbidden":
-        return _explain_unknown_key(path, e)
+        return _explain_unknown_key(path, detail)
     if kind in ("union_tag_not_found", "union_tag_invalid"):
-        return _explain_tag(path, e, texts)
-    if e["input"] is None and kind != "value_error":
+        return _explain_tag(path, detail, texts)
+    if detail["input"] is None and kind != "value_error":
         is_required = any(path[-1] in parent.get("required", ()) for parent in schema.at(path[:-1]) if path)
         return error("type", path, "is empty; add a value" + ("" if is_required else " or remove the line"))
     if _is_secret(path):
-        return error("type", path, _secret_words(e))
+        return error("type", path, _secret_words(detail))
     return error(
         "type" if kind.endswith(("_type", "_parsing", "_from_float")) else "value",
         path,
-        _explain_invalid_value(path, e) + advice,
+        _explain_invalid_value(path, detail) + advice,
     )
 
 
@@ -202,34 +217,38 @@ def _describe_field(path: YamlPath) -> str:
     return f": {descriptions[0].rstrip('.')}" if descriptions else ""
 
 
-def _explain_unknown_key(path: YamlPath, e: Mapping[str, Any]) -> PresetProblem:
-    parents = schema.at(path[:-1])
-    key = str(path[-1])
-    tag = e["loc"][len(path) - 1] if path[:-1] in TAGGED else None
-    if tag is not None:  # only the branch that was chosen
-        owners = [p["properties"]["type"]["const"] for p in parents if key in p.get("properties", {})]
-        if owners:
+def _explain_unknown_key(path: YamlPath, detail: ErrorDetails) -> PresetProblem:
+    parents, key = schema.at(path[:-1]), str(path[-1])
+    if path[:-1] in TAGGED:  # only the branch that was chosen
+        tag = str(detail["loc"][len(path) - 1])
+        branches = {parent.text("properties", "type", "const"): parent for parent in parents}
+        if owners := [name for name, branch in branches.items() if key in branch.part("properties")]:
             return error("unknown-key", path, f"`{key}` is a setting of {', '.join(owners)}, not of {tag}")
-        parents = [p for p in parents if p.get("properties", {}).get("type", {}).get("const") == tag]
-    known_keys = {name: node for parent in parents for name, node in parent.get("properties", {}).items()}
+        parents = [branches[tag]]
+    known_keys = dict.fromkeys(name for parent in parents for name in parent.part("properties"))
     nearest_key = find_nearest(key, sorted(known_keys))
-    if nearest_key is None:
-        for name in known_keys:  # the right key one level too high
-            if any(key in below.get("properties", {}) for below in schema.at((*path[:-1], name))):
-                return error("unknown-key", path, f"unknown key `{printable(key)}` here; it belongs under `{name}:`")
+    if nearest_key is None and (section := _find_section_of(key, path[:-1], known_keys)):
+        return error("unknown-key", path, f"unknown key `{printable(key)}` here; it belongs under `{section}:`")
     return error(
         "unknown-key", path, f"unknown key `{printable(key)}`{suggest_word(key, known_keys)}", nearest_key or ""
     )
 
 
-def _explain_tag(path: YamlPath, e: Mapping[str, Any], texts: Mapping[YamlPath, str]) -> PresetProblem:
+def _find_section_of(key: str, parent: YamlPath, sections: Iterable[str]) -> str | None:
+    """The section for a key that stands one level too high."""
+    return next(
+        (name for name in sections for below in schema.at((*parent, name)) if key in below.part("properties")), None
+    )
+
+
+def _explain_tag(path: YamlPath, detail: ErrorDetails, texts: Mapping[YamlPath, str]) -> PresetProblem:
     field = TAGGED.get(path, "type")
     allowed_types = [
-        c.strip().strip("'") for c in str(e.get("ctx", {}).get("expected_tags", "")).split(",") if c.strip()
+        c.strip().strip("'") for c in str(detail.get("ctx", {}).get("expected_tags", "")).split(",") if c.strip()
     ]
     if not allowed_types:
         allowed_types = [n["properties"][field]["const"] for n in schema.at(path)]
-    stated_type = e["input"].get(field) if isinstance(e["input"], dict) else None
+    stated_type = detail["input"].get(field) if isinstance(detail["input"], dict) else None
     if stated_type is None:
         return error("missing", path, f"`{field}` is missing: specify one of {', '.join(allowed_types)}", field)
     close = find_nearest(stated_type, allowed_types) if isinstance(stated_type, str) else None
@@ -240,11 +259,11 @@ def _explain_tag(path: YamlPath, e: Mapping[str, Any], texts: Mapping[YamlPath, 
 
 def _is_secret(path: YamlPath) -> bool:
     nodes = schema.at(path)
-    return bool(nodes) and set(nodes[0].get("properties", {})) == {"env", "file"}
+    return bool(nodes) and set(nodes[0].part("properties")) == {"env", "file"}
 
 
-def _secret_words(e: Mapping[str, Any]) -> str:
-    if e["type"] == "value_error":
+def _secret_words(detail: ErrorDetails) -> str:
+    if detail["type"] == "value_error":
         return "must have exactly one of `env` and `file`"
     return "must be a reference, {env: NAME} or {file: path}; a preset must not contain secrets"
 
@@ -272,55 +291,48 @@ def _describe_type(value: object) -> str:
     return "a string" if isinstance(value, str) else format_value(value)
 
 
-def _explain_invalid_value(path: YamlPath, e: Mapping[str, Any]) -> str:
-    kind, value, ctx = e["type"], e["input"], e.get("ctx", {})
+def _explain_invalid_value(path: YamlPath, detail: ErrorDetails) -> str:
+    kind, value, context = detail["type"], detail["input"], detail.get("ctx", {})
+    if kind in _TYPES:
+        return f"must be {_TYPES[kind]}, not {_describe_type(value)}"
+    if kind in _BOUNDS:
+        relation, key = _BOUNDS[kind]
+        return f"must be {relation} {_format_number(context[key])}, not {format_value(value)}"
+    if kind in ("string_too_long", "string_too_short", "too_short", "too_long"):
+        return _explain_length(detail)
     match kind:
-        case "string_type":
-            return f"must be a string, not {_describe_type(value)}"
-        case "int_type" | "int_parsing" | "int_from_float":
-            return f"must be an integer, not {_describe_type(value)}"
-        case "float_type" | "float_parsing":
-            return f"must be a number, not {_describe_type(value)}"
         case "finite_number":
             return "must be a finite number"
         case "bool_type" | "bool_parsing":
-            return (
-                f"must be true or false, not {format_value(value) if isinstance(value, str) else _describe_type(value)}"
-            )
-        case "tuple_type" | "list_type":
-            return f"must be a list (lines beginning with `- `), not {_describe_type(value)}"
-        case "model_type" | "model_attributes_type" | "dict_type":
-            return f"must be a mapping (lines of `key: value`), not {_describe_type(value)}"
+            stated = format_value(value) if isinstance(value, str) else _describe_type(value)
+            return f"must be true or false, not {stated}"
         case "literal_error":
-            choices = [str(choice) for choice in _list_choices(path, e)]
-            is_mistyped = isinstance(value, str) and len(choices) > 1 and value not in choices
-            close = find_nearest(value, choices) if is_mistyped else None
-            guess = f"; did you mean {close}?" if close else ""
-            return (
-                f"must be {'one of ' if len(choices) > 1 else ''}{', '.join(choices)}, not {format_value(value)}{guess}"
-            )
+            return _explain_choices(value, list(map(str, _list_choices(path, detail))))
         case "string_pattern_mismatch":
-            pattern = ctx["pattern"]
+            pattern = context["pattern"]
             repeated = f": {format_value(value)}" if pattern in _SHOWN else ""
             return PATTERNS.get(pattern, f"must match {pattern}") + repeated
-        case "string_too_long":
-            return f"must have at most {ctx['max_length']} characters; it has {len(value)}"
-        case "string_too_short":
-            return "must not be empty"
-        case "too_short":
-            return f"must have at least {ctx['min_length']} entry" + ("" if ctx["min_length"] == 1 else "s")
-        case "too_long":
-            return f"must have at most {ctx['max_length']} entries; it has {len(value)}"
-        case "greater_than_equal":
-            return f"must be at least {_format_number(ctx['ge'])}, not {format_value(value)}"
-        case "greater_than":
-            return f"must be greater than {_format_number(ctx['gt'])}, not {format_value(value)}"
-        case "less_than_equal":
-            return f"must be at most {_format_number(ctx['le'])}, not {format_value(value)}"
         case "value_error":
-            return str(ctx.get("error", e["msg"]))
-        case _:  # nothing the models ask for today
-            return str(e["msg"]).lower()
+            return str(context.get("error", detail["msg"]))
+    return detail["msg"].lower()  # nothing the models ask for today
+
+
+def _explain_length(detail: ErrorDetails) -> str:
+    if detail["type"] == "string_too_short":
+        return "must not be empty"
+    if detail["type"] == "too_short":
+        least = detail["ctx"]["min_length"]
+        return f"must have at least {least} entry" + ("" if least == 1 else "s")
+    unit = "entries" if detail["type"] == "too_long" else "characters"
+    return f"must have at most {detail['ctx']['max_length']} {unit}; it has {len(detail['input'])}"
+
+
+def _explain_choices(value: object, choices: list[str]) -> str:
+    if len(choices) <= 1:
+        return f"must be {''.join(choices)}, not {format_value(value)}"
+    close = find_nearest(value, choices) if isinstance(value, str) and value not in choices else None
+    guess = f"; did you mean {close}?" if close else ""
+    return f"must be one of {', '.join(choices)}, not {format_value(value)}{guess}"
 
 
 def _format_number(value: float) -> str:

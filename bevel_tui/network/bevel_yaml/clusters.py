@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import ipaddress
 import re
+from collections.abc import Iterable
 from typing import Any
 from urllib.parse import urlsplit
 
+from bevel_tui.network.free_names import free_name, simplify_name
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import PLACEHOLDER, ImportedPlatform, YamlReading, YamlValue
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.pods import MIRROR_PATTERN
@@ -34,8 +36,8 @@ _HOST = re.compile(r"[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?")
 _LOCAL = ".svc.cluster.local"
 
 
-def read_gateway(reading: YamlReading) -> dict[str, Any]:
-    """The preset's `read_gateway`, from network.env."""
+def read_gateway(reading: YamlReading) -> dict[str, object]:
+    """The preset's `gateway`, from network.env."""
     env = reading.network.get("env")
     proxy = env.text("proxy", "none")
     if proxy == "ambassador":
@@ -44,7 +46,7 @@ def read_gateway(reading: YamlReading) -> dict[str, Any]:
             "Bevel installs Ambassador Edge Stack, which needs a licence; the preset installs Emissary-ingress, "
             "which reads the same objects (to change this, set gateway.edition)",
         )
-    settings = {"type": proxy}
+    settings: dict[str, object] = {"type": proxy}
     ports = _read_port_range(reading, env)
     if ports != DEFAULT_PORTS:
         settings["p2p_ports"] = ports
@@ -59,36 +61,42 @@ def read_single_ports(ports_node: YamlValue) -> list[int]:
     return [int(value) for value in map(str, values) if re.fullmatch(r"[0-9]{1,5}", value)]
 
 
+def read_port_bounds(ports_node: YamlValue) -> tuple[int, int] | None:
+    """The first and the last port below `portRange`. None unless both are stated."""
+    low, high = ports_node.get("portRange").number("from"), ports_node.get("portRange").number("to")
+    return None if low is None or high is None else (low, high)
+
+
+def read_opened_ports(ports_node: YamlValue) -> set[int]:
+    """The ports of the range, and the single ones."""
+    bounds = read_port_bounds(ports_node)
+    return {*(range(bounds[0], bounds[1] + 1) if bounds else ()), *read_single_ports(ports_node)}
+
+
 def _read_port_range(reading: YamlReading, env: YamlValue) -> str:
     ports_node = env.get("ambassadorPorts")
-    node_ports = PLATFORMS[reading.network.text("type")].nodes_by_address and reading.gateway == "none"
-    low, high = ports_node.get("portRange").number("from"), ports_node.get("portRange").number("to")
-    single = read_single_ports(ports_node)
-    ports = f"{low}-{high}" if low is not None and high is not None else ""
-    if single:
-        all_ports = sorted({*single, *(range(low, high + 1) if low is not None and high is not None else ())})
-        ports = f"{all_ports[0]}-{all_ports[-1]}"
-        if all_ports != list(range(all_ports[0], all_ports[-1] + 1)):
-            ports_node.note("changed", f"a preset has only one port range: {ports}")
-    if node_ports:
-        inside = ports and int(ports.split("-")[0]) >= 30000 and int(ports.split("-")[1]) <= 32767
-        if not inside:
-            env.get("proxy").note(
-                "changed",
-                f"without a gateway, stewards use node ports (30000-32767): the preset assigns {NODE_PORTS}",
-            )
-            return NODE_PORTS
-    return ports or DEFAULT_PORTS
+    bounds = read_port_bounds(ports_node)
+    if read_single_ports(ports_node):
+        opened = read_opened_ports(ports_node)
+        bounds = low, high = min(opened), max(opened)
+        if len(opened) <= high - low:
+            ports_node.note("changed", f"a preset has only one port range: {low}-{high}")
+    uses_node_ports = PLATFORMS[reading.network.text("type")].nodes_by_address and reading.gateway == "none"
+    if uses_node_ports and (bounds is None or bounds[0] < 30000 or bounds[1] > 32767):
+        text = f"without a gateway, stewards use node ports (30000-32767): the preset assigns {NODE_PORTS}"
+        env.get("proxy").note("changed", text)
+        return NODE_PORTS
+    return f"{bounds[0]}-{bounds[1]}" if bounds else DEFAULT_PORTS
 
 
-def read_dns(reading: YamlReading) -> dict[str, Any]:
-    """The preset's `read_dns`, from network.env.external_dns."""
+def read_dns(reading: YamlReading) -> dict[str, object]:
+    """The preset's `dns`, from network.env.external_dns."""
     env = reading.network.get("env")
     return {"mode": "external-dns"} if env.on("external_dns") and reading.gateway != "none" else {}
 
 
-def read_registry(reading: YamlReading, own_images: str | None) -> dict[str, Any] | None:
-    """The preset's `read_registry`, from network.docker. `own_images`: the registry of the charts' images; None: any."""
+def read_registry(reading: YamlReading, own_images: str | None) -> dict[str, object] | None:
+    """The preset's `registry`, from network.docker. `own_images`: the registry of the charts' images; None: any."""
     docker = reading.network.get("docker")
     url = docker.text("url")
     if own_images is not None and url not in ("", own_images, own_images.split("/", maxsplit=1)[0]):
@@ -101,8 +109,17 @@ def read_registry(reading: YamlReading, own_images: str | None) -> dict[str, Any
     if bool(username) != bool(password):
         (username or password).note("doubt", "username and password must both be set; the credentials are not imported")
         return None
-    if not username:
+    if not username or (server := _read_server(docker, own_images)) is None:
         return None
+    login = {
+        "username": reading.secret(username, "DOCKER_USERNAME"),
+        "password": reading.secret(password, "DOCKER_PASSWORD"),
+    }
+    return None if None in login.values() else {"server": server, **login}
+
+
+def _read_server(docker: YamlValue, own_images: str | None) -> str | None:
+    url = docker.text("url")
     server = registry_host(url) if url else "ghcr.io"
     if server is None or PLACEHOLDER.search(url):
         docker.whole()
@@ -116,13 +133,7 @@ def read_registry(reading: YamlReading, own_images: str | None) -> dict[str, Any
         docker.get("url").note(
             "changed", f"a name without a host refers to Docker Hub: registry.server is {DOCKER_HUB}"
         )
-    username_ref, password_ref = (
-        reading.secret(username, "DOCKER_USERNAME"),
-        reading.secret(password, "DOCKER_PASSWORD"),
-    )
-    if username_ref is None or password_ref is None:
-        return None
-    return {"server": server, "username": username_ref, "password": password_ref}
+    return server
 
 
 def find_mirror(reading: YamlReading) -> str | None:
@@ -131,14 +142,11 @@ def find_mirror(reading: YamlReading) -> str | None:
     location = url.rpartition("://")[2].rstrip("/")
     has_own_images = PLATFORMS[reading.network.text("type")].bevel_yaml().own_images is not None
     is_private = registry_host(url) not in (None, DOCKER_HUB, "ghcr.io")
-    return (
-        location
-        if has_own_images and is_private and re.fullmatch(MIRROR_PATTERN, location) and len(location) <= 200
-        else None
-    )
+    is_valid = re.fullmatch(MIRROR_PATTERN, location) and len(location) <= 200
+    return location if has_own_images and is_private and is_valid else None
 
 
-def read_labels(reading: YamlReading) -> dict[str, Any]:
+def read_labels(reading: YamlReading) -> dict[str, object]:
     """The preset's `pods`, from network.env.labels.deployment."""
     node = reading.network.get("env", "labels", "deployment")
     if not isinstance(node.data, dict):
@@ -164,22 +172,19 @@ def registry_host(url: str) -> str | None:
     return DOCKER_HUB if host in _HUB_NAMES else host
 
 
-def read_vault(reading: YamlReading) -> dict[str, Any] | None:
-    """The preset's `read_vault`, from the organizations' entries, which must be equal."""
+def read_vault(reading: YamlReading) -> dict[str, object] | None:
+    """The preset's `vault`, from the organizations' entries, which must be equal."""
     entries: list[tuple[str, str, YamlValue]] = []
     token = None
     for organization in reading.organizations:
         node = organization.get("vault")
         url, path = node.text("url"), node.text("secret_path", "secretsv2")
-        if reading.options.without_vault:
-            node.whole()
-            continue
-        if not node or not url:
+        if reading.options.without_vault or not url:
             node.whole()
             continue
         entries.append((url, path, node))
         token = reading.secret(node.get("root_token"), "VAULT_TOKEN") or token
-    if reading.options.without_vault or not entries:
+    if not entries:
         return None
     url, path, first = entries[0]
     for entry in entries[1:]:
@@ -199,7 +204,7 @@ def read_vault(reading: YamlReading) -> dict[str, Any] | None:
         "changed",
         "Bevel's playbooks keep secrets under <env.type><organization>; bevel-tui keeps them under <network>-<organization>",
     )
-    settings: dict[str, Any] = {"address": url, "token": token or {"env": "VAULT_TOKEN"}}
+    settings: dict[str, object] = {"address": url, "token": token or {"env": "VAULT_TOKEN"}}
     return settings if path == "secretsv2" else {**settings, "secret_engine": path}
 
 
@@ -212,48 +217,52 @@ def _is_url(text: str) -> bool:
 
 
 def read_clusters(reading: YamlReading, part: ImportedPlatform) -> tuple[list[dict[str, Any]], dict[str, str]]:
-    """The preset's `read_clusters`, one for each context, and the cluster of each organization."""
+    """The preset's `clusters`, one for each context, and the cluster of each organization."""
     clusters_by_context: dict[tuple[str, str], dict[str, Any]] = {}
     homes: dict[str, str] = {}
     ranges = _source_ranges(reading)
     for organization in reading.organizations:
-        name = organization.text("name")
-        k8s = organization.get("k8s")
-        file, context = k8s.text("config_file"), k8s.text("context")
-        context = reading.options.contexts.get(name) or context
-        if not context:
-            (k8s.get("context") if k8s.data else organization).note(
-                "refused",
-                f"organization {name} has no kubeconfig context: set k8s.context, or import with --context "
-                f"{quoted(name)}=CONTEXT",
-            )
-        elif PLACEHOLDER.search(context) or context in ("cluster_context", "minikube_context"):
-            k8s.get("context").note("fill-in", "looks like a placeholder: use a context from your kubeconfig")
-        if file == "cluster_config" or PLACEHOLDER.search(file):
-            k8s.get("config_file").note(
-                "changed", "looks like a placeholder and is not imported: bevel-tui uses $KUBECONFIG"
-            )
-            file = ""
-        elif _BUILD_CONTAINER.match(file):
-            k8s.get("config_file").note(
-                "fill-in",
-                f"is a path inside Bevel's build container and is not imported: your own kubeconfig must contain context {context}",
-            )
-            file = ""
-        elif file and not reading.options.exists(file):
-            k8s.get("config_file").note("fill-in", "this file does not exist: correct clusters[].kubeconfig")
-        key = (file, context)
-        k8s.get("cluster_id")
-        if key not in clusters_by_context:
-            clusters_by_context[key] = _build_cluster(reading, organization, file, context, clusters_by_context)
-        cluster = clusters_by_context[key]
-        homes[name] = cluster["name"]
+        context = _read_context(reading, organization)
+        file = _read_kubeconfig(reading, organization.get("k8s"), context)
+        cluster_id = organization.get("k8s").text("cluster_id")
+        if (file, context) not in clusters_by_context:
+            name = _name_cluster(cluster_id, context, [cluster["name"] for cluster in clusters_by_context.values()])
+            clusters_by_context[file, context] = _build_cluster(reading, organization, name, file, context)
+        cluster = clusters_by_context[file, context]
+        homes[organization.text("name")] = cluster["name"]
         _note_differences(cluster, organization)
         _add_address(cluster, organization, part)
     if ranges:
         for cluster in clusters_by_context.values():
             cluster["gateway_annotations"] = {**cluster.get("gateway_annotations", {}), SOURCE_RANGES: ranges}
     return list(clusters_by_context.values()), homes
+
+
+def _read_context(reading: YamlReading, organization: YamlValue) -> str:
+    name, k8s = organization.text("name"), organization.get("k8s")
+    stated_context = k8s.text("context")
+    context = reading.options.contexts.get(name) or stated_context
+    if not context:
+        text = f"organization {name} has no kubeconfig context: set k8s.context, or import with --context {quoted(name)}=CONTEXT"
+        (k8s.get("context") if k8s.data else organization).note("refused", text)
+    elif PLACEHOLDER.search(context) or context in ("cluster_context", "minikube_context"):
+        k8s.get("context").note("fill-in", "looks like a placeholder: use a context from your kubeconfig")
+    return context
+
+
+def _read_kubeconfig(reading: YamlReading, k8s: YamlValue, context: str) -> str:
+    """The organization's kubeconfig file. Empty if it has none that could exist on this machine."""
+    file, node = k8s.text("config_file"), k8s.get("config_file")
+    if file == "cluster_config" or PLACEHOLDER.search(file):
+        node.note("changed", "looks like a placeholder and is not imported: bevel-tui uses $KUBECONFIG")
+        return ""
+    if _BUILD_CONTAINER.match(file):
+        text = f"is a path inside Bevel's build container and is not imported: your own kubeconfig must contain context {context}"
+        node.note("fill-in", text)
+        return ""
+    if file and not reading.options.exists(file):
+        node.note("fill-in", "this file does not exist: correct clusters[].kubeconfig")
+    return file
 
 
 def _source_ranges(reading: YamlReading) -> str | None:
@@ -281,40 +290,28 @@ def _source_ranges(reading: YamlReading) -> str | None:
 
 
 def _build_cluster(
-    reading: YamlReading,
-    organization: YamlValue,
-    file: str,
-    context: str,
-    earlier_clusters: dict[tuple[str, str], dict[str, Any]],
-) -> dict[str, Any]:
-    preferred_name = organization.get("k8s").text("cluster_id")
-    if not _NAME.fullmatch(preferred_name):
-        preferred_name = re.sub(r"[^a-z0-9]+", "-", context.lower()).strip("-")[:40].strip("-") or "cluster"
-    used_names = {cluster["name"] for cluster in earlier_clusters.values()}
-    name, count = preferred_name, 2
-    while name in used_names:
-        name, count = f"{preferred_name}-{count}", count + 1
-    cluster: dict[str, Any] = {"name": name, "context": context}
-    if file:
-        cluster["kubeconfig"] = file
-    domain = _read_domain(reading, organization)
-    if domain:
-        cluster["domain"] = domain
-    provider = organization.text("cloud_provider", "other")
-    if not provider:
-        provider = "other"
-    elif provider not in ("other", *PROVIDERS):
-        organization.get("cloud_provider").note(
-            "changed", "is not a provider that Bevel's charts support; the preset uses `other`"
-        )
-        provider = "other"
+    reading: YamlReading, organization: YamlValue, name: str, file: str, context: str
+) -> dict[str, object]:
+    optional = {
+        "kubeconfig": file,
+        "domain": _read_domain(reading, organization),
+        "provider": _read_provider(reading, organization),
+    }
+    return {"name": name, "context": context, **{key: value for key, value in optional.items() if value}}
+
+
+def _name_cluster(cluster_id: str, context: str, taken: Iterable[str]) -> str:
+    return free_name(cluster_id if _NAME.fullmatch(cluster_id) else simplify_name(context) or "cluster", taken)
+
+
+def _read_provider(reading: YamlReading, organization: YamlValue) -> str | None:
+    """None stands for the preset's default, ``other``."""
+    provider, node = organization.text("cloud_provider"), organization.get("cloud_provider")
+    if provider not in ("", "other", *PROVIDERS):
+        node.note("changed", "is not a provider that Bevel's charts support; the preset uses `other`")
     if provider == "minikube" and reading.gateway not in ("none", ""):
-        organization.get("cloud_provider").note(
-            "doubt", "minikube load balancers do not get an address unless `minikube tunnel` is running"
-        )
-    if provider != "other":
-        cluster["provider"] = provider
-    return cluster
+        node.note("doubt", "minikube load balancers do not get an address unless `minikube tunnel` is running")
+    return provider if provider in PROVIDERS else None
 
 
 def _read_domain(reading: YamlReading, organization: YamlValue) -> str | None:
@@ -328,13 +325,13 @@ def _read_domain(reading: YamlReading, organization: YamlValue) -> str | None:
     return suffix or None
 
 
-def read_own_domain(reading: YamlReading, cluster: dict[str, Any], organization: YamlValue) -> str | None:
+def read_own_domain(reading: YamlReading, cluster: dict[str, object], organization: YamlValue) -> str | None:
     """The domain of an organization, if it differs from that of its cluster (`organizations[].domain`)."""
     domain = _read_domain(reading, organization)
     return domain if domain != cluster.get("domain") else None
 
 
-def _note_differences(cluster: dict[str, Any], organization: YamlValue) -> None:
+def _note_differences(cluster: dict[str, object], organization: YamlValue) -> None:
     """Note organizations of one context with different providers, because a preset has one for each cluster."""
     provider = organization.text("cloud_provider")
     if provider and provider != cluster.get("provider", provider if provider not in PROVIDERS else "other"):
@@ -344,7 +341,7 @@ def _note_differences(cluster: dict[str, Any], organization: YamlValue) -> None:
         )
 
 
-def _add_address(cluster: dict[str, Any], organization: YamlValue, part: ImportedPlatform) -> None:
+def _add_address(cluster: dict[str, object], organization: YamlValue, part: ImportedPlatform) -> None:
     """The address of a cluster (Indy), and the name under which the load balancer reserves it."""
     node = part.addresses.get(organization.text("name"))
     if node is None:

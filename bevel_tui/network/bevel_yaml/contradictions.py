@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from bevel_tui.network.bevel_yaml.clusters import read_single_ports
+from bevel_tui.network.bevel_yaml.clusters import read_opened_ports
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     ADDRESSES,
     YamlReading,
@@ -29,15 +29,16 @@ def find_contradictions(reading: YamlReading) -> Iterator[Note]:
         yield from check(reading)
 
 
-def _all_suffixes(reading: YamlReading) -> dict[str, str]:
-    return {o.text("name"): o.text("external_url_suffix") for o in reading.organizations}
+def _read_suffixes(reading: YamlReading) -> dict[str, str]:
+    suffixes = {org.text("name"): org.text("external_url_suffix") for org in reading.organizations}
+    return {name: suffix for name, suffix in suffixes.items() if suffix}
 
 
 def _check_suffixes(reading: YamlReading) -> Iterator[Note]:
     """Rule 1: an address of an organization ends in its external_url_suffix."""
     if reading.gateway == "none":
         return
-    suffixes = {name: suffix for name, suffix in _all_suffixes(reading).items() if suffix}
+    suffixes = _read_suffixes(reading)
     for node in walk_values(reading.network):
         if node.path[-1] not in ADDRESSES or not isinstance(node.data, str) or node.data.startswith("http"):
             continue
@@ -50,7 +51,7 @@ def _check_suffixes(reading: YamlReading) -> Iterator[Note]:
 
 def _check_urls(reading: YamlReading) -> Iterator[Note]:
     """Rule 1 for URLs: those of transaction managers and of Corda's services are under some organization's suffix."""
-    suffixes = {suffix for suffix in _all_suffixes(reading).values() if suffix}
+    suffixes = _read_suffixes(reading).values()
     for node in PLATFORMS[reading.network.text("type")].bevel_yaml().urls(reading):
         url_match = _URL.match(node.data) if isinstance(node.data, str) else None
         if url_match is None:
@@ -65,25 +66,24 @@ def _check_gateway_ports(reading: YamlReading) -> Iterator[Note]:
     """Rule 5: raw TCP ports are one per node at a gateway, and opened there."""
     if reading.gateway != "ambassador":
         return
-    ports_node = reading.network.get("env").get("ambassadorPorts")
-    low, high = ports_node.get("portRange").number("from"), ports_node.get("portRange").number("to")
-    opened = set(range(low, high + 1)) if low is not None and high is not None else set()
-    opened |= set(read_single_ports(ports_node))
+    opened = read_opened_ports(reading.network.get("env").get("ambassadorPorts"))
     first_uses: dict[tuple[str, int], YamlValue] = {}
     for organization in reading.organizations:
         context = organization.get("k8s").text("context")
         for node in walk_values(organization.get("services")):
-            if node.path[-1] != "ambassador" or not isinstance(node.data, int) or node.data in HTTP:
-                continue
-            if node.path[-2] not in ("p2p", "node", "client", "raft", "ipfs"):
+            if not _is_tcp_port(node):
                 continue
             first = first_uses.setdefault((context, node.data), node)
             if first.path != node.path:
                 yield doubt_note(node, f"port {node.data} of this gateway is already used on line {first.line}")
             if opened and node.data not in opened:
-                yield doubt_note(
-                    node, f"port {node.data} is not in network.env.ambassadorPorts, so it would stay closed"
-                )
+                text = f"port {node.data} is not in network.env.ambassadorPorts, so it would stay closed"
+                yield doubt_note(node, text)
+
+
+def _is_tcp_port(node: YamlValue) -> bool:
+    is_port = node.path[-1] == "ambassador" and isinstance(node.data, int) and node.data not in HTTP
+    return is_port and node.path[-2] in ("p2p", "node", "client", "raft", "ipfs")
 
 
 def _check_paths(reading: YamlReading) -> Iterator[Note]:

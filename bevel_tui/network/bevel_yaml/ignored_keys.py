@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import tomllib
 from pathlib import Path
-from typing import Any
 
 from bevel_tui.platforms.common.network_yaml import bevel_yaml_reasons
 from bevel_tui.platforms.registry import PLATFORMS
@@ -59,13 +58,13 @@ KEYS = frozenset(part for path in REASONS for part in path).union(*(one.keys for
 }  # fmt: skip
 
 
-def is_missed(path: YamlPath, value: Any) -> bool:
+def is_missed(path: YamlPath, value: object) -> bool:
     """Whether an ignored key asks for something that the network then lacks. `value` is plain data."""
     names = tuple(part for part in path if isinstance(part, str))
     return (path[-1] in _MISSED or names[-2:] in _MISSED_BELOW) and _is_asked_for(value)
 
 
-def _is_asked_for(value: Any) -> bool:
+def _is_asked_for(value: object) -> bool:
     if isinstance(value, dict):
         return _is_asked_for(value["enabled"]) if "enabled" in value else any(map(_is_asked_for, value.values()))
     if isinstance(value, tuple):

@@ -24,7 +24,7 @@ def use_current_defaults(imported: Imported) -> Imported:
     """Return the import with the defaults and the version of a new network, its mirror, and a note for each."""
     stated, notes = imported.network, list(imported.notes)
     network = _choose_version(stated)
-    version, former = (each.platform.read_version() for each in (network, stated))
+    version, former = network.platform.read_version(), stated.platform.read_version()
     if version != former:
         notes = [note for note in notes if (note.kind, note.path) not in {("changed", p) for p in _VERSION_PLACES}]
         text = f"the preset uses the maintained version {version}; to deploy {former}, set platform.version and defaults: 2024"

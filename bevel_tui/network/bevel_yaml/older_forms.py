@@ -23,19 +23,10 @@ def normalize(tree: Tree) -> tuple[Tree, list[Note]]:
     """The document in the present form, with the lines of the file, and a note for each part that had another one."""
     normalized = _Copy(tree)
     data = tree.data
-    if (
-        isinstance(data, dict)
-        and not {"network", "apiVersion"} & data.keys()
-        and {"type", "organizations"} <= data.keys()
-    ):
-        normalized.notes.append(
-            Note(
-                "doubt",
-                "network",
-                "is missing at the top of the file; bevel-tui reads the top-level keys as if they were nested under this key",
-                (1,),
-            )
-        )
+    top_keys = set(data) if isinstance(data, dict) else set()
+    if top_keys >= {"type", "organizations"} and top_keys.isdisjoint({"network", "apiVersion"}):
+        text = "is missing at the top of the file; bevel-tui reads the top-level keys as if they were nested under this key"
+        normalized.notes.append(Note("doubt", "network", text, (1,)))
         normalized.tree.data = {"network": normalized.copy_value(data, (), ("network",))}
     else:
         normalized.tree.data = normalized.copy_value(data, (), ())
@@ -53,7 +44,7 @@ class _Copy:
     def __post_init__(self) -> None:
         self.tree.problems = list(self.source.problems)
 
-    def copy_value(self, data: Any, place: YamlPath, new_place: YamlPath) -> Any:
+    def copy_value(self, data: object, place: YamlPath, new_place: YamlPath) -> Any:
         """Copy a value with everything below it."""
         if place in self.source.lines:
             self.tree.lines[new_place] = self.source.lines[place]
@@ -68,29 +59,16 @@ class _Copy:
         if not _OCTAL.fullmatch(text):
             return data
         number = int(text, 8)
-        self.notes.append(
-            Note(
-                "doubt",
-                format_path(new_place),
-                f"Ansible reads the integer {text} as octal, which is {number}; write it without the leading zero, or "
-                "in quotation marks",
-                (self.tree.line(new_place),),
-            )
-        )
+        doubt = f"Ansible reads the integer {text} as octal, which is {number}; write it without the leading zero, or in quotation marks"
+        self.notes.append(Note("doubt", format_path(new_place), doubt, (self.tree.line(new_place),)))
         return number
 
     def _copy_item(self, item: Any, place: YamlPath, new_place: YamlPath) -> Any:
         marker = next(iter(item), None) if isinstance(item, dict) else None
         if marker not in MARKERS or not isinstance(item[marker], dict):
             return self.copy_value(item, place, new_place)
-        self.notes.append(
-            Note(
-                "changed",
-                format_path(new_place),
-                f"the keys under `{marker}:` are one level too deep, so Bevel's playbooks ignore them; the preset still includes them",
-                (self.source.line((*place, marker)),),
-            )
-        )
+        text = f"the keys under `{marker}:` are one level too deep, so Bevel's playbooks ignore them; the preset still includes them"
+        self.notes.append(Note("changed", format_path(new_place), text, (self.source.line((*place, marker)),)))
         lifted = self.copy_value(item[marker], (*place, marker), new_place)
         beside = {
             key: self.copy_value(value, (*place, key), (*new_place, key))

@@ -8,12 +8,13 @@ because the value may be a secret.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
 from bevel_tui.network.bevel_yaml import clusters as shared
 from bevel_tui.network.bevel_yaml import contradictions, ignored_keys, older_forms, refusal_texts
+from bevel_tui.network.free_names import simplify_name
 from bevel_tui.network.load import read_tree, validate_data
 from bevel_tui.network.model import API_VERSION, Network
 from bevel_tui.network.validation_messages import describe_rejection
@@ -43,6 +44,7 @@ _WORDS = re.compile(r"\b(TODO|FIXME|XXX|HACK|NOTE|WARNING|CAUTION|IMPORTANT|NEVE
 _ADVICE = re.compile(r"check-in|directories should exist|NOT support|should exist", re.IGNORECASE)
 #: begin of the names of organizations without one, with which the rest of the file is checked
 _UNNAMED = "unnamed"
+_STATUS_KEYS = ("org_status", "status", "peerstatus", "channel_status")
 _SECRET = re.compile(r"\S*[0-9]\S{11,}|\S{24,}")
 
 
@@ -123,25 +125,16 @@ def format_header(notes: tuple[Note, ...], source: str) -> str:
 
 
 def _read_network(reading: YamlReading, source: str) -> Network | None:
-    network, kind = reading.network, reading.network.text("type")
-    if not isinstance(network.data, dict):
+    if not isinstance(reading.network.data, dict):
         preset = isinstance(reading.source.tree.data, dict) and "apiVersion" in reading.source.tree.data
         raise BevelError(
             Code.NETWORK_YAML,
             f"{source} is not a Bevel network.yaml: it has no top-level `network` mapping",
             remedy=f"It is already a preset: bevel-tui plan --preset {quoted(source)}" if preset else None,
         )
-    supported_platforms = [name for name, record in PLATFORMS.items() if "bevel_yaml" in record.modules]
-    if kind not in supported_platforms:
-        stated_type = spelling_suggestions.format_value(reading.network.get("type").data)
-        reading.network.get("type").note(
-            "refused",
-            f"{stated_type} is not a Bevel platform{spelling_suggestions.suggest_word(kind, supported_platforms)}",
-        )
-        nearest = spelling_suggestions.find_nearest(kind, supported_platforms)
-        if nearest is None:
-            return None
-        network.data["type"] = kind = nearest  # to find what else is wrong
+    kind = _read_platform(reading.network)
+    if kind is None:
+        return None
     if not reading.organizations:
         reading.network.get("organizations").note("refused", "lists no organizations")
         return None
@@ -158,6 +151,19 @@ def _read_network(reading: YamlReading, source: str) -> Network | None:
     reading.source.notes += contradictions.find_contradictions(reading)
     _note_unread_keys(reading)
     return preset_network
+
+
+def _read_platform(network: YamlValue) -> str | None:
+    """The file's platform. A mistyped one is refused, and replaced by the nearest, to find what else is wrong."""
+    kind = network.text("type")
+    supported = [name for name, record in PLATFORMS.items() if "bevel_yaml" in record.modules]
+    if kind in supported:
+        return kind
+    node, advice = network.get("type"), spelling_suggestions.suggest_word(kind, supported)
+    node.note("refused", f"{spelling_suggestions.format_value(node.data)} is not a Bevel platform{advice}")
+    if (nearest := spelling_suggestions.find_nearest(kind, supported)) is not None:
+        network.data["type"] = nearest
+    return nearest
 
 
 def _check_statuses(reading: YamlReading) -> None:
@@ -180,11 +186,7 @@ def _collect_statuses(node: YamlValue, nodes_by_status: dict[str, list[YamlValue
     if isinstance(node.data, dict):
         for key, value in node.data.items():
             child = YamlValue(node.source, (*node.path, key), value)
-            if (
-                key in ("org_status", "status", "peerstatus", "channel_status")
-                and isinstance(value, str)
-                and value in nodes_by_status
-            ):
+            if key in _STATUS_KEYS and isinstance(value, str) and value in nodes_by_status:
                 nodes_by_status[value].append(child)
             _collect_statuses(child, nodes_by_status)
     elif isinstance(node.data, tuple):
@@ -205,30 +207,19 @@ def _build_document(reading: YamlReading, part: ImportedPlatform) -> tuple[dict[
     origins["registry",] = reading.network.get("docker").get("url")
     origins["pods",] = reading.network.get("env").get("labels")
     origins["vault",] = reading.organizations[0].get("vault")
-    organization_nodes = reading.organizations
-    first = next((node for node in organization_nodes if part.founds(node)), organization_nodes[0])
-    ordered = [first, *(node for node in organization_nodes if node.path != first.path)]
-    if first.path != reading.organizations[0].path:
-        first.note("changed", "creates the network, so it comes first in the preset")
-    organizations = []
+    ordered, organizations = _put_founder_first(reading.organizations, part), []
+    clusters_by_name = {cluster["name"]: cluster for cluster in clusters}
     for i, node in enumerate(ordered):
-        name = node.text("name")
+        organizations.append(_build_organization(reading, part, node, clusters_by_name[homes[node.text("name")]]))
         origins["organizations", i] = node
-        item: dict[str, Any] = {"name": name, "cluster": homes.get(name, "?")}
-        if name in part.subjects:
-            item["subject"] = part.subjects[name]
-        home_cluster = next((cluster for cluster in clusters if cluster["name"] == homes.get(name)), {})
-        domain = shared.read_own_domain(reading, home_cluster, node)
-        if domain:
-            item["domain"] = domain
+        if "domain" in organizations[i]:
             origins["organizations", i, "domain"] = node.get("external_url_suffix")
-        organizations.append({**item, part.roles_field: part.roles.get(name, {})})
     for i, cluster in enumerate(clusters):
-        home = next((node for node in ordered if homes.get(node.text("name")) == cluster["name"]), first)
+        home = next((node for node in ordered if homes[node.text("name")] == cluster["name"]), ordered[0])
         origins["clusters", i] = home.get("k8s")
         origins["clusters", i, "domain"] = home.get("external_url_suffix")
     kind = reading.network.text("type")
-    built: dict[str, Any] = {
+    built = {
         "apiVersion": API_VERSION,
         "kind": "Network",
         "name": _choose_name(reading),
@@ -246,11 +237,30 @@ def _build_document(reading: YamlReading, part: ImportedPlatform) -> tuple[dict[
     return {**built, **{key: value for key, value in more.items() if value}}, origins
 
 
+def _put_founder_first(nodes: Sequence[YamlValue], part: ImportedPlatform) -> list[YamlValue]:
+    first = next((node for node in nodes if part.founds(node)), nodes[0])
+    if first.path != nodes[0].path:
+        first.note("changed", "creates the network, so it comes first in the preset")
+    return [first, *(node for node in nodes if node.path != first.path)]
+
+
+def _build_organization(
+    reading: YamlReading, part: ImportedPlatform, node: YamlValue, cluster: dict[str, object]
+) -> dict[str, object]:
+    name = node.text("name")
+    entry = {"name": name, "cluster": cluster["name"]}
+    if name in part.subjects:
+        entry["subject"] = part.subjects[name]
+    if domain := shared.read_own_domain(reading, cluster, node):
+        entry["domain"] = domain
+    return {**entry, part.roles_field: part.roles.get(name, {})}
+
+
 def _choose_name(reading: YamlReading) -> str:
     stated_name = reading.network.text("name")
     fallback = f"{reading.network.text('type')}-{reading.network.get('env').text('type')}".strip("-")
     chosen_name = reading.options.name or stated_name or fallback
-    name = re.sub(r"[^a-z0-9]+", "-", chosen_name.lower()).strip("-")[:40].strip("-") or "network"
+    name = simplify_name(chosen_name) or "network"
     if name != stated_name and chosen_name == stated_name:
         reading.network.get("name").note(
             "changed", f"network names can contain only lower-case letters, digits and hyphens: {name}"
@@ -336,7 +346,7 @@ def _has_ports(network: Network, release: NamedRelease) -> bool:
     return network.gateway.type == "ambassador" or (record.nodes_by_address and release.chart in record.ports_per_chart)
 
 
-def _find_value(reading: YamlReading, path: YamlPath) -> Any:
+def _find_value(reading: YamlReading, path: YamlPath) -> object:
     value = reading.source.tree.data
     for part in path:
         value = value[part]

@@ -61,8 +61,12 @@ def explain_refusal(problem: PresetProblem, preset: dict[str, Any], *, exact: bo
                 "List all validators there, and use peers of type member for the other organizations"
             )
         case _:
-            key = next((part for part in reversed(problem.path) if isinstance(part, str)), "")
-            return f"{key}: {problem.message}" if key and not exact and key not in problem.message else problem.message
+            return problem.message if exact else _name_field(problem)
+
+
+def _name_field(problem: PresetProblem) -> str:
+    key = next((part for part in reversed(problem.path) if isinstance(part, str)), "")
+    return problem.message if key in problem.message else f"{key}: {problem.message}"
 
 
 def _has_any(preset: dict[str, Any], role: str) -> bool:

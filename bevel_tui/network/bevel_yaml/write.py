@@ -9,27 +9,26 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass, field
-from typing import Any
 
 import yaml
+from pydantic import BaseModel
 
-from bevel_tui.network.bevel_yaml.clusters import DEFAULT_PORTS
+from bevel_tui.network.bevel_yaml.clusters import DEFAULT_PORTS, PROVIDERS
 from bevel_tui.network.model import Cluster, Network, Organization
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import YamlWriting, format_lookup
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.registry import PLATFORMS
-from bevel_tui.records.preset_problem import PresetProblem, YamlPath, warning
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath
 
 #: registries that Bevel's schema accepts
 _REGISTRY = re.compile(
     r"(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z0-9][a-z0-9-]{0,61}[a-z0-9](?::[0-9]{2,5})?(?:/[a-z0-9-]{1,61})*"
 )
-_PROVIDERS = ("aws", "aws-baremetal", "azure", "gcp", "minikube")
 
 
 @dataclass(frozen=True, slots=True)
 class Exported:
-    """A network.yaml. `lost_setting` are the settings that it lacks or has only as a placeholder."""
+    """A network.yaml. `lost` are the settings that it lacks or has only as a placeholder."""
 
     text: str
     lost: tuple[PresetProblem, ...] = field(default=())
@@ -40,7 +39,7 @@ def write_network_yaml(network: Network) -> Exported:
     writing = YamlWriting(network)
     kind = network.platform.type
     platform_writer = PLATFORMS[kind].bevel_yaml()
-    body: dict[str, Any] = {"type": kind, "name": network.name, "version": None}
+    body: dict[str, object] = {"type": kind, "name": network.name, "version": None}
     body["env"] = _write_env(writing)
     body["docker"] = _write_docker(writing)
     body |= platform_writer.network(writing)
@@ -63,7 +62,7 @@ _HEAD = """\
 
 
 class _BevelYamlDumper(yaml.SafeDumper):
-    def ignore_aliases(self, data: Any) -> bool:
+    def ignore_aliases(self, data: object) -> bool:
         return True
 
 
@@ -82,15 +81,14 @@ _BevelYamlDumper.add_representer(type(None), lambda dumper, _: dumper.represent_
 # ---------------------------------------------------------------- what all platforms have
 
 
-def _write_env(writing: YamlWriting) -> dict[str, Any]:
+def _write_env(writing: YamlWriting) -> dict[str, object]:
     network = writing.network
     mode = network.dns.mode
     if mode not in ("manual", "external-dns") or (mode == "external-dns" and network.gateway.type == "none"):
         writing.lose(("dns", "mode"), "names are published by external-dns or manually")
-    for name in ("resolvers", "ttl", "rfc2136"):
-        if getattr(network.dns, name) != type(network.dns).model_fields[name].default:
-            writing.lose(("dns", name), "only affects how bevel-tui waits for names to resolve")
-    env: dict[str, Any] = {
+    for name in _list_stated(network.dns, "resolvers", "ttl", "rfc2136"):
+        writing.lose(("dns", name), "only affects how bevel-tui waits for names to resolve")
+    env: dict[str, object] = {
         "type": "bevel",
         "proxy": network.gateway.type,
         "retry_count": 20,
@@ -110,7 +108,7 @@ def _write_env(writing: YamlWriting) -> dict[str, Any]:
     return {**env, "ambassadorPorts": {"portRange": {"from": int(low), "to": int(high)}}}
 
 
-def _write_docker(writing: YamlWriting) -> dict[str, Any]:
+def _write_docker(writing: YamlWriting) -> dict[str, object]:
     network, registry = writing.network, writing.network.registry
     own_images = PLATFORMS[network.platform.type].bevel_yaml().images
     if registry is None:
@@ -137,9 +135,8 @@ def _write_docker(writing: YamlWriting) -> dict[str, Any]:
     return {"url": url, "username": "docker_username", "password": format_lookup(writing.ref(registry.password))}
 
 
-def _write_organization(writing: YamlWriting, index: int) -> dict[str, Any]:
-    network = writing.network
-    organization = network.organizations[index]
+def _note_lost_fields(writing: YamlWriting, index: int) -> None:
+    organization = writing.network.organizations[index]
     path: YamlPath = ("organizations", index)
     if organization.namespace is not None:
         writing.lose((*path, "namespace"), "Bevel's playbooks choose the namespaces")
@@ -151,12 +148,17 @@ def _write_organization(writing: YamlWriting, index: int) -> dict[str, Any]:
     for name in ("release_names", "release_ports"):
         if getattr(organization, name):
             writing.lose((*path, name), "Bevel's playbooks choose the release names and assign the ports")
+
+
+def _write_organization(writing: YamlWriting, index: int) -> dict[str, object]:
+    _note_lost_fields(writing, index)
+    network, organization = writing.network, writing.network.organizations[index]
     cluster = network.cluster(organization.cluster)
-    entry: dict[str, Any] = {"name": organization.name}
+    entry: dict[str, object] = {"name": organization.name}
     suffix = _choose_suffix(writing, organization, cluster)
     if suffix:
         entry["external_url_suffix"] = suffix
-    provider = cluster.provider if cluster.provider in _PROVIDERS else "minikube"
+    provider = cluster.provider if cluster.provider in PROVIDERS else "minikube"
     entry["cloud_provider"] = provider
     if provider.startswith("aws"):
         entry["aws"] = {"access_key": "aws_access_key", "secret_key": "aws_secret_key"}
@@ -212,45 +214,46 @@ _GITOPS = {
 def _note_lost_settings(writing: YamlWriting) -> None:
     """Settings outside organizations that network.yaml cannot hold."""
     network = writing.network
-    for name in ("charts", "placement", "pods", "probe"):
-        if getattr(network, name) != type(network).model_fields[name].default:
-            writing.lose((name,), "only affects bevel-tui, not Bevel's playbooks")
-    if network.vault is None:
-        writing.add_note(("vault",), "Bevel's playbooks require Vault: fill in organizations[].vault.url")
-    else:
-        if network.vault.token.env != "VAULT_TOKEN":
-            writing.lose(
-                ("vault", "token"), "Bevel's schema does not allow a lookup here; replace vault_token with the token"
-            )
-        for name in ("ca", "kubernetes_urls"):
-            if getattr(network.vault, name):
-                writing.lose(("vault", name), "Bevel's playbooks have no such setting")
-    by_address = PLATFORMS[network.platform.type].nodes_by_address
-    inhabited = {organization.cluster for organization in network.organizations}
+    for name in _list_stated(network, "charts", "placement", "pods", "probe"):
+        writing.lose((name,), "only affects bevel-tui, not Bevel's playbooks")
+    _note_lost_vault(writing)
+    used_order = list(dict.fromkeys(organization.cluster for organization in network.organizations))
     for i, cluster in enumerate(network.clusters):
-        path: YamlPath = ("clusters", i)
-        if cluster.name not in inhabited:
-            writing.lose(path, "no organization runs in this cluster")
-            continue
-        if cluster.provider not in _PROVIDERS:
-            if cluster.provider != "other":
-                writing.lose(
-                    (*path, "provider"), f"Bevel's schema does not support {cluster.provider}; the file uses minikube"
-                )
-            else:
-                writing.lose((*path, "provider"), "Bevel's schema requires a provider; the file uses minikube")
-        if cluster.domain and network.gateway.type == "none" and not by_address:
-            writing.lose((*path, "domain"), "it has no effect without a gateway")
-        for name in ("storage", "existing_gateway", "gateway_annotations", "dns", "pods"):
-            if getattr(cluster, name) != type(cluster).model_fields[name].default:
-                writing.lose((*path, name), "Bevel's playbooks have no such setting")
-        if cluster.public_ip and not by_address:
-            writing.lose((*path, "public_ip"), "the nodes use DNS names, not IP addresses")
-    order = list(dict.fromkeys(organization.cluster for organization in network.organizations))
-    if order != [cluster.name for cluster in network.clusters if cluster.name in inhabited]:
+        if cluster.name in used_order:
+            _note_lost_cluster(writing, ("clusters", i), cluster)
+        else:
+            writing.lose(("clusters", i), "no organization runs in this cluster")
+    if used_order != [cluster.name for cluster in network.clusters if cluster.name in used_order]:
         writing.lose(("clusters",), "are listed in the order in which organizations use them")
 
 
-def lost_setting(path: YamlPath, why: str) -> PresetProblem:
-    """A setting that network.yaml cannot hold."""
-    return warning("not-in-network-yaml", path, why)
+def _note_lost_vault(writing: YamlWriting) -> None:
+    vault = writing.network.vault
+    if vault is None:
+        writing.add_note(("vault",), "Bevel's playbooks require Vault: fill in organizations[].vault.url")
+        return
+    if vault.token.env != "VAULT_TOKEN":
+        writing.lose(
+            ("vault", "token"), "Bevel's schema does not allow a lookup here; replace vault_token with the token"
+        )
+    for name in ("ca", "kubernetes_urls"):
+        if getattr(vault, name):
+            writing.lose(("vault", name), "Bevel's playbooks have no such setting")
+
+
+def _note_lost_cluster(writing: YamlWriting, path: YamlPath, cluster: Cluster) -> None:
+    by_address = PLATFORMS[writing.network.platform.type].nodes_by_address
+    if cluster.provider not in PROVIDERS:
+        lack = "requires a provider" if cluster.provider == "other" else f"does not support {cluster.provider}"
+        writing.lose((*path, "provider"), f"Bevel's schema {lack}; the file uses minikube")
+    if cluster.domain and writing.network.gateway.type == "none" and not by_address:
+        writing.lose((*path, "domain"), "it has no effect without a gateway")
+    for name in _list_stated(cluster, "storage", "existing_gateway", "gateway_annotations", "dns", "pods"):
+        writing.lose((*path, name), "Bevel's playbooks have no such setting")
+    if cluster.public_ip and not by_address:
+        writing.lose((*path, "public_ip"), "the nodes use DNS names, not IP addresses")
+
+
+def _list_stated(model: BaseModel, *names: str) -> list[str]:
+    """Those of these fields that differ from their defaults."""
+    return [name for name in names if getattr(model, name) != type(model).model_fields[name].default]

@@ -88,4 +88,4 @@ def _tolerate_running_names(network: Network, problem: PresetProblem) -> PresetP
     return problem
 
 
-__all__ = ["CANNOT_START", "Problem", "Rule", "all_rules", "is_refusal", "problems", "rules_of"]
+__all__ = ["CANNOT_START", "Rule", "all_rules", "is_refusal", "problems", "rules_of"]

@@ -26,7 +26,7 @@ def check_rfc2136(network: Network) -> Iterator[PresetProblem]:
         yield warning("rfc2136-unused", ("dns", "rfc2136"), "no cluster uses mode rfc2136, so this has no effect")
 
 
-def external_dns(network: Network) -> Iterator[PresetProblem]:
+def check_external_dns_mode(network: Network) -> Iterator[PresetProblem]:
     """Settings for the installation of external-dns need its DNS mode."""
     if network.dns.external_dns is not None and all(network.dns_mode(c) != "external-dns" for c in network.clusters):
         yield warning(
@@ -38,8 +38,8 @@ def external_dns(network: Network) -> Iterator[PresetProblem]:
 _CHARTS_OWN = frozenset(
     ("interval", "events", "policy", "registry", "txt-owner-id", "provider", "log-level", "log-format")
 )
-
-
+#: flags with which the provider rfc2136 needs no TSIG key
+_KEYLESS = frozenset({"rfc2136-insecure", "rfc2136-gss-tsig"})
 #: providers that cannot use the pod's own identity, and the keys that their Secret needs
 _NEED_SECRET = {"azure": "azure.json", "cloudflare": "token", "rfc2136": "tsig-secret"}
 
@@ -65,17 +65,20 @@ def check_external_dns_flags(network: Network) -> Iterator[PresetProblem]:
             "external-dns removed the digitalocean provider in version 0.21; install external-dns yourself with a webhook provider and "
             "omit dns.external_dns, or use mode manual (`bevel-tui dns -o digitalocean` prints the commands)",
         )
-    keyless = settings.provider == "rfc2136" and {"rfc2136-insecure", "rfc2136-gss-tsig"} & set(flags)
+    keyless = settings.provider == "rfc2136" and not _KEYLESS.isdisjoint(flags)
     if settings.credentials is None and settings.provider in _NEED_SECRET and not keyless:
         yield error(
             "external-dns-credentials",
             ("dns", "external_dns", "credentials"),
             f"provider {settings.provider} does not start without a Secret that contains {_NEED_SECRET[settings.provider]}",
         )
-    if settings.provider != "rfc2136":
-        return
+    if settings.provider == "rfc2136":
+        yield from _check_rfc2136_flags(flags)
+
+
+def _check_rfc2136_flags(flags: list[str]) -> Iterator[PresetProblem]:
     needed = ["rfc2136-host", "rfc2136-zone"]
-    if not {"rfc2136-insecure", "rfc2136-gss-tsig"} & set(flags):
+    if _KEYLESS.isdisjoint(flags):
         needed += ["rfc2136-tsig-keyname", "rfc2136-tsig-secret-alg"]
     lacking = [f"--{name}=" for name in needed if name not in flags]
     if lacking:
@@ -119,6 +122,14 @@ def _read_host(url: str) -> str | None:
         return None
 
 
+def _is_local(host: str) -> bool:
+    try:
+        address = ipaddress.ip_address(host)
+    except ValueError:
+        return host == "localhost" or host.endswith(".localhost")
+    return address.is_loopback or address.is_unspecified
+
+
 def check_vault(network: Network) -> Iterator[PresetProblem]:
     """The address of the Vault must be reachable for pods in every cluster, so it cannot be a loopback address."""
     if network.vault is None:
@@ -128,12 +139,7 @@ def check_vault(network: Network) -> Iterator[PresetProblem]:
     if not host:
         yield error("vault-address", path, "must be a URL with a host, such as https://vault.example.com:8200")
         return
-    try:
-        address = ipaddress.ip_address(host)
-        is_local_address = address.is_loopback or address.is_unspecified
-    except ValueError:
-        is_local_address = host == "localhost" or host.endswith(".localhost")
-    if is_local_address:
+    if _is_local(host):
         yield error(
             "vault-localhost",
             path,
@@ -186,7 +192,7 @@ def check_empty_monitoring(network: Network) -> Iterator[PresetProblem]:
 RULES = (
     check_empty_monitoring,
     check_rfc2136,
-    external_dns,
+    check_external_dns_mode,
     check_external_dns_flags,
     check_resolvers,
     check_vault,

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.registry import PLATFORMS, platform
-from bevel_tui.records.preset_problem import PresetProblem, error, warning
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
 
 
 def check_open_organizations(network: Network) -> Iterator[PresetProblem]:
@@ -61,6 +61,10 @@ def check_rpc(network: Network) -> Iterator[PresetProblem]:
         yield error(
             "rpc-gateway", path, "a token protects the routes of a gateway, but this network has none; remove `rpc`"
         )
+    yield from _check_rpc_owners(network, path)
+
+
+def _check_rpc_owners(network: Network, path: YamlPath) -> Iterator[PresetProblem]:
     for organization in network.organizations:
         if organization.managed and organization.state == "existing":
             text = f"{organization.name} is adopted, so its routes stay public; remove `rpc`, and use `source_ranges`"

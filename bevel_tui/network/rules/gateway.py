@@ -8,7 +8,8 @@ from bevel_tui.network.model import Network
 from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.gateways.facts import GATEWAYS
-from bevel_tui.records.preset_problem import PresetProblem, error, warning
+from bevel_tui.records.network import ExistingGateway
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
 from bevel_tui.records.text import address_names
 
 #: Kubernetes' default range of node ports
@@ -46,7 +47,7 @@ def check_gateway_support(network: Network) -> Iterator[PresetProblem]:
     yield error("gateway-platform", ("gateway", "type"), f"{gateway} does not work with {served.name}: {reason}")
 
 
-def none_is_one_cluster(network: Network) -> Iterator[PresetProblem]:
+def check_single_cluster(network: Network) -> Iterator[PresetProblem]:
     """Without a gateway, only node ports connect clusters, and only some platforms use them."""
     used = {o.cluster for o in network.organizations}
     served = platform(network.platform.type)
@@ -115,36 +116,30 @@ def check_domain_zones(network: Network) -> Iterator[PresetProblem]:
 
 def check_existing_gateway(network: Network) -> Iterator[PresetProblem]:
     """The field `existing_gateway` names what the gateway's type has: a Gateway, or a Service and maybe a class."""
-    is_attached = network.gateway.type == "gateway-api"
-    needed, unused = ("name", "service") if is_attached else ("service", "name")
+    kind, own_clusters = network.gateway.type, {org.cluster for org in network.organizations if org.managed}
     for i, cluster in enumerate(network.clusters):
         path = ("clusters", i, "existing_gateway")
-        if cluster.existing_gateway is None:
-            if is_attached and any(each.managed and each.cluster == cluster.name for each in network.organizations):
-                text = f"name the Gateway of cluster {cluster.name}: existing_gateway: {{namespace: ..., name: ...}}"
-                yield error("existing-gateway-name", path, text)
-            continue
-        if getattr(cluster.existing_gateway, needed) is None or getattr(cluster.existing_gateway, unused) is not None:
-            text = f"with gateway.type {network.gateway.type}, `{needed}` names the gateway, and `{unused}` is not used"
-            yield error("existing-gateway-name", (*path, needed), text)
-        if network.gateway.type == "none":
-            yield error(
-                "existing-gateway-none",
-                path,
-                "gateway.type is none, so this gateway is not used; set gateway.type, or remove this field",
-            )
-        elif network.gateway.type != "haproxy" and cluster.existing_gateway.ingress_class:
-            yield error(
-                "existing-gateway-class",
-                (*path, "ingress_class"),
-                f"only haproxy uses IngressClasses; {network.gateway.type} does not",
-            )
-        if GATEWAYS[network.gateway.type].is_installable and network.dns_mode(cluster) == "external-dns":
-            yield warning(
-                "external-dns-existing",
-                path,
-                "external-dns reads an annotation on the gateway's Service; bevel-tui will add the annotation to this existing Service",
-            )
+        if cluster.existing_gateway is not None:
+            yield from _check_gateway_fields(kind, path, cluster.existing_gateway)
+            if GATEWAYS[kind].is_installable and network.dns_mode(cluster) == "external-dns":
+                text = "external-dns reads an annotation on the gateway's Service; bevel-tui will add the annotation to this existing Service"
+                yield warning("external-dns-existing", path, text)
+        elif kind == "gateway-api" and cluster.name in own_clusters:
+            text = f"name the Gateway of cluster {cluster.name}: existing_gateway: {{namespace: ..., name: ...}}"
+            yield error("existing-gateway-name", path, text)
+
+
+def _check_gateway_fields(kind: str, path: YamlPath, gateway: ExistingGateway) -> Iterator[PresetProblem]:
+    needed, unused = ("name", "service") if kind == "gateway-api" else ("service", "name")
+    if getattr(gateway, needed) is None or getattr(gateway, unused) is not None:
+        text = f"with gateway.type {kind}, `{needed}` names the gateway, and `{unused}` is not used"
+        yield error("existing-gateway-name", (*path, needed), text)
+    if kind == "none":
+        text = "gateway.type is none, so this gateway is not used; set gateway.type, or remove this field"
+        yield error("existing-gateway-none", path, text)
+    elif kind != "haproxy" and gateway.ingress_class:
+        text = f"only haproxy uses IngressClasses; {kind} does not"
+        yield error("existing-gateway-class", (*path, "ingress_class"), text)
 
 
 def check_own_routes(network: Network) -> Iterator[PresetProblem]:
@@ -206,8 +201,11 @@ def check_p2p_ports(network: Network) -> Iterator[PresetProblem]:
             "use a range such as 30010-30050",
         )
         return
-    if (network.gateway.type == "none" and not nodes) or not platform(network.platform.type).ports_per_chart:
-        return
+    if (network.gateway.type != "none" or nodes) and platform(network.platform.type).ports_per_chart:
+        yield from _check_p2p_supply(network, path, ports)
+
+
+def _check_p2p_supply(network: Network, path: YamlPath, ports: range) -> Iterator[PresetProblem]:
     facts = GATEWAYS[network.gateway.type]
     if taken := sorted(facts.taken_ports.intersection(ports)):
         yield error("p2p-taken", path, f"{facts.title} uses {', '.join(map(str, taken))} itself; choose another range")
@@ -223,7 +221,7 @@ def check_p2p_ports(network: Network) -> Iterator[PresetProblem]:
 
 RULES = (
     check_gateway_support,
-    none_is_one_cluster,
+    check_single_cluster,
     check_domains,
     check_domain_zones,
     check_existing_gateway,

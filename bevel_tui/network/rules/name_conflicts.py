@@ -70,7 +70,7 @@ def check_storage_classes(network: Network) -> Iterator[PresetProblem]:
                 )
 
 
-def storage_word(network: Network) -> Iterator[PresetProblem]:
+def check_storage_word(network: Network) -> Iterator[PresetProblem]:
     """A release name must not contain `storage`: its volumes would request another StorageClass than the chart
     creates."""
     alias = platform(network.platform.type).storage_alias
@@ -130,4 +130,4 @@ def check_preserved_names(network: Network) -> Iterator[PresetProblem]:
                 )
 
 
-RULES = (check_unique_releases, check_storage_classes, storage_word, check_unique_hosts, check_preserved_names)
+RULES = (check_unique_releases, check_storage_classes, check_storage_word, check_unique_hosts, check_preserved_names)

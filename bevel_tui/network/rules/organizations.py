@@ -40,7 +40,7 @@ def check_unique_organizations(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_clusters(network: Network) -> Iterator[PresetProblem]:
-    """The cluster of an organization must be in `check_clusters`."""
+    """The cluster of an organization must be in `clusters`."""
     cluster_names = [c.name for c in network.clusters]
     for i, organization in enumerate(network.organizations):
         if organization.cluster not in cluster_names:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
-from typing import Any
 
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.pod_roles import find_roles
@@ -75,7 +74,7 @@ def check_values(network: Network) -> Iterator[PresetProblem]:
                 yield from _refuse_values(values_path, settings.values)
 
 
-def _refuse_values(path: YamlPath, values: Mapping[str, Any]) -> Iterator[PresetProblem]:
+def _refuse_values(path: YamlPath, values: Mapping[str, object]) -> Iterator[PresetProblem]:
     for key, value in values.items():
         reasons = [reason for names, reason in _REFUSED_VALUES.items() if re.fullmatch(names, str(key), re.IGNORECASE)]
         if reasons:

@@ -39,6 +39,10 @@ SWITCHES: Mapping[str, tuple[str, ...]] = {
     "monitoring": ("none", "prometheus"),
     "reach": ("everyone", "ranges", "token", "no-rpc"),
 }
+#: the switches whose second answer adds a section to the preset
+_SECTIONS = {"keys": "vault", "images": "registry", "monitoring": "monitoring"}
+#: the switches for the fields of `charts`
+_CHART_SOURCES = {"charts": "ledger", "gateway-charts": "gateways"}
 #: the answers about who may reach the network that narrow JSON-RPC, and their values of `exposure.rpc`
 RPC_ANSWERS = {"token": "token", "no-rpc": "none"}
 
@@ -101,35 +105,13 @@ class Draft:
             tree["gateway"].pop("edition")
         tree["dns"].setdefault("mode", network.dns.mode)
         draft._tree = tree
-        roles_key = role_field(network.platform.type)
-        for entry, organization in zip(tree["organizations"], network.organizations, strict=True):
-            roles = getattr(organization, roles_key)
-            if roles is None:
-                roles = type(organization).model_fields[roles_key].annotation.__args__[0]()  # type: ignore[union-attr]
-            answers = roles.model_dump(mode="json")
-            if roles_key not in entry:  # an empty list would count as an answer, and add the section to the preset
-                answers = {key: value for key, value in answers.items() if value != []}
-            entry[roles_key] = {**answers, **entry.get(roles_key, {})}
-        draft._switches[("keys",)] = "vault" if network.vault else "secrets"
-        draft._switches[("images",)] = "private" if network.registry else "public"
-        draft._switches[("monitoring",)] = "prometheus" if network.monitoring else "none"
-        exposure = tree.get("exposure", {})
-        draft._has_exposure = bool(exposure)
-        by_ranges = "ranges" if exposure.get("source_ranges") else "everyone"
-        draft._switches[("reach",)] = next(
-            (name for name, rpc in RPC_ANSWERS.items() if exposure.get("rpc") == rpc), by_ranges
-        )
+        _state_nodes(network, tree["organizations"])
+        draft._has_exposure = bool(tree.get("exposure"))
+        draft._switches = _read_switches(network)
         if all(entry.get("domain") == AUTO for entry in tree["clusters"]):
             draft._switches[("names",)] = "address"
             for entry in tree["clusters"]:
                 del entry["domain"]
-        for switch, source in (("charts", network.charts.ledger), ("gateway-charts", network.charts.gateways)):
-            if source is not None:
-                kinds = ("path", "repository", "oci")
-                draft._switches[(switch,)] = next(kind for kind in kinds if getattr(source, kind) is not None)
-        for i, cluster in enumerate(network.clusters):
-            if cluster.existing_gateway is not None:
-                draft._switches["edge", str(i)] = "existing"
         return draft
 
     def load(self, network: Network | None) -> None:
@@ -150,12 +132,12 @@ class Draft:
         return str(self._tree["gateway"].get("type") or proposals.propose_gateway(self))
 
     @property
-    def clusters(self) -> Sequence[Mapping[str, Any]]:
+    def clusters(self) -> Sequence[Mapping[str, object]]:
         """The answers for each cluster, without proposals."""
         return self._tree["clusters"]  # type: ignore[no-any-return]
 
     @property
-    def organizations(self) -> Sequence[Mapping[str, Any]]:
+    def organizations(self) -> Sequence[Mapping[str, object]]:
         """The answers for each organization, without proposals. Without any answer, as many as are proposed."""
         organizations: list[dict[str, Any]] = self._tree["organizations"]
         if not organizations and self.clusters:
@@ -188,14 +170,14 @@ class Draft:
                 return None
         return node
 
-    def set(self, path: YamlPath, value: Any) -> None:
+    def set(self, path: YamlPath, value: object) -> None:
         """Set an answer; None removes it. When a cluster is renamed, its organizations follow."""
         self._judged = None
         if path[0] == SWITCH:
-            self._switches[tuple(map(str, path[1:]))] = value
+            self._switches[tuple(map(str, path[1:]))] = "" if value is None else str(value)
             return
         if path == ("platform", "type"):
-            self._platform = value
+            self._platform = None if value is None else str(value)
             return
         renames = path[0] == "clusters" and path[2:] == ("name",)
         old = str(self.get(path)) if renames else ""
@@ -294,17 +276,11 @@ class Draft:
     def document(self) -> dict[str, Any]:
         """The preset as plain data: answers and proposals."""
         tree = copy.deepcopy(self._tree)
-        preset: dict[str, Any] = {"apiVersion": API_VERSION, "kind": "Network", "name": self.get(("name",))}
-        platform = {"type": self.platform, **copy.deepcopy(self._settings.get(self.platform, {}))}
-        for key, entries in platform.items():
-            if isinstance(entries, list) and all(isinstance(entry, dict) for entry in entries):
-                platform[key] = [self._entry(("platform", key, i), entry) for i, entry in enumerate(entries) if entry]
+        preset = {"apiVersion": API_VERSION, "kind": "Network", "name": self.get(("name",))}
         if self.is_new:  # with these, an export of the preset is the same network
             preset["defaults"] = self.get(("defaults",))
-            platform |= {key: self.get(("platform", key)) for key in proposals.new_settings(self)}
-            self._add_proposed_settings(platform)
             tree["pods"] = {"size": self.get(("pods", "size")), **tree.get("pods", {})}
-        preset["platform"] = _without_empty(platform)
+        preset["platform"] = self._platform_settings()
         gateway = {"type": self.gateway, "p2p_ports": self.get(("gateway", "p2p_ports")), **tree.pop("gateway")}
         if self.gateway != "ambassador":
             gateway.pop("edition", None)
@@ -314,18 +290,11 @@ class Draft:
         tree.pop("organizations")
         preset["organizations"] = [self._organization(i, entry) for i, entry in enumerate(entries)]
         preset["dns"] = self._dns(tree.pop("dns"))
-        if self.get((SWITCH, "keys")) == "secrets":
-            tree.pop("vault", None)
-        else:
-            tree.setdefault("vault", {})
-        if self.get((SWITCH, "images")) == "public":
-            tree.pop("registry", None)
-        else:
-            tree.setdefault("registry", {})
-        if self.get((SWITCH, "monitoring")) == "none":
-            tree.pop("monitoring", None)
-        else:
-            tree.setdefault("monitoring", {})
+        for switch, section in _SECTIONS.items():
+            if self.get((SWITCH, switch)) == SWITCHES[switch][0]:
+                tree.pop(section, None)
+            else:
+                tree.setdefault(section, {})
         preset["charts"] = self._charts(tree.pop("charts", {}))
         preset["exposure"] = self._exposure(tree.pop("exposure", {}))
         preset["pods"] = _without_empty(tree.pop("pods", {}))
@@ -352,7 +321,7 @@ class Draft:
             return "ranges" if self.find_answer(("exposure", "source_ranges")) else "everyone"
         return answer
 
-    def _exposure(self, entry: dict[str, Any]) -> dict[str, Any]:
+    def _exposure(self, entry: dict[str, object]) -> dict[str, object]:
         if self.gateway == "none" and not self._has_exposure:  # the question is not asked
             return {}
         entry["rpc"] = RPC_ANSWERS.get(self.reach)
@@ -362,6 +331,16 @@ class Draft:
             entry.pop("rpc_token", None)
         return _without_empty(entry)
 
+    def _platform_settings(self) -> dict[str, object]:
+        settings = {"type": self.platform, **copy.deepcopy(self._settings.get(self.platform, {}))}
+        for key, entries in settings.items():
+            if isinstance(entries, list) and all(isinstance(entry, dict) for entry in entries):
+                settings[key] = [self._entry(("platform", key, i), entry) for i, entry in enumerate(entries) if entry]
+        if self.is_new:
+            settings |= {key: self.get(("platform", key)) for key in proposals.new_settings(self)}
+            self._add_proposed_settings(settings)
+        return _without_empty(settings)
+
     def _add_proposed_settings(self, settings: dict[str, Any]) -> None:
         for key, proposed in platform(self.platform).proposed_settings.items():
             if isinstance(proposed, Mapping):
@@ -370,11 +349,11 @@ class Draft:
             else:
                 settings[key] = self.get(("platform", key))
 
-    def _entry(self, root: YamlPath, entry: dict[str, Any]) -> dict[str, Any]:
+    def _entry(self, root: YamlPath, entry: dict[str, object]) -> dict[str, object]:
         """An entry of a platform's list with its proposed name, and without sections whose answers were all removed."""
         return _without_empty({"name": self.get((*root, "name")), **entry})
 
-    def _cluster(self, index: int, entry: dict[str, Any]) -> dict[str, Any]:
+    def _cluster(self, index: int, entry: dict[str, Any]) -> dict[str, object]:
         entry["name"] = self.get(("clusters", index, "name"))
         for key in ("provider",) if self.gateway == "none" else ("provider", "domain"):
             entry[key] = self.get(("clusters", index, key))
@@ -411,7 +390,7 @@ class Draft:
             return ()
         return ("namespace", "service", "ingress_class") if self.gateway == "haproxy" else ("namespace", "service")
 
-    def _organization(self, index: int, entry: dict[str, Any]) -> dict[str, Any]:
+    def _organization(self, index: int, entry: dict[str, Any]) -> dict[str, object]:
         for key in ("name", "cluster"):
             entry[key] = self.get(("organizations", index, key))
         roles_key = role_field(self.platform)
@@ -426,7 +405,7 @@ class Draft:
             del entry[roles_key]  # these are the model's defaults
         return _without_empty(entry, keep=(roles_key,))
 
-    def _dns(self, entry: dict[str, Any]) -> dict[str, Any]:
+    def _dns(self, entry: dict[str, object]) -> dict[str, object]:
         mode = self.get(("dns", "mode"))
         if mode is not None:
             entry["mode"] = mode
@@ -442,9 +421,9 @@ class Draft:
         cluster_modes = [self.get(("clusters", i, "dns")) or network for i in range(len(self.clusters))]
         return frozenset([*cluster_modes] or [network])
 
-    def _charts(self, entry: dict[str, Any]) -> dict[str, Any]:
-        chart_sources = {}
-        for switch, key in (("charts", "ledger"), ("gateway-charts", "gateways")):
+    def _charts(self, entry: dict[str, Any]) -> dict[str, object]:
+        chart_sources: dict[str, object] = {}
+        for switch, key in _CHART_SOURCES.items():
             chosen = self.get((SWITCH, switch))
             source = dict(entry.get(key) or {})
             if chosen != "default":
@@ -455,25 +434,47 @@ class Draft:
         """Validate the answers. Returns the same object until an answer changes."""
         if self._judged is None:
             network, problems = validate_data(self.document())
-            if (
-                self.gateway != "none"
-                and self.reach == "ranges"
-                and not self.find_answer(("exposure", "source_ranges"))
-            ):
-                problems.append(
-                    error(
-                        "ranges-missing",
-                        ("exposure", "source_ranges"),
-                        "needs at least one range, or everyone can connect",
-                    )
-                )
+            ranges = ("exposure", "source_ranges")
+            if self.gateway != "none" and self.reach == "ranges" and not self.find_answer(ranges):
+                problems.append(error("ranges-missing", ranges, "needs at least one range, or everyone can connect"))
             if any(p.severity == "error" for p in problems):
                 network = None
             self._judged = Judgement(network, tuple(problems))
         return self._judged
 
 
-def _get_or_create(node: Any, part: str | int, empty: Any) -> Any:
+def _state_nodes(network: Network, entries: Sequence[dict[str, Any]]) -> None:
+    """Add the default numbers of nodes to the entries of the organizations, so that no proposal replaces them."""
+    record = platform(network.platform.type)
+    key = record.roles_field
+    for entry, organization in zip(entries, network.organizations, strict=True):
+        answers = organization.nodes(key, record.roles).model_dump(mode="json")
+        if key not in entry:  # an empty list would count as an answer, and add the section to the preset
+            answers = {name: value for name, value in answers.items() if value != []}
+        entry[key] = {**answers, **entry.get(key, {})}
+
+
+def _read_switches(network: Network) -> dict[tuple[str, ...], str]:
+    """The answers of the switches that lead to a Network, except for that of its host names."""
+    switches: dict[tuple[str, ...], str] = {("reach",): _read_reach(network)}
+    for name, section in _SECTIONS.items():
+        off, on = SWITCHES[name]
+        switches[name,] = on if getattr(network, section) else off
+    for name, key in _CHART_SOURCES.items():
+        if (source := getattr(network.charts, key)) is not None:
+            switches[name,] = next(kind for kind in SWITCHES[name][1:] if getattr(source, kind) is not None)
+    for i, cluster in enumerate(network.clusters):
+        if cluster.existing_gateway is not None:
+            switches["edge", str(i)] = "existing"
+    return switches
+
+
+def _read_reach(network: Network) -> str:
+    by_ranges = "ranges" if network.exposure.source_ranges else "everyone"
+    return next((name for name, rpc in RPC_ANSWERS.items() if network.exposure.rpc == rpc), by_ranges)
+
+
+def _get_or_create(node: Any, part: str | int, empty: object) -> Any:
     """The value at `part`. Missing lists and mappings are created."""
     if isinstance(node, list):
         while len(node) <= int(part):
@@ -482,6 +483,6 @@ def _get_or_create(node: Any, part: str | int, empty: Any) -> Any:
     return node.setdefault(part, empty)
 
 
-def _without_empty(entry: dict[str, Any], keep: tuple[str, ...] = ()) -> dict[str, Any]:
+def _without_empty(entry: dict[str, object], keep: tuple[str, ...] = ()) -> dict[str, object]:
     """The data without empty values, except for the sections in `keep`."""
     return {k: v for k, v in entry.items() if k in keep or (v is not None and v not in ({}, [], ""))}

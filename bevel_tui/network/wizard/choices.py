@@ -97,7 +97,7 @@ def _reason_to_refuse(platform: str, gateway: str, clusters: int) -> str | None:
             "organizations": tuple({"name": f"o{i}", "cluster": f"c{i}"} for i in range(clusters)),
         }
     )
-    problems = [*rules.check_gateway_support(network), *rules.none_is_one_cluster(network)]
+    problems = [*rules.check_gateway_support(network), *rules.check_single_cluster(network)]
     if not problems:
         return None
     return problems[0].message.replace(" (" + ", ".join(c.name for c in network.clusters) + ")", "")

@@ -12,10 +12,12 @@ from typing import Any, Literal
 from bevel_tui.network import schema
 from bevel_tui.network.wizard.labels import Label, find_label, find_question
 from bevel_tui.platforms.registry import PLATFORMS
+from bevel_tui.records.objects import JsonView
 from bevel_tui.records.preset_problem import YamlPath
 
 Kind = Literal["choice", "text", "number", "flag", "secret", "list", "map"]
 
+_FLAGS = {"yes": True, "y": True, "true": True, "no": False, "n": False, "false": False}
 #: labels that differ from the field's name
 _LABELS = {
     "api_version": "Format",
@@ -69,7 +71,7 @@ class Field:
     kind: Kind
     help: str
     choices: tuple[str, ...] = ()
-    default: Any = None
+    default: object = None
     example: str = ""
     advanced: bool = False
     whole: bool = True
@@ -88,7 +90,7 @@ class Field:
         """The label and the help of one of `choices`."""
         return find_label(self.path, value)
 
-    def show(self, value: Any) -> str:
+    def show(self, value: object) -> str:
         """A value as text; None is the empty text."""
         if value is None:
             return ""
@@ -109,20 +111,28 @@ class Field:
         text = text.strip()
         if not text:
             return None
-        if self.kind == "number":
-            return _parse_number(text, self.whole)
-        if self.kind == "flag":
-            folded = text.lower()
-            return True if folded in {"yes", "y", "true"} else False if folded in {"no", "n", "false"} else text
-        if self.kind == "secret":
-            source, colon, reference = text.partition(":")
-            return {source: reference.strip()} if colon and source in {"env", "file"} and reference.strip() else text
-        if self.kind == "list":
-            return [item.strip() for item in text.split(",") if item.strip()]
-        if self.kind == "map":
-            pairs = [item.partition("=") for item in text.split(",") if item.strip()]
-            return {k.strip(): v.strip() for k, _, v in pairs} if all(eq for _, eq, _ in pairs) else text
+        match self.kind:
+            case "number":
+                return _parse_number(text, self.whole)
+            case "flag":
+                return _FLAGS.get(text.lower(), text)
+            case "secret":
+                source, _, reference = text.partition(":")
+                return {source: reference.strip()} if source in {"env", "file"} and reference else text
+            case "list":
+                return _split_items(text)
+            case "map":
+                return _parse_pairs(text)
         return text
+
+
+def _split_items(text: str) -> list[str]:
+    return [item.strip() for item in text.split(",") if item.strip()]
+
+
+def _parse_pairs(text: str) -> dict[str, str] | str:
+    pairs = [item.partition("=") for item in _split_items(text)]
+    return {key.strip(): value.strip() for key, _, value in pairs} if all(sign for _, sign, _ in pairs) else text
 
 
 def _parse_number(text: str, whole: bool) -> int | float | str:
@@ -142,17 +152,16 @@ def field(path: YamlPath, platform: str = "", *, advanced: bool = False) -> Fiel
     """
     nodes = _schema_nodes(path)
     if path[0] == "platform" and len(path) == 2 and path[1] != "type":
-        nodes = [node for node, of in _platform_nodes(path) if of == platform]
+        own = schema.list_settings(platform).part(str(path[1]))
+        nodes = [node for node in nodes if own and node.get("description") == own.get("description")][:1]
     if not nodes:
         raise KeyError(path)
-    node, name = nodes[0], str(path[-1])
-    kind, choices = _field_kind(nodes)
-    platform_labels = PLATFORMS[platform].labels if platform in PLATFORMS else {}
+    node, (kind, choices) = nodes[0], _field_kind(nodes)
     return Field(
         path,
-        _LABELS_AT.get(path) or platform_labels.get(name) or _LABELS.get(name) or name.replace("_", " ").capitalize(),
+        _choose_label(path, platform),
         kind,
-        node.get("description", ""),
+        node.text("description"),
         choices,
         node.get("default"),
         str((node.get("examples") or [""])[0]),
@@ -162,25 +171,16 @@ def field(path: YamlPath, platform: str = "", *, advanced: bool = False) -> Fiel
 
 
 @cache
-def _schema_nodes(path: YamlPath) -> list[dict[str, Any]]:
+def _schema_nodes(path: YamlPath) -> list[JsonView]:
     return schema.at(path)
 
 
-@cache
-def _platform_nodes(path: YamlPath) -> list[tuple[dict[str, Any], str]]:
-    """The schemas at a path below ``platform``, each with the platform that has the option."""
-    nodes = []
-    for parent in schema.at(("platform",)):
-        properties = parent.get("properties", {})
-        kind = properties.get("type", {}).get("const", "")
-        if len(path) == 2 and path[1] in properties:
-            description = properties[path[1]].get("description")
-            same = [node for node in schema.at(path) if node.get("description") == description]
-            nodes += [(same[0], kind)] if same else []
-    return nodes
+def _choose_label(path: YamlPath, platform: str) -> str:
+    name, platform_labels = str(path[-1]), PLATFORMS[platform].labels if platform in PLATFORMS else {}
+    return _LABELS_AT.get(path) or platform_labels.get(name) or _LABELS.get(name) or name.replace("_", " ").capitalize()
 
 
-def _field_kind(nodes: list[dict[str, Any]]) -> tuple[Kind, tuple[str, ...]]:
+def _field_kind(nodes: list[JsonView]) -> tuple[Kind, tuple[str, ...]]:
     node = nodes[0]
     choices = tuple(
         str(choice)
@@ -190,7 +190,7 @@ def _field_kind(nodes: list[dict[str, Any]]) -> tuple[Kind, tuple[str, ...]]:
     )
     if choices and "pattern" not in node:  # a domain can also be ``auto``
         return "choice", choices
-    if set(node.get("properties", {})) == {"env", "file"}:
+    if set(node.part("properties")) == {"env", "file"}:
         return "secret", ()
     kinds: dict[str, Kind] = {"integer": "number", "number": "number", "boolean": "flag", "array": "list"}
     return ("map" if node.get("type") == "object" else kinds.get(str(node.get("type")), "text")), ()

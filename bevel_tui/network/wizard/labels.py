@@ -6,11 +6,11 @@ model can be chosen at once. The texts are in labels.toml.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from functools import cache
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
+from bevel_tui.records.objects import JsonView
 from bevel_tui.records.preset_problem import YamlPath
 
 
@@ -22,10 +22,10 @@ class Label(NamedTuple):
 
 
 @cache
-def _read_texts() -> Mapping[str, Any]:
+def _read_texts() -> JsonView:
     import tomllib
 
-    return tomllib.loads(Path(__file__).with_suffix(".toml").read_text(encoding="utf-8"))
+    return JsonView(tomllib.loads(Path(__file__).with_suffix(".toml").read_text(encoding="utf-8")))
 
 
 def name_field(path: YamlPath) -> str:
@@ -35,13 +35,13 @@ def name_field(path: YamlPath) -> str:
 
 def find_question(path: YamlPath) -> str:
     """The question that a choice answers. Empty for a choice that only has a label."""
-    return str(_read_texts()["questions"].get(name_field(path), ""))
+    return _read_texts().text("questions", name_field(path))
 
 
 def find_label(path: YamlPath, value: str) -> Label:
     """The label of a value of the field at `path`."""
     texts, name = _read_texts(), name_field(path)
-    for field_name in (name, texts["inherits"].get(name)):
-        if entry := texts["labels"].get(field_name, {}).get(value):
+    for field_name in (name, texts.text("inherits", name)):
+        if entry := texts.mapping("labels", field_name, value):
             return Label(**entry)
     return Label(value)

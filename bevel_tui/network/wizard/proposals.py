@@ -11,6 +11,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from string import ascii_lowercase
 from typing import Any, Protocol
 
+from bevel_tui.network.free_names import free_name, simplify_name
 from bevel_tui.platforms import registry
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.network import BEVEL_DEFAULTS, Network
@@ -55,11 +56,11 @@ class Answers(Protocol):
         """The chosen or proposed gateway."""
 
     @property
-    def clusters(self) -> Sequence[Mapping[str, Any]]:
+    def clusters(self) -> Sequence[Mapping[str, object]]:
         """The answers for each cluster."""
 
     @property
-    def organizations(self) -> Sequence[Mapping[str, Any]]:
+    def organizations(self) -> Sequence[Mapping[str, object]]:
         """The answers for each organization."""
 
     def get(self, path: YamlPath) -> Any:
@@ -105,11 +106,7 @@ def cluster_name(context: str, taken: Iterable[str] = ()) -> str:
         text = text.rpartition("_")[2]
     for prefix in ("kind-", "k3d-", "admin@", "kubernetes-admin@", "bevel-", "sandbox-", "local-"):
         text = text.removeprefix(prefix)
-    text = re.sub(r"[^a-z0-9]+", "-", text).strip("-")[:40].strip("-") or "cluster"
-    used, name, number = set(taken), text, 2
-    while name in used:
-        name, number = f"{text}-{number}", number + 1
-    return name
+    return free_name(simplify_name(text) or "cluster", taken)
 
 
 def domain(name: str, *, simulated: bool, others: Sequence[tuple[str, str]], number: int = 1) -> str | None:
@@ -143,66 +140,87 @@ def p2p_ports(platform: str, gateway: str, number: int = 1) -> str | None:
     return f"{first}-{first + 40}"
 
 
-def roles(platform: str, index: int, count: int) -> dict[str, Any]:
+def roles(platform: str, index: int, count: int) -> dict[str, object]:
     """The nodes of the organization at a position, among `count`. Together they make the smallest network that survives
     the loss of one node.
     """
     return dict(registry.platform(platform).proposed_nodes(index, count))
 
 
-def proposal(draft: Answers, path: YamlPath) -> Any:
+def proposal(draft: Answers, path: YamlPath) -> object:
     """The proposal for a path, or None."""
     match path:
-        case ("platform", "type"):
-            return draft.platform
+        case ("platform", *keys):
+            return _propose_for_platform(draft, keys)
+        case ("clusters", int(i), str(key)):
+            return _propose_for_cluster(draft, i, key)
+        case ("clusters", int(i), "existing_gateway", str(key)):
+            return _propose_existing_gateway(draft, i, key)
+        case ("organizations", int(i), str(key)):
+            return _propose_for_organization(draft, i, key)
+        case ("organizations", int(i), str(role), str(key)) if role == role_field(draft.platform):
+            return roles(draft.platform, i, len(draft.organizations)).get(key)
+    return _propose_for_network(draft, path)
+
+
+def _propose_for_network(draft: Answers, path: YamlPath) -> object:
+    match path:
+        case ("name",):
+            return free_name(f"{draft.platform}-network", _existing_networks(draft))
         case ("defaults",):
             return registry.platform(draft.platform).new_defaults(_sketch_network(draft))
-        case ("platform", *keys) if (proposed := _propose_setting(draft, keys)) is not None:
-            return proposed
-        case ("platform", str(key)) if draft.find_answer(("defaults",)) != BEVEL_DEFAULTS:
-            return new_settings(draft).get(key)
         case ("pods", "size") if draft.is_new:
             return "small" if is_trial(draft) else "production"
         case ("gateway", "type"):
             return draft.gateway
         case ("gateway", "p2p_ports"):
             return p2p_ports(draft.platform, draft.gateway, _network_number(draft))
-        case ("name",):
-            return free_name(f"{draft.platform}-network", _existing_networks(draft))
-        case ("dns", "mode"):
-            rows = [draft.facts(i) for i in range(len(draft.clusters))]
-            return "external-dns" if rows and all(row and row.external_dns for row in rows) else None
-        case ("clusters", int(i), str(key)):
-            return _propose_for_cluster(draft, i, key)
-        case ("clusters", int(i), "existing_gateway", str(key)):
-            row = draft.facts(i)
-            matching_gateway = next((g for g in (row.gateways if row else None) or () if g.kind == draft.gateway), None)
-            return getattr(matching_gateway, "service" if key == "name" else key, None)
-        case ("organizations", int(i), str(key)):
-            return _propose_for_organization(draft, i, key)
-        case ("organizations", int(i), str(role), str(key)) if role == role_field(draft.platform):
-            return roles(draft.platform, i, len(draft.organizations)).get(key)
-        case ("platform", "channels", 0, "name"):
-            return "allchannel"
+        case ("dns", "mode") if _has_external_dns(draft):
+            return "external-dns"
     return None
+
+
+def _propose_for_platform(draft: Answers, keys: list[str | int]) -> object:
+    if keys == ["type"]:
+        return draft.platform
+    if (proposed := _propose_setting(draft, keys)) is not None:
+        return proposed
+    if len(keys) == 1 and draft.find_answer(("defaults",)) != BEVEL_DEFAULTS:
+        return new_settings(draft).get(str(keys[0]))
+    return "allchannel" if keys == ["channels", 0, "name"] else None
+
+
+def _propose_existing_gateway(draft: Answers, index: int, key: str) -> object:
+    row = draft.facts(index)
+    for gateway in (row.gateways or ()) if row else ():
+        if gateway.kind == draft.gateway:
+            return getattr(gateway, "service" if key == "name" else key, None)
+    return None
+
+
+def _list_facts(draft: Answers) -> list[SurveyRow | None]:
+    return [draft.facts(i) for i in range(len(draft.clusters))]
+
+
+def _has_external_dns(draft: Answers) -> bool:
+    return bool(draft.clusters) and all(row and row.external_dns for row in _list_facts(draft))
 
 
 def is_trial(draft: Answers) -> bool:
     """Whether a cluster is simulated, or runs on this machine."""
-    rows = (draft.facts(i) for i in range(len(draft.clusters)))
-    return any(row and (row.simulated or row.provider in _ON_LAPTOPS) for row in rows)
+    return any(row and (row.simulated or row.provider in _ON_LAPTOPS) for row in _list_facts(draft))
 
 
-def _propose_setting(draft: Answers, keys: Sequence[str | int]) -> Any:
+def _propose_setting(draft: Answers, keys: Sequence[str | int]) -> object:
     """A single value of `Platform.proposed_settings`. All entries of a list get the same one."""
-    value: Any = registry.platform(draft.platform).proposed_settings if draft.is_new else {}
+    value: object = registry.platform(draft.platform).proposed_settings if draft.is_new else {}
     for key in keys:
         if isinstance(key, str):
             value = value.get(key) if isinstance(value, Mapping) else None
     return None if isinstance(value, Mapping) else value
 
 
-def new_settings(draft: Answers) -> Mapping[str, Any]:
+def new_settings(draft: Answers) -> Mapping[str, object]:
     """The settings that a new network of the chosen platform gets, such as its version."""
     return registry.platform(draft.platform).new_settings(_sketch_network(draft))
 
@@ -218,7 +236,7 @@ def _sketch_network(draft: Answers) -> Network:
     return Network.model_construct(**fields)
 
 
-def _propose_for_cluster(draft: Answers, index: int, key: str) -> Any:
+def _propose_for_cluster(draft: Answers, index: int, key: str) -> object:
     if index >= len(draft.clusters):
         return None
     entry, row = draft.clusters[index], draft.facts(index)
@@ -240,7 +258,7 @@ def _propose_for_cluster(draft: Answers, index: int, key: str) -> Any:
     return None
 
 
-def _propose_for_organization(draft: Answers, index: int, key: str) -> Any:
+def _propose_for_organization(draft: Answers, index: int, key: str) -> object:
     organizations = draft.organizations
     if key == "name" and index < len(organizations):
         # only earlier clusters count: a name that the user types must not change another one
@@ -257,8 +275,7 @@ def _propose_for_organization(draft: Answers, index: int, key: str) -> Any:
 
 def _existing_networks(draft: Answers) -> set[str]:
     """The other networks that exist on the selected clusters."""
-    rows = [draft.facts(i) for i in range(len(draft.clusters))]
-    return {name for row in rows if row for name in row.networks} - {draft.find_answer(("name",))}
+    return {name for row in _list_facts(draft) if row for name in row.networks} - {draft.find_answer(("name",))}
 
 
 def _network_number(draft: Answers) -> int:
@@ -267,14 +284,6 @@ def _network_number(draft: Answers) -> int:
     names = _existing_networks(draft)
     numbers = [int(match[0]) for name in names if (match := re.search(r"[0-9]{1,3}$", name))]
     return max([len(names), *numbers]) + 1
-
-
-def free_name(name: str, taken: Iterable[str]) -> str:
-    """The name. If it is taken, the first free one with a number."""
-    used = set(taken)
-    return next(
-        candidate for candidate in (name, *(f"{name}-{n}" for n in range(2, len(used) + 3))) if candidate not in used
-    )
 
 
 def role_field(platform: str) -> str:

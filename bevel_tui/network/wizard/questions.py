@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
-from typing import Any
 
 from bevel_tui.network import schema
 from bevel_tui.network.wizard import tables
@@ -77,7 +76,7 @@ def platform(draft: Draft) -> tuple[FieldGroup, ...]:
     """The ledger and its settings."""
     kind = draft.platform
     record = record_of(kind)
-    names = [n for n in _settings_of(kind) if n not in ("type", *record.settings_not_asked)]
+    names = [n for n in schema.list_settings(kind) if n not in ("type", *record.settings_not_asked)]
     names.sort(key=lambda name: name not in record.main_settings)
     settings = [field(("platform", name), kind, advanced=name not in record.main_settings) for name in names]
     settings.sort(key=lambda setting: bool(setting.question))
@@ -88,55 +87,55 @@ def platform(draft: Draft) -> tuple[FieldGroup, ...]:
     )
 
 
-def _settings_of(kind: str) -> list[str]:
-    for node in schema.at(("platform",)):
-        properties: dict[str, Any] = node.get("properties", {})
-        if properties.get("type", {}).get("const") == kind:
-            return list(properties)
-    return []
-
-
 # ---------------------------------------------------------------- gateway
 
 
 def gateway(draft: Draft) -> tuple[FieldGroup, ...]:
     """The gateway, and its settings for each cluster."""
-    kind = draft.gateway
-    first = [field(("gateway", "type"))]
-    if kind == "ambassador":
-        first.append(field(("gateway", "edition"), advanced=True))
-    if (kind != "none" and PLATFORMS[draft.platform].ports_per_chart) or draft.by_address:
-        first.append(field(("gateway", "p2p_ports"), advanced=True))
-    if kind != "none" and not draft.by_address:
-        first.insert(1, _new_switch("names", "Host names"))
-        if not draft.has_address_names:
-            first[2:2] = [
-                replace(field(("clusters", i, "domain")), label=f"Domain of {draft.get(('clusters', i, 'name'))}")
-                for i in range(len(draft.clusters))
-            ]
-    if draft.has_address_names:
-        first.append(field(("dns", "service"), advanced=True))
-    if kind != "none":
-        first += _ask_who_reaches(draft)
-    groups = [FieldGroup("", tuple(first))]
+    groups = [FieldGroup("", tuple(_ask_for_gateway(draft)))]
     for i, cluster in enumerate(draft.clusters):
-        cluster_fields: list[Field] = []
-        if kind != "none":
-            if kind != "gateway-api":
-                cluster_fields.append(_gateway_switch(i))
-            if keys := draft.list_existing_keys(i):
-                root = ("clusters", i, "existing_gateway")
-                cluster_fields += [field((*root, key), advanced=key == "ingress_class") for key in keys]
-            else:
-                cluster_fields.append(field(("clusters", i, "gateway_annotations"), advanced=True))
-        if draft.asks_for_scheme(i):
-            cluster_fields.append(replace(_new_switch("scheme", "Load balancer"), path=(SWITCH, "scheme", i)))
-        if draft.by_address:
-            cluster_fields.append(field(("clusters", i, "public_ip")))
-        if cluster_fields:
+        if cluster_fields := tuple(_ask_for_entrance(draft, i)):
             title = f"Cluster {draft.get(('clusters', i, 'name'))}"
-            groups.append(FieldGroup(title, tuple(cluster_fields), f"context {cluster['context']}", i))
+            groups.append(FieldGroup(title, cluster_fields, f"context {cluster['context']}", i))
     return tuple(groups)
+
+
+def _ask_for_gateway(draft: Draft) -> Iterator[Field]:
+    has_gateway = draft.gateway != "none"
+    yield field(("gateway", "type"))
+    if has_gateway and not draft.by_address:
+        yield from _ask_for_host_names(draft)
+    if draft.gateway == "ambassador":
+        yield field(("gateway", "edition"), advanced=True)
+    if (has_gateway and PLATFORMS[draft.platform].ports_per_chart) or draft.by_address:
+        yield field(("gateway", "p2p_ports"), advanced=True)
+    if draft.has_address_names:
+        yield field(("dns", "service"), advanced=True)
+    if has_gateway:
+        yield from _ask_who_reaches(draft)
+
+
+def _ask_for_host_names(draft: Draft) -> Iterator[Field]:
+    yield _new_switch("names", "Host names")
+    if not draft.has_address_names:
+        for i in range(len(draft.clusters)):
+            yield replace(field(("clusters", i, "domain")), label=f"Domain of {draft.get(('clusters', i, 'name'))}")
+
+
+def _ask_for_entrance(draft: Draft, index: int) -> Iterator[Field]:
+    """How connections enter one cluster."""
+    if draft.gateway not in ("none", "gateway-api"):
+        yield replace(_new_switch("edge", "Gateway", advanced=True), path=(SWITCH, "edge", index))
+    if keys := draft.list_existing_keys(index):
+        yield from (
+            field(("clusters", index, "existing_gateway", key), advanced=key == "ingress_class") for key in keys
+        )
+    elif draft.gateway != "none":
+        yield field(("clusters", index, "gateway_annotations"), advanced=True)
+    if draft.asks_for_scheme(index):
+        yield replace(_new_switch("scheme", "Load balancer"), path=(SWITCH, "scheme", index))
+    if draft.by_address:
+        yield field(("clusters", index, "public_ip"))
 
 
 #: the answers to the question who may connect, the safest first
@@ -153,10 +152,6 @@ def _ask_who_reaches(draft: Draft) -> list[Field]:
     if draft.reach == "token":
         asked.append(replace(field(("exposure", "rpc_token"), advanced=True), label="Token"))
     return asked
-
-
-def _gateway_switch(index: int) -> Field:
-    return replace(_new_switch("edge", "Gateway", advanced=True), path=(SWITCH, "edge", index))
 
 
 # ---------------------------------------------------------------- organizations
@@ -207,8 +202,7 @@ _COUNTED = {
 
 
 def _role_keys(field_name: str) -> list[str]:
-    properties: dict[str, Any] = schema.at(("organizations", 0, field_name))[0].get("properties", {})
-    return [key for key in properties if key != "users"]
+    return [key for key in schema.at(("organizations", 0, field_name))[0].part("properties") if key != "users"]
 
 
 def counted(draft: Draft) -> tuple[str, ...]:
@@ -221,63 +215,66 @@ def counted(draft: Draft) -> tuple[str, ...]:
 
 def services(draft: Draft) -> tuple[FieldGroup, ...]:
     """DNS records, keys, images and charts."""
-    groups: list[FieldGroup] = []
-    if draft.gateway != "none" and not draft.by_address and not draft.has_address_names:
-        names = [field(("dns", "mode"))]
-        if "rfc2136" in draft.dns_modes():
-            names += [field(("dns", "rfc2136", key)) for key in ("server", "key_name", "key")]
-            names.append(field(("dns", "rfc2136", "key_algorithm"), advanced=True))
-        names += [field(("dns", key), advanced=True) for key in ("resolvers", "ttl")]
-        if len(draft.clusters) > 1:
-            for i in range(len(draft.clusters)):
-                cluster_mode = field(("clusters", i, "dns"), advanced=True)
-                names.append(replace(cluster_mode, label=f"DNS of {draft.get(('clusters', i, 'name'))}"))
-        groups.append(FieldGroup("", tuple(names)))
-    keys = [_new_switch("keys", "Keys")]
-    if draft.get((SWITCH, "keys")) == "vault":
-        keys += [field(("vault", key)) for key in ("address", "token")]
-        keys += [field(("vault", key), advanced=True) for key in ("secret_engine", "ca")]
-    images = [
-        _new_switch("images", "Registry login"),
-        # a login alone moves no image
-        field(("pods", "mirror"), advanced=draft.get((SWITCH, "images")) != "private"),
-    ]
-    if draft.get((SWITCH, "images")) == "private":
-        images += [field(("registry", key)) for key in ("pull_secret", "server", "username", "password")]
-    charts: list[Field] = []
-    for switch, key, label in (("charts", "ledger", "Ledger charts"), ("gateway-charts", "gateways", "Gateway chart")):
-        charts.append(_new_switch(switch, label, advanced=draft.get((SWITCH, switch)) == "default"))
-        chosen = str(draft.get((SWITCH, switch)))
-        if chosen != "default":
-            charts.append(field(("charts", key, chosen)))
+    needs_records = draft.gateway != "none" and not draft.by_address and not draft.has_address_names
     size = field(("pods", "size"))
-    groups += [
-        FieldGroup("", (size if draft.is_new else replace(size, choices=(*size.choices, "")),)),
-        FieldGroup("", tuple(keys)),
-        FieldGroup("", tuple(images)),
-        *_monitoring(draft),
-        FieldGroup("", tuple(charts)),
-        FieldGroup(
-            "Checks and placement",
-            (
-                replace(field(("probe", "pods"), advanced=True), label="Check from pods"),
-                replace(field(("probe", "image"), advanced=True), label="Image for checks"),
-                field(("placement", "node_selector"), advanced=True),
-            ),
-        ),
-    ]
-    return tuple(groups)
+    checks = (
+        replace(field(("probe", "pods"), advanced=True), label="Check from pods"),
+        replace(field(("probe", "image"), advanced=True), label="Image for checks"),
+        field(("placement", "node_selector"), advanced=True),
+    )
+    parts = (
+        _ask_for_dns(draft) if needs_records else (),
+        (size if draft.is_new else replace(size, choices=(*size.choices, "")),),
+        _ask_for_keys(draft),
+        _ask_for_images(draft),
+        _ask_for_monitoring(draft),
+        _ask_for_charts(draft),
+    )
+    groups = (FieldGroup("", tuple(fields)) for fields in parts)
+    return (*(group for group in groups if group.fields), FieldGroup("Checks and placement", checks))
 
 
-def _monitoring(draft: Draft) -> tuple[FieldGroup, ...]:
+def _ask_for_dns(draft: Draft) -> Iterator[Field]:
+    yield field(("dns", "mode"))
+    if "rfc2136" in draft.dns_modes():
+        yield from (field(("dns", "rfc2136", key)) for key in ("server", "key_name", "key"))
+        yield field(("dns", "rfc2136", "key_algorithm"), advanced=True)
+    yield from (field(("dns", key), advanced=True) for key in ("resolvers", "ttl"))
+    if len(draft.clusters) > 1:
+        for i in range(len(draft.clusters)):
+            mode = field(("clusters", i, "dns"), advanced=True)
+            yield replace(mode, label=f"DNS of {draft.get(('clusters', i, 'name'))}")
+
+
+def _ask_for_keys(draft: Draft) -> Iterator[Field]:
+    yield _new_switch("keys", "Keys")
+    if draft.get((SWITCH, "keys")) == "vault":
+        yield from (field(("vault", key)) for key in ("address", "token"))
+        yield from (field(("vault", key), advanced=True) for key in ("secret_engine", "ca"))
+
+
+def _ask_for_images(draft: Draft) -> Iterator[Field]:
+    is_private = draft.get((SWITCH, "images")) == "private"
+    yield _new_switch("images", "Registry login")
+    yield field(("pods", "mirror"), advanced=not is_private)  # a login alone moves no image
+    if is_private:
+        yield from (field(("registry", key)) for key in ("pull_secret", "server", "username", "password"))
+
+
+def _ask_for_charts(draft: Draft) -> Iterator[Field]:
+    for switch, key, label in (("charts", "ledger", "Ledger charts"), ("gateway-charts", "gateways", "Gateway chart")):
+        chosen = str(draft.get((SWITCH, switch)))
+        yield _new_switch(switch, label, advanced=chosen == "default")
+        if chosen != "default":
+            yield field(("charts", key, chosen))
+
+
+def _ask_for_monitoring(draft: Draft) -> Iterator[Field]:
     """The question about Prometheus, for ledgers whose nodes publish metrics."""
-    charts = record_of(draft.platform).planner().behaviours
-    if not any(chart.endswith("monitoring") for chart in charts):
-        return ()
-    fields = [_new_switch("monitoring", "Prometheus")]
-    if draft.get((SWITCH, "monitoring")) == "prometheus":
-        fields.append(replace(field(("monitoring", "labels"), advanced=True), label="Labels for Prometheus"))
-    return (FieldGroup("", tuple(fields)),)
+    if any(chart.endswith("monitoring") for chart in record_of(draft.platform).planner().behaviours):
+        yield _new_switch("monitoring", "Prometheus")
+        if draft.get((SWITCH, "monitoring")) == "prometheus":
+            yield replace(field(("monitoring", "labels"), advanced=True), label="Labels for Prometheus")
 
 
 def nothing(_draft: Draft) -> tuple[FieldGroup, ...]:
@@ -323,7 +320,7 @@ def unasked(draft: Draft) -> tuple[str, ...]:
     return tuple(dict.fromkeys(unasked_parts))
 
 
-def _unasked_paths(node: Any, path: YamlPath, asked_paths: set[YamlPath]) -> Iterator[YamlPath]:
+def _unasked_paths(node: object, path: YamlPath, asked_paths: set[YamlPath]) -> Iterator[YamlPath]:
     """Yield the shortest paths that have a value and that no question asks for, neither there nor below."""
     if path in asked_paths or node in (None, {}, [], ()):
         return

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 import copy
 from dataclasses import dataclass
-from typing import Any
 
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.defaults import resolve_defaults
+from bevel_tui.network.model import Network
 from bevel_tui.network.wizard import questions, tables
 from bevel_tui.network.wizard.answers import SWITCH, Draft
 from bevel_tui.network.wizard.fields import Field
@@ -72,11 +72,15 @@ def find_lock(running: Draft, field: Field) -> str:
     is_of_another = path[0] in ("organizations", "clusters") and path[1] != 0
     if network is None or is_of_another or path[-1] == "version":
         return ""
-    network = resolve_defaults(network)
+    return _try_other_values(running, field, resolve_defaults(network))
+
+
+def _try_other_values(running: Draft, field: Field, network: Network) -> str:
+    """The first reason against another value, if the rules refuse all valid ones."""
     past, reason = PermanentFacts(applied=network, founding=network), ""
     for value in _list_other_values(running, field):
         trial = copy.deepcopy(running)
-        trial.set(path, value)
+        trial.set(field.path, value)
         if (wanted := trial.judge().network) is not None:
             fixed = [effect.reason for effect in list_effects(past, wanted) if effect.kind in ("found", "never")]
             if not fixed:
@@ -85,7 +89,7 @@ def find_lock(running: Draft, field: Field) -> str:
     return reason
 
 
-def _list_other_values(draft: Draft, field: Field) -> list[Any]:
+def _list_other_values(draft: Draft, field: Field) -> list[object]:
     value = draft.get(field.path)
     value = field.default if value is None else value
     if field.kind == "choice":

@@ -10,9 +10,10 @@ from dataclasses import dataclass, replace
 from functools import cache
 
 from bevel_tui.network import schema
+from bevel_tui.network.free_names import free_name
 from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.network.wizard.fields import Field, field
-from bevel_tui.network.wizard.proposals import free_name, role_field, roles
+from bevel_tui.network.wizard.proposals import role_field, roles
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.preset_problem import YamlPath
 
@@ -59,7 +60,7 @@ def list_platform_tables(platform_name: str) -> tuple[ListTable, ...]:
     """The tables of a platform. The organizations come first."""
     nodes: YamlPath = ("organizations", 0, role_field(platform_name))
     paths: list[YamlPath] = [("platform", name) for name in platform(platform_name).settings_not_asked]
-    paths += [(*nodes, key) for key in schema.at(nodes)[0].get("properties", {})]
+    paths += [(*nodes, key) for key in schema.at(nodes)[0].part("properties")]
     return (ORGANIZATIONS, *(ListTable(path) for path in paths if schema.at((*path, 0, "name"))))
 
 
@@ -86,7 +87,7 @@ def list_fields(root: YamlPath) -> tuple[Field, ...]:
 
 
 def _walk_fields(path: YamlPath, section: str) -> Iterator[Field]:
-    for key in schema.at(path)[0].get("properties", {}):
+    for key in schema.at(path)[0].part("properties"):
         declared = field((*path, key), advanced=key not in _MAIN_FIELDS)
         if schema.at((*declared.path, 0, "name")):
             continue  # a table within a row: only the preset's file has it
