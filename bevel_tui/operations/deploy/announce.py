@@ -42,7 +42,7 @@ def announce_decisions(run: Run, proposal: Proposal) -> None:
         _add_further_steps(run, proposal)
     if run.progress.results:  # the gateways are installed, and the charts were named before that
         return
-    placeholders = _list_placeholder_releases(run, proposal)
+    placeholders = list(_list_placeholder_releases(run, proposal))
     if not placeholders:
         return
     text = f"bevel-tui uses placeholder charts for: {', '.join(sorted({step.chart for step in placeholders}))}."
