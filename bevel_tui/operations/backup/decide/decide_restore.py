@@ -139,8 +139,10 @@ def _compare_records(backup: Backup, running: Running, restore: Effect) -> list[
     history, name = running.records_in(backup.cluster), backup.organization
     contradictions = [*_compare_marks(backup, running), *_compare_history(backup, history)]
     owners: list[Effect] = []
-    if not history.founding and not history.inventory:
+    # a first deployment that was killed leaves records without fingerprints
+    if not fingerprints.read_recorded(history.founding).get(name):
         contradictions += _compare_neighbours(backup, running)
+    if not history.founding and not history.inventory:
         owners = [
             replace(restore, subject=f"namespace {space}", owner=owner)
             for space, owner in _find_owners(backup, running)
