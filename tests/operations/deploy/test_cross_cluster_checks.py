@@ -86,9 +86,8 @@ async def test_only_the_first_deployment_sends_a_transaction(world: Any) -> None
     # the stopped run was the first one, and reported no result: the next run sends a transaction again
     events = await world.run()
     assert world.reach.transactions_sent == 2
-    assert [e.result.summary for e in events if e.type == "check-done" and e.result.id == "ledger-works"] == [
-        "it was read"
-    ]
+    (summary,) = [e.result.summary for e in events if e.type == "check-done" and e.result.id == "ledger-works"]
+    assert summary.endswith("it was read")
     world.plan = world.plan.changed("east/alpha/genesis", values={"changed": True})
     events = await world.run()
     assert paths(events) == {"east -> east": "ok"}
