@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from math import inf
+
 from bevel_tui.diagnosis.causes.ledger_causes import belongs_to
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.logs.log_lines import find_age
+from bevel_tui.platforms.common.block_lag import LATENESS
 from bevel_tui.records.checks import split_target
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
@@ -27,10 +30,20 @@ def is_past_complaint(snapshot: Snapshot, finding: Finding) -> bool:
     if network is None:
         return False
     health = judge_health(snapshot, network)
+    if finding.code == "POD-LOG":
+        return _precedes_halt(finding, health, cluster.now)
     if finding.code.endswith("-LEADER"):  # a node logs the refusal during an election, but not the end of that election
         return _has_leader(health)
     ages = [find_age(line, cluster.now) or 0.0 for line in finding.evidence]
     return finding.code == "POD-CONNECT" and min(ages, default=0.0) > _BEFORE_ANSWERS and _has_working_nodes(health)
+
+
+def _precedes_halt(finding: Finding, health: Health, now: float) -> bool:
+    """Whether a chain that has stopped still made blocks after all the lines of a finding."""
+    all_figures = (figures for state in health.nodes for figures in state.figures)
+    halt_ages = [figures.block_age for figures in all_figures if figures.block_age is not None]
+    line_ages = [age for line in finding.evidence if (age := find_age(line, now)) is not None]
+    return health.lacks_consensus and min(line_ages, default=0.0) > min(halt_ages, default=inf) + LATENESS
 
 
 def _has_leader(health: Health) -> bool:
