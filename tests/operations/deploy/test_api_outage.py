@@ -150,6 +150,6 @@ async def test_run_with_expired_login_says_to_log_in_again(world: Any, command: 
 
 
 def test_expired_login_during_any_command_gives_exit_code_3() -> None:
-    refusal = cli._of_cluster(ApiError(401, "Unauthorized", "Unauthorized"))
+    refusal = cli._explain_error(ApiError(401, "Unauthorized", "Unauthorized"))
     assert refusal is not None and refusal.exit_code == 3
     assert str(refusal.remedy).startswith("Log in again")
