@@ -183,11 +183,6 @@ def reports_back_off(event: KubeEvent) -> bool:
     return event.reason == "BackOff" or bool(_BACK_OFF.search(event.message.strip()))
 
 
-def last_seen(event: Object) -> float | None:
-    """The time of an event's last occurrence, in seconds since the epoch."""
-    return KubeEvent(event).last_seen_at
-
-
 def has_ready_containers(pod: Object) -> bool:
     """Whether all containers in a pod's status are ready. Also true if the status lists none."""
     return all(container.is_ready for container in Pod(pod).all_statuses)

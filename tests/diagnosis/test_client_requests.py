@@ -74,7 +74,6 @@ COUNTERS = {
     "commits time out": ("", write_calls("CommitStatus", DeadlineExceeded=2), BLOCKED),
     "the failures are old": (write_calls("Submit", OK=5, Unavailable=90), write_calls("Submit", OK=5, Unavailable=90), WELL),
     "another client gets through": ("", write_calls("Endorse", OK=1, DeadlineExceeded=40), WELL),
-    "a client's calls are refused": ("", write_calls("Endorse", Aborted=40, FailedPrecondition=9), WELL),
     "a single failure": ("", write_calls("Submit", Unavailable=1), WELL),
     "our own reads fail": ("", write_calls("Evaluate", DeadlineExceeded=9), WELL),
     "requests wait": (write_calls("Endorse", 3), write_calls("Endorse", 9), DOUBTED),

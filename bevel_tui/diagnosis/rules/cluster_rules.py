@@ -57,6 +57,10 @@ def _is_node_problem(snapshot: ClusterSnapshot, condition: ObjectCondition) -> b
     return condition.is_true and condition.type in _NODES
 
 
+def _quote_condition(condition: ObjectCondition) -> str:
+    return ": ".join(part for part in (condition.reason, condition.message) if part)
+
+
 def _report_node_condition(snapshot: ClusterSnapshot, nodes: list[KubeObject], condition_type: str) -> Finding:
     first, *others = nodes
     condition = first.condition(condition_type)
@@ -76,7 +80,7 @@ def _report_node_condition(snapshot: ClusterSnapshot, nodes: list[KubeObject], c
         f"{cause}.",
         remedy,
         command=command,
-        evidence=(f"{condition.reason}: {condition.message}",),
+        evidence=(_quote_condition(condition),),
         blames=[f"Node//{node.name}" for node in others],
     )
 
@@ -268,7 +272,7 @@ def report_crd_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
                 f"{definition.name} is not established.",
                 "Remove the conflicting definition.",
                 command=kubectl(None, f"describe crd {definition.name}"),
-                evidence=(f"{bad.reason}: {bad.message}",),
+                evidence=(_quote_condition(bad),),
                 terminal=bad.type == "NamesAccepted" and severity is None,
                 severity=severity,
             )
@@ -332,5 +336,5 @@ def report_stopped_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[
                 f"The DNS server in cluster {snapshot.cluster} is not running.",
                 "Check its pods.",
                 command=kubectl("kube-system", "get pods -l k8s-app=kube-dns"),
-                evidence=("replicas: 0",) if is_stopped else (f"{available.reason}: {available.message}",),
+                evidence=("replicas: 0",) if is_stopped else (_quote_condition(available),),
             )
