@@ -14,14 +14,15 @@ from typing import Any
 
 from bevel_tui.network.fatal_losses import has_second_server
 from bevel_tui.plan.node_failure import add_second_server, spread_pods
-from bevel_tui.plan.stated_values import add_stated_values
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common import pod_policy
+from bevel_tui.platforms.common.numbers import as_digits
 from bevel_tui.platforms.common.pod_policy import LONG_RUNNING, NODE_ROLE, POD_POLICY, WORKLOADS
 from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX, find_roles
 from bevel_tui.platforms.common.release_steps import build_registry_login
 from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id, namespace_id, secret_id
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import BEVEL_DEFAULTS, Network, Placement
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pods import (
@@ -33,6 +34,7 @@ from bevel_tui.records.pods import (
     RoleSettings,
     make_resources,
     merge_resources,
+    merge_trees,
 )
 from bevel_tui.records.steps import ReleaseStep, SecretStep, Step
 
@@ -51,6 +53,8 @@ _DEFAULT_RESOURCES: Mapping[Role, Resources] = {
     "job": make_resources("25m 64Mi", "1 1Gi"),
     "gateway": make_resources("50m 128Mi", "2 1Gi"),
 }
+#: planned values on which nothing relies
+_FREE_VALUES = frozenset({"logLevel", "replicaCount", "readinessProbe", "healthCheck", "timeout-stop"})
 
 
 def without_placement(network: Network) -> Network:
@@ -83,7 +87,7 @@ def apply_pod_settings(network: Network, steps: Iterable[Step]) -> list[Step]:
             rules = list_stated_rules(step.cluster, role, has_manager)
             step = _add_rules(step, rules)
         if role != "gateway" or step.id == gateway_ready_id(step.cluster):
-            step = add_stated_values(step, role, find_settings(step.cluster, role).values)
+            step = _add_stated_values(step, role, find_settings(step.cluster, role).values)
         if role in GATEWAY_ROLES and (secret := _plan_pull_secret(network, step, rules)):
             pull_secrets[secret.id] = secret
             step = replace(step, needs=(*step.needs, secret.id))
@@ -303,3 +307,30 @@ def _describe_node(network: Network, cluster: str, role: Role) -> dict[str, obje
         return {"labels": labels, "spec": {"topologySpreadConstraints": constraints}}
     is_selected = any(is_enabled(network, cluster, field) for field in ("network_policy", "disruption_budget"))
     return {"labels": labels} if is_selected else None
+
+
+def _add_stated_values(step: ReleaseStep, role: str, values: Mapping[str, object]) -> ReleaseStep:
+    """Return the release with the `values` of its role. Raises BevelError(PRESET_INVALID) if they override planned ones.
+
+    bevel-tui relies on every value that it plans. `network.rules.pods` refuses the values whose defaults it relies on.
+    """
+    if not values:
+        return step
+    if conflicts := list(_find_conflicts(step.values, values)):
+        raise BevelError(
+            Code.PRESET_INVALID,
+            f"The values for the role {role} override values that bevel-tui relies on.",
+            details=tuple(f"pods.roles.{role}.values.{path}: bevel-tui sets it for {step.chart}" for path in conflicts),
+            remedy="Remove these values from the preset. `bevel-tui plan -o json` shows the planned values.",
+        )
+    return replace(step, values=merge_trees(step.values, as_digits(values)), earlier=())
+
+
+def _find_conflicts(planned: Mapping[str, object], stated: Mapping[str, object]) -> Iterator[str]:
+    for key, value in stated.items():
+        if key not in planned or key in _FREE_VALUES:
+            continue
+        if isinstance(value, Mapping) and isinstance(inner := planned[key], Mapping):
+            yield from (f"{key}.{path}" for path in _find_conflicts(inner, value))
+        else:
+            yield key
