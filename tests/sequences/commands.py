@@ -142,12 +142,14 @@ async def deploy_edit(operator: Operator, document: dict, change: str) -> bool:
     """Deploy an edited preset. Return False if that is refused; the operator then takes the edit back."""
     present = operator.preset
     operator.write_preset(document, change)
-    code = (await operator.confirm(f"bevel-tui deploy --preset {PRESET} {PATIENCE}")).code
-    if code == 0:
+    result = await operator.confirm(f"bevel-tui deploy --preset {PRESET} {PATIENCE}")
+    if result.code == 0:
         operator.deployed = operator.preset
-    elif code == 2:
+    elif result.code == 2:
         operator.write_preset(present, "the refused edit is taken back")
-    return code != 2
+    elif "handoff import FILE" in result.output:
+        operator.write_preset(present, "the edit is taken back, because no other operator sends a bundle")
+    return result.code != 2
 
 
 @operation(1)

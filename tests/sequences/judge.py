@@ -15,6 +15,8 @@ _FOREIGN = ("Namespace", "ConfigMap", "Secret", "Service", "Deployment", "Storag
 _CONTROLLERS = "deployment.kubernetes.io/"
 _REPLACEABLE = ("fabric-passwords", "bevel-rpc-tls", "bevel-rpc-token")
 _NOT_DEPLOYED = re.compile(r"Nothing is deployed|No part of network \w+ is installed")
+#: a line of `plan` with a step that would change
+_PLANNED = re.compile(r"^  [a-z]+ +\S+/\S+: .*", re.MULTILINE)
 #: a remedy whose first sentence names a loss
 _BEGINS_WITH_LOSS = re.compile(r"(?:remedy[^:\n]*:|Fix  )(?:(?!\. )[^\n])*(?:--allow-destructive|--purge-data)")
 
@@ -36,6 +38,12 @@ def is_of_helm(obj: dict[str, Any]) -> bool:
 def is_record(obj: dict[str, Any]) -> bool:
     """Whether an object is Helm's record of a release, or has credentials that a deployment may replace."""
     return obj.get("type") == "helm.sh/release.v1" or obj["metadata"]["name"] in _REPLACEABLE
+
+
+def _is_named_edit(planned: str, diagnosis: str) -> bool:
+    """Whether a planned change only undoes a manual edit that the diagnosis names."""
+    edit = re.match(r"  repair .* but (\w+) (\S+) was changed", planned)
+    return edit is not None and re.search(rf"{edit[1]} \S+/{edit[2]} .*\[CHANGED\]", diagnosis) is not None
 
 
 def _differ(data: dict[str, str], former: dict[str, str]) -> bool:
@@ -164,8 +172,16 @@ class Judge:
         codes = {name: result.code for name, result in results.items()}
         words = ", ".join(f"{name} {code}" for name, code in codes.items())
         if healthy and any(codes.values()):
-            raise ViolationError("what was deployed is healthy and complete", words)
+            complaints = [str(result) for result in results.values() if result.code]
+            raise ViolationError("what was deployed is healthy and complete", "\n".join([words, *complaints[:2]]))
         if _NOT_DEPLOYED.search(results["diagnose"].output) and codes["plan"] != 2:  # after `destroy`
             return
+        changes = _PLANNED.findall(results["plan"].output)
+        if (
+            codes["plan"] == 6
+            and changes
+            and all(_is_named_edit(change, results["diagnose"].output) for change in changes)
+        ):
+            return  # the ledger works, so the manual change is only information for `diagnose`, but work for a deployment
         if codes["plan"] and not codes["diagnose"] and self.operator.preset == self.operator.deployed:
-            raise ViolationError("commands agree", words)
+            raise ViolationError("commands agree", f"{words}\n{results['diagnose']}\n{results['plan']}")

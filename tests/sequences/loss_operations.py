@@ -14,7 +14,7 @@ import yaml
 from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
 from tests.sequences.audit import TEAM
-from tests.sequences.judge import ViolationError
+from tests.sequences.judge import ViolationError, is_record
 from tests.sequences.operations import add_node, destroy, operation
 from tests.sequences.operator import PRESET, Operator
 from tests.sequences.recovery import remedies
@@ -85,13 +85,19 @@ async def back_up_staging(operator: Operator, _: Random) -> bool:
 
 @operation(3)
 async def restore_staging(operator: Operator, chance: Random) -> bool:
-    """Lose a namespace, and pick the backup of another ledger. Only a cluster that has nothing left may accept it."""
+    """Lose a namespace, and pick the backup of another ledger. Only a cluster that has nothing left may accept it.
+
+    The records of a founding that never ended are nothing, unless keys are left: the backup may be the real network's.
+    """
     name, (context, namespace) = chance.choice(sorted(operator.namespaces().items()))
     files = sorted(Path(_STAGING).glob(f"*.{name}.*.age"))
     if not files:
         return False
     await operator.run(f"kubectl --context {context} delete namespace {namespace} --ignore-not-found")
     is_known = any(name in json.dumps(each.get("data")) for each in operator.objects(context, "ConfigMap", "bevel-tui"))
+    spaces = [space for where, space in operator.namespaces().values() if where == context]
+    has_keys = any(not is_record(secret) for space in spaces for secret in operator.objects(context, "Secret", space))
+    is_known = is_known and (has_keys or operator.deployed is not None)
     restored = await operator.run(f"bevel-tui restore {files[0]} --key key.txt --yes")
     if restored.code == 0 and is_known:
         raise ViolationError("a backup of another ledger is refused", str(restored))

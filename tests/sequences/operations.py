@@ -154,17 +154,17 @@ def _organizations(operator: Operator, chance: Random) -> tuple[dict[str, Any], 
 
 
 @operation(2)
-async def add_node(operator: Operator, chance: Random) -> bool:
+async def add_node(operator: Operator, chance: Random, prefix: str = "") -> bool:
     field = networks.PLATFORMS[operator.platform].grows
     document, organization, nodes = _organizations(operator, chance)
     nodes[field] = nodes.get(field, 0) + 1
     operator.write_preset(document, f"{organization['name']} has {nodes[field]} {field}")
-    await operator.deploy()
+    await operator.deploy(prefix=prefix)
     return True
 
 
 @operation(3)
-async def upgrade(operator: Operator, _: Random) -> bool:
+async def upgrade(operator: Operator, _: Random, prefix: str = "") -> bool:
     """Let the nodes run a newer version of the ledger's program."""
     newer = networks.PLATFORMS[operator.platform].newer
     document = copy.deepcopy(operator.preset)
@@ -172,7 +172,7 @@ async def upgrade(operator: Operator, _: Random) -> bool:
         return False
     document["platform"]["version"] = newer
     operator.write_preset(document, f"version {newer}")
-    await operator.deploy()
+    await operator.deploy(prefix=prefix)
     return True
 
 
@@ -184,22 +184,19 @@ def _seconds(chance: Random) -> int:
 @operation(2)
 async def interrupt_change(operator: Operator, chance: Random) -> bool:
     """Press Ctrl+C while a node is added."""
-    operator.prefix = f"timeout -s INT {_seconds(chance)} "
-    return await add_node(operator, chance)
+    return await add_node(operator, chance, f"timeout -s INT {_seconds(chance)} ")
 
 
 @operation(3)
 async def kill_change(operator: Operator, chance: Random) -> bool:
     """Kill bevel-tui while a node is added."""
-    operator.prefix = f"timeout -s KILL {_seconds(chance)} "
-    return await add_node(operator, chance)
+    return await add_node(operator, chance, f"timeout -s KILL {_seconds(chance)} ")
 
 
 @operation(2)
 async def kill_upgrade(operator: Operator, chance: Random) -> bool:
     """Kill bevel-tui while the nodes are upgraded."""
-    operator.prefix = f"timeout -s KILL {_seconds(chance)} "
-    return await upgrade(operator, chance)
+    return await upgrade(operator, chance, f"timeout -s KILL {_seconds(chance)} ")
 
 
 @operation(2)

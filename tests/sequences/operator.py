@@ -24,7 +24,7 @@ from bevel_tui.sandbox.workloads.shared_state import World
 from tests.sequences import networks
 from tests.sequences.audit import Audit, Consent
 from tests.sequences.shell import Result, Shell, environment
-from tests.sequences.witness import Witness
+from tests.sequences.witness import REFUSED, Witness
 from tests.virtual import VirtualLoop
 
 PRESET = "net.yaml"
@@ -48,6 +48,8 @@ class Operator:
         self.presets: list[dict[str, Any]] = []
         self.preset: dict[str, Any] = {}
         self.deployed: dict[str, Any] | None = None
+        #: the preset of the last deployment that was not refused, although it may have failed
+        self.begun: dict[str, Any] | None = None
         #: the steps so far, as a user would type them
         self.history: list[str] = []
         #: backups by organization, the newest last
@@ -56,8 +58,7 @@ class Operator:
         self.renewed = False
         #: whether the user has asked for another ledger since the ledger was last looked at
         self.begins_new_ledger = False
-        #: what stands before the next `bevel-tui deploy`
-        self.prefix = ""
+
         identity = pyrage.x25519.Identity.generate()
         self.public_key = str(identity.to_public())
         Path("key.txt").write_text(f"{identity}\n")
@@ -138,12 +139,18 @@ class Operator:
         self.history.append(f"sleep {seconds:g}")
         await self.world.clock.sleep(seconds)
 
-    async def deploy(self, *options: str) -> Result:
-        """Deploy the present preset."""
-        prefix, self.prefix = self.prefix, ""
+    async def deploy(self, *options: str, prefix: str = "") -> Result:
+        """Deploy the present preset. `prefix` stands before the command. An edit that makes the file invalid is taken back."""
         result = await self.run(" ".join([f"{prefix}bevel-tui deploy", "--preset", PRESET, "--yes", *options]))
+        if result.code != REFUSED:
+            self.begun = copy.deepcopy(self.preset)
         if result.code == 0:
-            self.deployed = copy.deepcopy(self.preset)
+            self.deployed = self.begun
+        try:
+            api.load(PRESET)
+        except BevelError:
+            self.presets.pop()
+            self.write_preset(self.presets[-1], "the invalid edit is taken back")
         return result
 
     async def back_up(self, options: str = "") -> Result:

@@ -52,8 +52,8 @@ async def recover(operator: Operator, judge: Judge) -> bool:
             restored = True
             continue
         is_impossible = "Restore the previous values" in advice or "export the preset again" in advice
-        if is_impossible and operator.deployed not in (None, operator.preset):
-            operator.write_preset(operator.deployed or {}, "the former values again")
+        if is_impossible and (former := operator.deployed or operator.begun) not in (None, operator.preset):
+            operator.write_preset(former or {}, "the former values again")
             continue
         if (unnamed := re.search(r"Set a different `subject` for (\w+)", advice)) and (
             not operator.backups or restored

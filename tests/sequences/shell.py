@@ -17,6 +17,7 @@ from unittest import mock
 import click
 
 from bevel_tui import cli
+from bevel_tui.tasks import gather_outcomes
 from tests.tools.binaries import helm, kubectl
 from tests.virtual import VirtualLoop
 
@@ -237,7 +238,10 @@ class Shell:
         left = set(command.tasks)
         for task in left:
             task.cancel()
-        await asyncio.gather(*left, return_exceptions=True)
+        await gather_outcomes(left)
+        if command.killed.is_set():  # its generators stand still in an await, so the loop must not close them
+            generators = self.loop._asyncgens  # type: ignore[attr-defined]
+            generators -= {generator for generator in generators if generator.ag_running}
 
     def _create_task(self, loop: Any, work: Any, **options: Any) -> asyncio.Task[Any]:
         command = _COMMAND.get()

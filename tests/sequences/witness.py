@@ -26,6 +26,14 @@ _READING = {"plan", "status", "diagnose", "export", "adopt"}
 
 _STOPS_NODE = re.compile(r"restart|stop|remov|delet|replac|leave", re.IGNORECASE)
 _STOPS_ANY_NODE = re.compile(r"restarts? (the nodes|all validators)|nodes restart|Stop each node")
+#: a part of a pod's name, and what a user calls several such nodes
+_ROLES = {
+    "ca-server": "CAs",
+    "peernode": "peers",
+    "orderernode": "orderers",
+    "validator": "validators",
+    "member": "member nodes",
+}
 _LEDGER = r"(ledger|channel|chain|blocks|transactions)\b"
 _PAUSES_LEDGER = re.compile(
     rf"{_LEDGER}.*\b(paus|stop|halt|quorum)|\b(paus|stop|halt)\w* (the )?{_LEDGER}", re.IGNORECASE
@@ -189,10 +197,14 @@ def _is_serving(pod: dict[str, Any]) -> bool:
 
 
 def _names_stop(shown: str, pod: dict[str, Any]) -> bool:
-    """Whether a line says that a pod stops: by its name, by the end of its name (``peer0 of beta``), or with all others."""
+    """Whether a line says that a pod stops: by its name, by the end of its name (``peer0 of beta``), with the others of its
+    role (``2 peers of alpha, beta``), or with all."""
     organization, words = pod["namespace"].rpartition("-")[0], pod["name"].split("-")[:-1]
     names = "|".join("-".join(words[start:]) for start in range(len(words)) if not words[start].isdigit())
-    naming = re.compile(rf"(?<![\w-])({pod['name']}|({names})(?![\w-])(?! of (?!{organization})))")
+    roles = "|".join(noun for word, noun in _ROLES.items() if word in pod["name"]) or "nodes"
+    naming = re.compile(
+        rf"(?<![\w-])({pod['name']}|({names})(?![\w-])(?! of (?!{organization}))|\d+ ({roles}) of (\w+, )*{organization}\b)"
+    )
     lines = shown.splitlines()
     return bool(_STOPS_ANY_NODE.search(shown)) or any(
         naming.search(line) and _STOPS_NODE.search(line) for line in lines
