@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from functools import partial
 
 from bevel_tui.records.checks import CheckResult
 
@@ -19,55 +20,44 @@ _COMPARED = (("genesis", "genesis block", "ledger-other-genesis"), ("chain-id", 
 
 
 def compare_ledgers(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
-    """The verdict on one cluster's nodes among all clusters' `results`; nothing where no nodes can be compared.
-
-    What most nodes say counts as the network's; among equals, what the first one says.
-    """
-    answers = sorted(
-        (r for r in results if r.id == "protocol" and r.vantage == "here" and "chain-id" in r.facts),
-        key=lambda r: (r.cluster, r.target),
-    )
-    cluster_answers = [r for r in answers if r.cluster == cluster]
-    if not cluster_answers or len(answers) < 2:
+    """The verdict on one cluster's nodes among all clusters' `results`; nothing where no nodes can be compared."""
+    answers = [result for result in list_node_answers(results) if "chain-id" in result.facts]
+    own_answers = [answer for answer in answers if answer.cluster == cluster]
+    if not own_answers or len(answers) < 2:
         return []
-    others_differ = False
-    for fact, label, code in _COMPARED:
-        answers_with_fact = [r for r in answers if fact in r.facts]
-        if not answers_with_fact:
-            continue
-        usual = Counter(r.facts[fact] for r in answers_with_fact).most_common(1)[0][0]
-        odd = [r for r in cluster_answers if r.facts.get(fact, usual) != usual]
-        others_differ = others_differ or any(r.facts[fact] != usual for r in answers_with_fact)
-        if odd:
-            evidence = tuple(
-                f"{r.cluster}: {r.target}: {label} {r.facts[fact]}, latest block {r.facts.get('block', 'unknown')}"
-                for r in answers_with_fact
-            )
-            return [
-                CheckResult(
-                    id=AGREES,
-                    cluster=cluster,
-                    target=f"the nodes of {cluster}",
-                    status="failed",
-                    summary=f"different ledger: {odd[0].target} has {label} {odd[0].facts[fact]}, but most nodes have "
-                    f"{usual}",
-                    code=code,
-                    evidence=evidence,
-                    remedy=TWO_LEDGERS,
-                )
-            ]
-    first = cluster_answers[0].facts
-    evidence = tuple(f"{label} {first[fact]}" for fact, label, _ in _COMPARED if fact in first)
+    result = partial(CheckResult, id=AGREES, cluster=cluster, target=f"the nodes of {cluster}")
     summary = f"all {len(answers)} nodes have the same ledger"
-    if others_differ:  # told as a failure of the clusters that they are in
-        summary = f"the nodes in {cluster} have the same ledger as most nodes"
-    return [
-        CheckResult(
-            id=AGREES,
-            cluster=cluster,
-            target=f"the nodes of {cluster}",
-            status="ok",
-            summary=summary,
-            evidence=evidence,
-        )
-    ]
+    for fact, label, code in _COMPARED:
+        usual, odd = _find_minority(answers, fact)
+        if own_odd := next((answer for answer in odd if answer.cluster == cluster), None):
+            summary = (
+                f"different ledger: {own_odd.target} has {label} {own_odd.facts[fact]}, but most nodes have {usual}"
+            )
+            evidence = _quote_fact(answers, fact, label)
+            return [result(status="failed", summary=summary, code=code, evidence=evidence, remedy=TWO_LEDGERS)]
+        if odd:  # told as a failure of the clusters that they are in
+            summary = f"the nodes in {cluster} have the same ledger as most nodes"
+    facts = own_answers[0].facts
+    evidence = tuple(f"{label} {facts[fact]}" for fact, label, _ in _COMPARED if fact in facts)
+    return [result(status="ok", summary=summary, evidence=evidence)]
+
+
+def list_node_answers(results: Iterable[CheckResult]) -> list[CheckResult]:
+    """What the nodes have answered this machine, by cluster and address."""
+    answers = (result for result in results if (result.id, result.vantage) == ("protocol", "here"))
+    return sorted(answers, key=lambda answer: (answer.cluster, answer.target))
+
+
+def _find_minority(answers: Sequence[CheckResult], fact: str) -> tuple[str, list[CheckResult]]:
+    """The value of most nodes, or among equals that of the first one, and the answers with another value."""
+    counts = Counter(answer.facts[fact] for answer in answers if fact in answer.facts)
+    usual = max(counts, key=lambda value: counts[value], default="")
+    return usual, [answer for answer in answers if answer.facts.get(fact, usual) != usual]
+
+
+def _quote_fact(answers: Sequence[CheckResult], fact: str, label: str) -> tuple[str, ...]:
+    return tuple(
+        f"{answer.cluster}: {answer.target}: {label} {answer.facts[fact]}, latest block {answer.facts.get('block', 'unknown')}"
+        for answer in answers
+        if fact in answer.facts
+    )

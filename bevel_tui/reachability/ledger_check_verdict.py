@@ -5,12 +5,12 @@ The summary follows the answer in the Ledger line (`diagnosis.health.ledger_line
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 
 from bevel_tui.reachability.ledger_questions import PRIVATE_TRANSACTION, TRANSACTION
 from bevel_tui.records.checks import CheckResult
 
-WORKS = "ledger-works"
+WORKS, _NOT_EVERYWHERE = "ledger-works", "ledger-not-everywhere"
 #: what a platform says of results that are all well, as parts of a sentence
 Words = Callable[[Iterable[CheckResult]], Iterable[str]]
 #: what explains the others comes first; codes that are not here come last
@@ -39,61 +39,70 @@ def summarize_proof(results: Iterable[CheckResult], cluster: str, network: str, 
     """The line about a network; None where no node was asked. `cluster` is the one whose step tells it, `common` the
     platform's words for what its nodes have in common."""
     ledger = [result for result in results if result.category == "ledger" and result.id != WORKS]
-    nodes = [result for result in ledger if result.id == "protocol"]
-    if not any(result.status != "skipped" for result in ledger):
+    if all(result.status == "skipped" for result in ledger):
         return None
-    wrong = sorted((r for r in ledger if r.status == "failed"), key=_rank_cause)
-    doubtful = sorted((r for r in ledger if r.status == "warning" and r.code in CAUSES), key=_rank_cause)
-    if wrong or doubtful:
-        first = (wrong or doubtful)[0]
-        cause = f"{first.target}: {first.summary}"
-        silent = sorted(r.target for r in nodes if r.status != "ok" and r.target.startswith("http"))
-        if first.code == "ledger-halted" and silent:
-            more = f" and {len(silent) - 3} more" if len(silent) > 3 else ""
-            verb = "is" if len(silent) == 1 else "are"
-            cause = f"no blocks are being created, and {', '.join(silent[:3])}{more} {verb} not responding"
-        return CheckResult(
-            id=WORKS,
-            cluster=cluster,
-            target=network,
-            status="failed" if wrong else "warning",
-            summary=f"{'a check has failed' if wrong else 'a check warns'}: {cause}",
-            code="ledger-not-everywhere",
-            evidence=tuple(f"{r.cluster}: {r.target}: {r.summary}" for r in (*wrong, *doubtful)),
-            remedy=first.remedy,
-            command=first.command,
-        )
-    answered = {result.target for result in nodes if result.status == "ok"}  # here, or in a pod of any cluster
-    unasked = {result.target for result in nodes if result.status == "skipped"} - answered
+    blank = CheckResult(id=WORKS, cluster=cluster, target=network, status="ok", summary="")
+    nodes = [result for result in ledger if result.id == "protocol"]
+    if problems := sorted(filter(_is_problem, ledger), key=_rank_cause):
+        return blank.model_copy(update=_describe_problems(problems, nodes))
     sent = [result for result in ledger if result.id in (TRANSACTION, PRIVATE_TRANSACTION)]
-    sentences = [result.summary for result in sent if result.status == "ok"]
-    sentences += common(ledger)
-    if not sentences and unasked:
-        return CheckResult(
-            id=WORKS,
-            cluster=cluster,
-            target=network,
-            status="warning",
-            summary=f"only {len(answered)} of {len(answered | unasked)} addresses could be tested from this machine",
-            code="ledger-not-everywhere",
-            evidence=tuple(sorted(f"{r.cluster}: {r.target}: {r.summary}" for r in nodes)),
-            remedy="Fix the problems reported by the failed checks, then run the check again.",
-        )
-    if not sentences:
-        sentences.append(
-            f"{len(answered)} of {len(answered)} addresses are responding; bevel-tui cannot test whether their nodes agree"
-        )
-    sentences += [result.summary for result in sent if result.status == "skipped"]
-    return CheckResult(
-        id=WORKS,
-        cluster=cluster,
-        target=network,
-        status="ok",
-        summary="; ".join(sentences) + (f" ({len(unasked)} not checked)" if unasked else ""),
-        evidence=tuple(sorted(f"{r.cluster}: {r.target}: {r.summary}" for r in nodes if r.status != "skipped")),
+    proofs = [*_list_summaries(sent, "ok"), *common(ledger)]
+    return blank.model_copy(update=_describe_proofs(proofs, _list_summaries(sent, "skipped"), nodes))
+
+
+def _is_problem(result: CheckResult) -> bool:
+    return result.status == "failed" or (result.status == "warning" and result.code in CAUSES)
+
+
+def _list_summaries(results: Iterable[CheckResult], status: str) -> list[str]:
+    return [result.summary for result in results if result.status == status]
+
+
+def _describe_problems(problems: Sequence[CheckResult], nodes: Sequence[CheckResult]) -> dict[str, object]:
+    first = problems[0]
+    cause = f"{first.target}: {first.summary}"
+    silent = sorted(node.target for node in nodes if node.status != "ok" and node.target.startswith("http"))
+    if first.code == "ledger-halted" and silent:
+        more = f" and {len(silent) - 3} more" if len(silent) > 3 else ""
+        verb = "is" if len(silent) == 1 else "are"
+        cause = f"no blocks are being created, and {', '.join(silent[:3])}{more} {verb} not responding"
+    return {
+        "status": first.status,
+        "summary": f"{'a check has failed' if first.status == 'failed' else 'a check warns'}: {cause}",
+        "code": _NOT_EVERYWHERE,
+        "evidence": tuple(map(_quote, problems)),
+        "remedy": first.remedy,
+        "command": first.command,
+    }
+
+
+def _describe_proofs(
+    proofs: Sequence[str], omissions: Sequence[str], nodes: Sequence[CheckResult]
+) -> dict[str, object]:
+    asked = [node for node in nodes if node.status != "skipped"]
+    answered = {node.target for node in asked if node.status == "ok"}  # here, or in a pod of any cluster
+    unasked = {node.target for node in nodes if node.status == "skipped"} - answered
+    if unasked and not proofs:
+        return {
+            "status": "warning",
+            "summary": f"only {len(answered)} of {len(answered | unasked)} addresses could be tested from this machine",
+            "code": _NOT_EVERYWHERE,
+            "evidence": tuple(sorted(map(_quote, nodes))),
+            "remedy": "Fix the problems reported by the failed checks, then run the check again.",
+        }
+    responding = (
+        f"{len(answered)} of {len(answered)} addresses are responding; bevel-tui cannot test whether their nodes agree"
     )
+    summary = "; ".join([*(proofs or [responding]), *omissions])
+    if unasked:
+        summary += f" ({len(unasked)} not checked)"
+    return {"summary": summary, "evidence": tuple(sorted(map(_quote, asked)))}
 
 
-def _rank_cause(result: CheckResult) -> tuple[int, str, str]:
+def _quote(result: CheckResult) -> str:
+    return f"{result.cluster}: {result.target}: {result.summary}"
+
+
+def _rank_cause(result: CheckResult) -> tuple[bool, int, str, str]:
     place = CAUSES.index(result.code) if result.code in CAUSES else len(CAUSES)
-    return place, result.cluster, result.target
+    return result.status != "failed", place, result.cluster, result.target

@@ -7,7 +7,7 @@ checks, and the answers and figures of ledger nodes. Snapshots from watches, fil
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Literal, overload
 
@@ -123,6 +123,9 @@ class ChangedObject:
     undo: str = ""
 
 
+VaultState = Literal["ok", "standby", "sealed", "uninitialised", "unreachable", "untrusted", "strange"]
+
+
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
 class VaultHealth:
@@ -130,7 +133,7 @@ class VaultHealth:
     Vault."""
 
     address: str
-    state: Literal["ok", "standby", "sealed", "uninitialised", "unreachable", "untrusted", "strange"]
+    state: VaultState
     message: str = ""
     namespaces: tuple[str, ...] = ()
 
@@ -350,10 +353,12 @@ class RequestCounts:
 
     - `passed`, `failed`, `refused`: since the node's start. A failure is the fault of the way, and a refusal may be the client's.
     - `waiting`: the requests that have not ended. `errors`: the node's names for the failures, or else for the refusals.
+    - `expired`, `expired_seconds`: the failures at a deadline, and the sum of their durations.
 
     The other fields come from earlier readings:
 
     - `recent_failed`, `recent_refused`: since the last request that passed. `failed_at`: when one was last added.
+    - `recent_hasty`: those of `recent_failed` whose deadline was too short for any ledger.
     - `waited`: seconds for which requests have waited while none passed or was refused.
     - `is_passing`: a request has passed since the reading before.
     """
@@ -372,6 +377,9 @@ class RequestCounts:
     failed_at: float = 0.0
     waited: float = 0.0
     is_passing: bool = False
+    expired: int = 0
+    expired_seconds: int = 0
+    recent_hasty: int = 0
 
 
 #: ``silent``: its port took a request and gave no answer. ``unasked``: the request did not reach it
@@ -438,12 +446,3 @@ class Snapshot:
 def object_key(kind: str, namespace: str | None, name: str) -> str:
     """The object as `SnapshotStep` writes it."""
     return f"{kind}/{namespace or ''}/{name}"
-
-
-def merge_objects(parts: Iterable[Mapping[str, tuple[Object, ...]]]) -> dict[str, tuple[Object, ...]]:
-    """The objects of several mappings by kind, merged."""
-    objects: dict[str, tuple[Object, ...]] = {}
-    for part in parts:
-        for kind, kind_objects in part.items():
-            objects[kind] = objects.get(kind, ()) + kind_objects
-    return objects

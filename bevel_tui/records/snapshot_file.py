@@ -38,7 +38,7 @@ def to_tree(snapshot: Snapshot) -> dict[str, Any]:
     return {"version": VERSION, **_KIND.dump_python(snapshot, mode="json", exclude=_NOT_SAVED)}
 
 
-def from_tree(tree: Mapping[str, Any]) -> Snapshot:
+def from_tree(tree: Mapping[str, object]) -> Snapshot:
     """The snapshot in a tree. Raises ValueError with the path of an invalid part."""
     if tree.get("version") != VERSION:
         raise ValueError(f"version {tree.get('version')!r} is not {VERSION}")
@@ -80,7 +80,7 @@ def load(path: Path) -> Snapshot:
         raise BevelError(Code.SNAPSHOT, f"{path} is not a snapshot: {str(error).splitlines()[0]}.") from None
 
 
-def _parse_text(raw: bytes, suffix: str) -> Any:
+def _parse_text(raw: bytes, suffix: str) -> object:
     text = text_files.decode(raw)
     if suffix in {".yaml", ".yml"}:
         import yaml

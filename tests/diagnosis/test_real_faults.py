@@ -9,6 +9,8 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.records.snapshot_file import load
 
+REAL = Path(__file__).parent / "real"
+
 
 @pytest.mark.parametrize(
     ("name", "failing_clients", "code"),
@@ -23,10 +25,13 @@ from bevel_tui.records.snapshot_file import load
         ("besu-deleted-routes", {"carrier"}, "HELM-GONE"),
         ("besu-wrong-tls-secret", {"carrier"}, "SHARED"),
         ("besu-blocked-port", {"carrier"}, "NET-ANSWER"),
+        ("besu-connection-leak", {"beta"}, "POD-PROBE"),
+        ("besu-lost-proposals", {"alpha", "beta"}, "NET-PARTITION"),
+        ("besu-absent-validators", {"alpha", "beta"}, "LEDGER-OUTAGE"),
     ],
 )
 def test_the_diagnosis_agrees_with_real_clients(name, failing_clients, code):
-    snapshot = load(Path(__file__).parent / "real" / f"{name}.json.gz")
+    snapshot = load(REAL / f"{name}.json.gz")
     assert set(judge_health(snapshot, snapshot.networks[0]).blocked) == failing_clients
     assert [root.code for root in diagnose(snapshot).roots] == [code]
 
@@ -36,13 +41,13 @@ def test_the_diagnosis_agrees_with_real_clients(name, failing_clients, code):
     [("besu-wrong-tls-secret", "Secret bevel-rpc-tls"), ("besu-blocked-port", "Pod besu-node-member-carrier-1-0")],
 )
 def test_the_cause_is_at_the_broken_object(name, place):
-    (root,) = diagnose(load(Path(__file__).parent / "real" / f"{name}.json.gz")).roots
+    (root,) = diagnose(load(REAL / f"{name}.json.gz")).roots
     assert f"{root.kind} {root.name}" == place
     assert "bevel-tui renew" not in root.remedy
 
 
 def test_an_outage_is_an_error_while_its_cause_may_pass():
-    snapshot = load(Path(__file__).parent / "real" / "fabric-wrong-tls-secret-after-start.json.gz")
+    snapshot = load(REAL / "fabric-wrong-tls-secret-after-start.json.gz")
     checks = tuple(
         check.model_copy(update={"code": "tls-closed"}) if check.code == "tls-wrong-name" else check
         for check in snapshot.checks
@@ -52,6 +57,44 @@ def test_an_outage_is_an_error_while_its_cause_may_pass():
 
 
 def test_lost_large_packets_are_not_green():
-    snapshot = load(Path(__file__).parent / "real" / "besu-large-packets-both.json.gz")
+    snapshot = load(REAL / "besu-large-packets-both.json.gz")
     assert judge_health(snapshot, snapshot.networks[0]).answer == "unknown"
     assert diagnose(snapshot).roots[0].code == "NET-PARTITION"
+
+
+def test_an_unready_validator_that_votes_stops_only_its_clients():
+    snapshot = load(REAL / "besu-connection-leak.json.gz")
+    assert judge_health(snapshot, snapshot.networks[0]).answer == "yes"
+    assert "Max 80 active connections" in diagnose(snapshot).roots[0].evidence[-1]
+    halted = replace(snapshot, ledgers=tuple(replace(one, block_age=60.0) for one in snapshot.ledgers))
+    assert judge_health(halted, snapshot.networks[0]).answer == "no"
+
+
+def test_equal_pools_do_not_blame_the_link():
+    snapshot = load(REAL / "besu-lost-proposals.json.gz")
+    equal = replace(snapshot, ledgers=tuple(replace(one, waiting=60) for one in snapshot.ledgers))
+    assert [root.code for root in diagnose(equal).roots] == ["LEDGER-ROUNDS"]
+
+
+def test_a_halt_names_the_voters_outside_the_preset():
+    snapshot = load(REAL / "besu-absent-validators.json.gz")
+    (stranger,) = judge_health(snapshot, snapshot.networks[0]).strangers
+    assert stranger in diagnose(snapshot).roots[0].cause
+
+
+def test_refusals_in_all_organizations_are_not_green():
+    snapshot = load(REAL / "fabric-approved-wrong-package.json.gz")
+    assert judge_health(snapshot, snapshot.networks[0]).answer == "no"
+    assert {root.code for root in diagnose(snapshot).roots} == {"LEDGER-REQUESTS"}
+
+
+def test_a_pause_of_the_clients_hides_no_frequent_failures():
+    snapshot = load(REAL / "fabric-chaincode-port.json.gz")
+    assert judge_health(snapshot, snapshot.networks[0]).answer == "unknown"
+    assert [(root.code, root.kind) for root in diagnose(snapshot).roots] == [("CHANGED", "Service")]
+
+
+def test_failed_requests_are_reported_with_the_nodes_error():
+    roots = diagnose(load(REAL / "fabric-maintenance-mode.json.gz")).roots
+    assert roots[0].code == "LEDGER-REQUESTS"
+    assert "maintenance mode" in roots[0].cause[:300]

@@ -4,14 +4,12 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterable, Mapping
-from typing import cast
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.nodes.node_answers import ask_program
 from bevel_tui.network.model import Network
 from bevel_tui.plan.running.node_roles import list_consensus_sets
-from bevel_tui.platforms.common.node_metrics import Program
+from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.snapshot import LedgerFigures
 from bevel_tui.records.steps import ReleaseStep, Step
@@ -30,16 +28,15 @@ async def read_chain_height(
         return None
 
     async def ask(step: ReleaseStep, pod: str) -> Iterable[LedgerFigures]:
-        client = cast("KubeClient", clusters[step.cluster].client)
-        program = Program("metrics", "", metrics.port, path="/metrics")
+        client, program = clusters[step.cluster].client, Program("metrics", "", metrics.port, path="/metrics")
         reply = await ask_program(client, str(step.namespace), pod, program, network.probe.timeout)
         blank = LedgerFigures(step.cluster, str(step.organization), step.release, asked=time.time())
-        return metrics.read_page(reply.page, blank)
+        return [figures for figures in metrics.read_page(reply.page, blank) if _is_recent(figures, metrics)]
 
     releases = [step for step in steps if isinstance(step, ReleaseStep) and step.cluster in clusters]
     answers = await gather_all(ask(step, f"{ref.name}-0") for step in releases for ref in list_consensus_sets(step))
-    oldest = metrics.longest_pause + _CLOCK_TOLERANCE
-    heights = (
-        one.height for answer in answers for one in answer if one.block_age is not None and one.block_age <= oldest
-    )
-    return max((height for height in heights if height is not None), default=None)
+    return max((one.height for answer in answers for one in answer if one.height is not None), default=None)
+
+
+def _is_recent(figures: LedgerFigures, metrics: NodeMetrics) -> bool:
+    return figures.block_age is not None and figures.block_age <= metrics.longest_pause + _CLOCK_TOLERANCE

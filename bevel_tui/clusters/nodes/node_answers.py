@@ -14,12 +14,14 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import AsyncExitStack
 from dataclasses import dataclass, field, replace
+from itertools import chain
 from typing import NamedTuple
 
-from bevel_tui.clusters.kube.client import ApiError, KubeClient
-from bevel_tui.clusters.kube.port_forward import forward_port
+from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.partitions import count_missing_blocks, list_suspect_pools
+from bevel_tui.diagnosis.health.requests import REFUSALS, is_frequent
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.platforms.common.block_lag import STUCK
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, ReadOutcome, Relay, RelayedRead
@@ -27,6 +29,7 @@ from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.http import http
 from bevel_tui.reachability.protocols.streams import ProbeError, Target, connected
 from bevel_tui.records.masking.redaction import mask_text
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, ProgramAnswer, ProgramState, RequestCounts, Snapshot
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_all
@@ -38,10 +41,12 @@ _HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes.fromhex("0000000400
 _AGAIN = 0.5
 #: seconds between two readings of the counters, which must hold a request of a client that sends one each second
 _RECOUNT = 1.2
-#: seconds after which a command stops counting
-_LONGEST_RECOUNT = 12.0
+#: seconds after which a command stops counting, and stops waiting for a request at a step that has often failed
+_LONGEST_RECOUNT, _LONGEST_SILENCE = 12.0, 4.0
 #: seconds for which a failed request counts if no other follows. A client may wait 30 s for each failure
 _RECENT = 45.0
+#: seconds that a client must grant a request. A block can take two
+_FAIR_DEADLINE = 3.0
 #: a peer may first have to start a contract, so a contract gets several timeouts
 _CONTRACT_TIMEOUTS = 3
 #: the organization, the release and the start of a node. Counters begin anew with each start
@@ -67,12 +72,14 @@ class NodeAnswers(NamedTuple):
 NO_ANSWERS = NodeAnswers()
 
 
-async def ask_program(client: KubeClient, namespace: str, pod: str, program: Program, seconds: float) -> ProgramReply:
+async def ask_program(
+    client: ClusterClient, namespace: str, pod: str, program: Program, seconds: float
+) -> ProgramReply:
     """Send one request to a program. It is only ``silent`` if the cluster has forwarded its port and no byte came in `seconds`."""
     async with AsyncExitStack() as stack:
         try:
             async with asyncio.timeout(seconds):
-                local_port = await stack.enter_async_context(forward_port(client, namespace, pod, program.port))
+                local_port = await stack.enter_async_context(client.forward_port(namespace, pod, program.port))
         except ApiError as error:
             return ProgramReply("unasked", error.message)
         except (TimeoutError, OSError):
@@ -107,7 +114,7 @@ async def _send_request(target: Target, program: Program) -> str:
 async def ask_nodes(
     snapshot: Snapshot,
     network: NetworkFacts,
-    clients: Mapping[str, KubeClient],
+    clients: Mapping[str, ClusterClient],
     earlier: NodeAnswers = NO_ANSWERS,
     *,
     relays: bool = True,
@@ -129,31 +136,21 @@ async def ask_nodes(
         judged = [_doubt_silence(answer, slow) for answer in answers]
         if judged == answers:
             break
-    return NodeAnswers((*kept, *judged), tuple(one for several in asker.figures.values() for one in several))
+    return NodeAnswers((*kept, *judged), tuple(chain(*asker.figures.values())))
 
 
 async def recount_requests(
-    snapshot: Snapshot, network: NetworkFacts, clients: Mapping[str, KubeClient], nodes: NodeAnswers
+    snapshot: Snapshot, network: NetworkFacts, clients: Mapping[str, ClusterClient], nodes: NodeAnswers
 ) -> NodeAnswers:
     """Return the answers with what clients meet now, for a caller that asks only once.
 
     A counter does not tell when it has grown. So the nodes are read again if any request has ever failed or is waiting, until
     requests pass, none comes, or they are overdue.
     """
-    suspects = [one for answer in nodes.answers for one in answer.requests if one.failed or one.refused or one.waiting]
+    suspects = [counts for answer in nodes.answers for counts in answer.requests if _has_unfinished(counts)]
     if not suspects or (asker := _Asker.create(network, clients, nodes)) is None:
         return nodes
-    counting = {_identify_answer(answer) for answer in nodes.answers if any(map(_has_requests, answer.requests))}
-    states = [state for state in asker.list_states(snapshot) if _identify_start(state) in counting]
-    began = asked = max(counts.asked for counts in suspects)
-    while suspects and asked <= began + min(asker.metrics.choose_patience(asker.seconds), _LONGEST_RECOUNT):
-        await asyncio.sleep(asked + _RECOUNT - time.time())
-        asked = time.time()
-        await gather_all(map(asker.read_metrics, states))
-        all_counts = (counts for several in asker.requests.values() for counts in several)
-        suspects = [
-            counts for counts in all_counts if counts.recent_failed or counts.waited or counts.recent_refused == 1
-        ]
+    await asker.recount(asker.list_states(snapshot), since=max(counts.asked for counts in suspects))
     answers = (
         replace(one, requests=asker.requests[_identify_answer(one)]) if one.requests else one for one in nodes.answers
     )
@@ -161,7 +158,7 @@ async def recount_requests(
 
 
 async def ask_contracts(
-    health: Health, network: NetworkFacts, clients: Mapping[str, KubeClient]
+    health: Health, network: NetworkFacts, clients: Mapping[str, ClusterClient]
 ) -> tuple[ProgramAnswer, ...]:
     """Send one read to each contract in each organization that endorses it, unless `health` shows that way as broken.
 
@@ -170,17 +167,24 @@ async def ask_contracts(
     asker = _Asker.create(network, clients, NO_ANSWERS)
     if asker is None or asker.metrics.relay is None:
         return ()
-    relay, broken = asker.metrics.relay, {link.state.node.organization for link in health.broken_links}
+    relay, seconds = asker.metrics.relay, _CONTRACT_TIMEOUTS * asker.seconds
     senders = [s for s in health.nodes if s.node.role == relay.role and s.has_answered and s.cluster in clients]
-    reads: dict[NodeState, list[RelayedRead]] = {}
-    for read in _list_contract_reads(network, health):
+    reads = _assign_reads(_list_contract_reads(network, health), senders, health)
+    return tuple(chain(*await gather_all(asker.pass_on(state, relay, reads[state], seconds) for state in reads)))
+
+
+def _assign_reads(
+    reads: Sequence[RelayedRead], senders: Sequence[NodeState], health: Health
+) -> dict[NodeState, list[RelayedRead]]:
+    """A read goes to a member of its channel, if possible to one of its own organization. A refusal shows no hung contract."""
+    broken = {link.state.node.organization for link in health.broken_links if not link.is_refusal}
+    by_sender: dict[NodeState, list[RelayedRead]] = {}
+    for read in reads:
         members = [state for state in senders if state.find_figures(read.channel)]
-        sender = next((state for state in members if state.node.organization == read.organization), None)
         if members and read.organization not in broken:
-            reads.setdefault(sender or members[0], []).append(read)
-    seconds = _CONTRACT_TIMEOUTS * asker.seconds
-    answers = await gather_all(asker.pass_on(state, relay, own_reads, seconds) for state, own_reads in reads.items())
-    return tuple(answer for several in answers for answer in several)
+            sender = next((state for state in members if state.node.organization == read.organization), members[0])
+            by_sender.setdefault(sender, []).append(read)
+    return by_sender
 
 
 def _list_contract_reads(network: NetworkFacts, health: Health) -> list[RelayedRead]:
@@ -222,8 +226,16 @@ def _identify_answer(answer: ProgramAnswer) -> _Start:
     return answer.organization, answer.node, answer.start
 
 
-def _has_requests(counts: RequestCounts) -> bool:
-    return bool(counts.passed or counts.failed or counts.refused or counts.waiting)
+def _has_unfinished(counts: RequestCounts) -> bool:
+    return bool(counts.failed or counts.refused or counts.waiting)
+
+
+def _is_undecided(counts: RequestCounts, seconds: float) -> bool:
+    """Whether another reading can change the verdict, after `seconds` of counting."""
+    if counts.recent_failed or counts.waited or 0 < counts.recent_refused < REFUSALS:
+        return True
+    is_silent = not counts.is_passing and not counts.recent_refused
+    return is_silent and seconds < _LONGEST_SILENCE and is_frequent(counts.failed + counts.refused, counts)
 
 
 def add_recent_counts(counts: RequestCounts, earlier: RequestCounts) -> RequestCounts:
@@ -234,9 +246,12 @@ def add_recent_counts(counts: RequestCounts, earlier: RequestCounts) -> RequestC
     if counts.waiting and earlier.waiting and not refused:
         counts = replace(counts, waited=earlier.waited + counts.asked - earlier.asked)
     failed_at = counts.asked if failed or refused else earlier.failed_at
+    expired = counts.expired - earlier.expired
+    hasty = expired if counts.expired_seconds - earlier.expired_seconds < _FAIR_DEADLINE * expired else 0
     if counts.asked - earlier.failed_at <= _RECENT:
         failed, refused = failed + earlier.recent_failed, refused + earlier.recent_refused
-    return replace(counts, recent_failed=failed, recent_refused=refused, failed_at=failed_at)
+        hasty += earlier.recent_hasty
+    return replace(counts, recent_failed=failed, recent_refused=refused, recent_hasty=hasty, failed_at=failed_at)
 
 
 def _doubt_silence(answer: ProgramAnswer, slow: Mapping[str, str]) -> ProgramAnswer:
@@ -265,14 +280,14 @@ class _Asker:
 
     network: NetworkFacts
     metrics: NodeMetrics
-    clients: Mapping[str, KubeClient]
+    clients: Mapping[str, ClusterClient]
     seconds: float
     requests: dict[_Start, tuple[RequestCounts, ...]]
     figures: dict[str, tuple[LedgerFigures, ...]] = field(default_factory=dict)
     _limit: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_AT_ONCE))
 
     @classmethod
-    def create(cls, network: NetworkFacts, clients: Mapping[str, KubeClient], earlier: NodeAnswers) -> _Asker | None:
+    def create(cls, network: NetworkFacts, clients: Mapping[str, ClusterClient], earlier: NodeAnswers) -> _Asker | None:
         """None if the nodes of this ledger cannot be asked."""
         shape = read_shape(network.document)
         if shape is None or shape.metrics is None:
@@ -297,6 +312,18 @@ class _Asker:
 
     async def read_metrics(self, state: NodeState) -> None:
         await self.ask(state, next(program for program in state.programs if program.port == self.metrics.port))
+
+    async def recount(self, states: Sequence[NodeState], since: float) -> None:
+        """Read the nodes that have clients again, until no count is undecided or the requests are overdue."""
+        used = {start for start, own in self.requests.items() if any(one.passed or _has_unfinished(one) for one in own)}
+        states = [state for state in states if _identify_start(state) in used]
+        asked, deadline = since, since + min(self.metrics.choose_patience(self.seconds), _LONGEST_RECOUNT)
+        while asked <= deadline:
+            await asyncio.sleep(asked + _RECOUNT - time.time())
+            asked = time.time()
+            await gather_all(map(self.read_metrics, states))
+            if not any(_is_undecided(counts, asked - since) for counts in chain(*self.requests.values())):
+                return
 
     def _store_page(self, state: NodeState, page: str, asked: float) -> None:
         node, start = state.node, _identify_start(state)
@@ -358,11 +385,11 @@ class _Asker:
         async with self._limit, AsyncExitStack() as stack:
             async with asyncio.timeout(self.seconds):
                 try:
-                    port = await stack.enter_async_context(forward_port(client, node.namespace, state.pod, relay.port))
+                    port = await stack.enter_async_context(client.forward_port(node.namespace, state.pod, relay.port))
                 except ApiError:
                     return {}
                 ref = ObjectRef("v1", "Secret", relay.secret.format(release=node.release), node.namespace)
-                data = (await client.get(ref) or {}).get("data") or {}
+                data = KubeObject(await client.get(ref)).data
             target = Target(f"{node.release}.{node.namespace}", port, "127.0.0.1", Dialer(), seconds)
             try:
                 return await relay.ask(

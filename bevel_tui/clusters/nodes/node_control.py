@@ -9,15 +9,16 @@ from __future__ import annotations
 import asyncio
 import math
 from collections.abc import Awaitable, Callable, Collection, Sequence
-from typing import TypeVar
+from typing import Any, TypeVar
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.node_pods import NodePods, is_ready, judge_pod
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import STOPPED
-from bevel_tui.records.objects import Object, get_name, get_namespace
+from bevel_tui.records.objects import Object, Pod
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.text.shell import kubectl
+from bevel_tui.tasks import run_tasks
 
 T = TypeVar("T")
 
@@ -31,18 +32,18 @@ class StartedByOthers(Exception):  # noqa: N818 - named after the event
     """Another program, such as Argo CD or Flux, has started this pod of a node that was to stay stopped."""
 
 
-async def read_pods(node: NodePods) -> list[Object]:
+async def read_pods(node: NodePods) -> list[Pod]:
     """The pods that the node has now. Raises ApiError."""
-    return [pod for pod in await node.access.client.list("v1", "Pod", node.namespace) if node.owns(pod)]
+    return [Pod(pod) for pod in await node.access.client.list("v1", "Pod", node.namespace) if node.owns(pod)]
 
 
 async def delete_pods(access: ConnectedCluster, pods: Sequence[Object]) -> set[str]:
     """Delete pods, so that their controllers replace them. Returns their uids. Raises ApiError."""
-    for pod in pods:
-        await access.client.delete(
-            ObjectRef("v1", "Pod", get_name(pod), get_namespace(pod)), uid=pod["metadata"]["uid"]
-        )
-    return {str(pod["metadata"]["uid"]) for pod in pods}
+    uids = set()
+    for pod in map(Pod, pods):
+        await access.client.delete(ObjectRef("v1", "Pod", pod.name, pod.namespace), uid=pod.uid)
+        uids.add(pod.uid)
+    return uids
 
 
 async def restart_node(node: NodePods, seconds: float = _WORKS) -> None:
@@ -73,19 +74,15 @@ async def run_while_stopped(node: NodePods, work: Callable[[], Awaitable[T]]) ->
 
 
 async def _work_unless_started(node: NodePods, work: Callable[[], Awaitable[T]]) -> T:
-    working, watching = asyncio.ensure_future(work()), asyncio.create_task(_wait_for_pods(node, bool))
-    try:
-        await asyncio.wait({working, watching}, return_when=asyncio.FIRST_COMPLETED)
+    async with run_tasks(work()) as (working,), run_tasks(_wait_for_pods(node, bool)) as (watching,):
+        both: list[asyncio.Future[Any]] = [working, watching]
+        await asyncio.wait(both, return_when=asyncio.FIRST_COMPLETED)
         if watching.done():
-            raise StartedByOthers(get_name(watching.result()[0]))
+            raise StartedByOthers(watching.result()[0].name)
         result = await working
         if pods := await read_pods(node):  # the watch may be late
-            raise StartedByOthers(get_name(pods[0]))
+            raise StartedByOthers(pods[0].name)
         return result
-    finally:
-        for task in (working, watching):
-            task.cancel()
-        await asyncio.gather(working, watching, return_exceptions=True)
 
 
 async def start_node(node: NodePods) -> None:
@@ -109,7 +106,7 @@ async def wait_until_working(node: NodePods, seconds: float = _WORKS, former_uid
             while True:
                 pods = await _wait_for_pods(node, lambda pods: _are_ready(node, pods, former_uids))
                 ready_since = min(ready_since, loop.time())
-                new_pods = [pod for pod in pods if is_ready(pod) and pod["metadata"]["uid"] not in former_uids]
+                new_pods = [pod for pod in pods if is_ready(pod) and pod.uid not in former_uids]
                 if all([await judge_pod(node, pod, loop.time() - ready_since) == "working" for pod in new_pods]):
                     return
                 await asyncio.sleep(_AGAIN)
@@ -117,21 +114,21 @@ async def wait_until_working(node: NodePods, seconds: float = _WORKS, former_uid
         raise _make_timeout_error(node, "was not ready", seconds) from None
 
 
-def _are_ready(node: NodePods, pods: Sequence[Object], former_uids: Collection[str] = ()) -> bool:
-    new_pods = [pod for pod in pods if pod["metadata"]["uid"] not in former_uids]
+def _are_ready(node: NodePods, pods: Sequence[Pod], former_uids: Collection[str] = ()) -> bool:
+    new_pods = [pod for pod in pods if pod.uid not in former_uids]
     return sum(map(is_ready, new_pods)) >= sum(node.replicas.values())
 
 
-async def _wait_for_pods(node: NodePods, is_reached: Callable[[list[Object]], bool]) -> list[Object]:
+async def _wait_for_pods(node: NodePods, is_reached: Callable[[list[Pod]], bool]) -> list[Pod]:
     """Watch the node's pods until they meet a condition, and return them."""
-    pods: dict[str, Object] = {}
+    pods: dict[str, Pod] = {}
     is_synced = False
-    async for change, pod in node.access.client.watch("v1", "Pod", node.namespace):
-        is_synced = is_synced or change == "SYNCED"
+    async for change, obj in node.access.client.watch("v1", "Pod", node.namespace):
+        pod, is_synced = Pod(obj), is_synced or change == "SYNCED"
         if change == "DELETED":
-            pods.pop(get_name(pod), None)
+            pods.pop(pod.name, None)
         elif pod and node.owns(pod):
-            pods[get_name(pod)] = pod
+            pods[pod.name] = pod
         if is_synced and is_reached(list(pods.values())):
             return list(pods.values())
     raise AssertionError("a watch has no end")

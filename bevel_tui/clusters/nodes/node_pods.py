@@ -12,21 +12,14 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.nodes.node_answers import ask_program
-from bevel_tui.clusters.nodes.node_roles import (
-    START_REPORT,
-    find_consensus_container,
-    find_endorser,
-    reports_consensus,
-    reports_start,
-)
+from bevel_tui.clusters.nodes.node_roles import START_REPORT, reports_consensus, reports_start
 from bevel_tui.network.model import Network
 from bevel_tui.network.stop_rule import State
+from bevel_tui.plan.running.node_roles import find_consensus_container, find_endorser
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.kubernetes.readiness import is_being_deleted
-from bevel_tui.records.objects import Object, find_condition, find_owner, get_name, has_ready_condition, parse_time
+from bevel_tui.records.objects import Object, Pod
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.tasks import gather_all
 
@@ -66,18 +59,17 @@ class NodePods:
 
     def owns(self, pod: Object) -> bool:
         """Whether a pod belongs to the node. The owners of a Deployment's pods are its ReplicaSets."""
-        owners = [(owner["kind"], owner["name"]) for owner in pod["metadata"].get("ownerReferences") or ()]
         return any(
-            (workload.kind, workload.name) == (kind, name)
-            or (kind == "ReplicaSet" and re.fullmatch(re.escape(workload.name) + r"-[a-z0-9]+", name))
+            (workload.kind, workload.name) == (owner.kind, owner.name)
+            or (owner.kind == "ReplicaSet" and re.fullmatch(re.escape(workload.name) + r"-[a-z0-9]+", owner.name))
+            for owner in Pod(pod).owners
             for workload in self.replicas
-            for kind, name in owners
         )
 
 
-def is_ready(pod: Object) -> bool:
+def is_ready(pod: Pod) -> bool:
     """Whether Kubernetes sends requests to a pod. That alone does not mean that it works."""
-    return has_ready_condition(pod) and not is_being_deleted(pod)
+    return pod.is_ready and not pod.is_being_deleted
 
 
 async def judge_pod(node: NodePods, pod: Object, waited: float | None = None) -> State:
@@ -85,6 +77,7 @@ async def judge_pod(node: NodePods, pod: Object, waited: float | None = None) ->
 
     A caller that has replaced the pod gives the seconds that it has `waited` since the pod became ready.
     """
+    pod = Pod(pod)
     if not is_ready(pod):
         return "down"
     has_started = await _has_started(node, pod, waited)
@@ -93,9 +86,9 @@ async def judge_pod(node: NodePods, pod: Object, waited: float | None = None) ->
     return "working" if has_started else "unknown"
 
 
-async def _has_started(node: NodePods, pod: Object, waited: float | None) -> bool:
+async def _has_started(node: NodePods, pod: Pod, waited: float | None) -> bool:
     """A pod is ready before its node takes part in the ledger. The log of an older pod may no longer show its start."""
-    ready_since = parse_time((find_condition(pod, "Ready") or {}).get("lastTransitionTime")) or 0.0
+    ready_since = pod.condition("Ready").changed_at or 0.0
     if waited is None and time.time() - ready_since > START_REPORT:
         return True
     client, voter, endorser = node.access.client, find_consensus_container(node.chart), find_endorser(node.chart)
@@ -106,23 +99,22 @@ async def _has_started(node: NodePods, pod: Object, waited: float | None) -> boo
     return await reports_start(client, pod, endorser)
 
 
-def _is_companion(node: NodePods, pod: Object) -> bool:
+def _is_companion(node: NodePods, pod: Pod) -> bool:
     """Whether a pod is a database or a tool beside the pod that runs the ledger's program."""
     program = find_consensus_container(node.chart) or find_endorser(node.chart)
     if program is None or len(node.replicas) == 1:
         return False
-    kind, name = find_owner(pod) or ("", "")
-    return kind != program.kind or not re.fullmatch(program.workload, name)
+    return pod.owner.kind != program.kind or not re.fullmatch(program.workload, pod.owner.name)
 
 
-async def _has_silent_program(node: NodePods, pod: Object) -> bool:
+async def _has_silent_program(node: NodePods, pod: Pod) -> bool:
     client, network = node.access.client, node.network
-    if network is None or _is_companion(node, pod) or not isinstance(client, KubeClient):
+    if network is None or _is_companion(node, pod):
         return False
     metrics = platform(network.platform.type).checks().node_metrics(network)
     if metrics is None:
         return False
-    programs = metrics.list_programs(node.role, [container["name"] for container in pod["spec"]["containers"]])
+    programs = metrics.list_programs(node.role, [container.name for container in pod.pod_spec.containers])
     seconds = network.probe.timeout
-    replies = await gather_all(ask_program(client, node.namespace, get_name(pod), one, seconds) for one in programs)
+    replies = await gather_all(ask_program(client, node.namespace, pod.name, one, seconds) for one in programs)
     return any(reply.state == "silent" for reply in replies)

@@ -8,20 +8,8 @@ from collections.abc import Iterable
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.diagnosis.logs.log_lines import remove_escape_codes
-from bevel_tui.plan.running.node_roles import find_consensus_container, find_endorser, list_consensus_sets
-from bevel_tui.records.objects import Object
+from bevel_tui.records.objects import Object, Pod
 from bevel_tui.records.pod_behaviour import Behaviour, Leadership
-
-__all__ = [
-    "START_REPORT",
-    "count_led_channels",
-    "find_consensus_container",
-    "find_endorser",
-    "find_led_channels",
-    "list_consensus_sets",
-    "reports_consensus",
-    "reports_start",
-]
 
 #: maximum number of log lines to read; after a restart a node's messages about consensus are among the first ones
 _LINES = 2000
@@ -33,15 +21,15 @@ async def reports_consensus(client: ClusterClient, pod: Object, node: Behaviour)
     """Whether the pod's log shows that it takes part in consensus. Raises ApiError if the cluster does not answer."""
     if node.consensus is None:
         return True
-    for lines in await _read_logs(client, pod, node):
-        if not any(re.fullmatch(node.consensus.pattern, line) for line in lines):
-            return False
-    return True
+    logs = await _read_logs(client, Pod(pod), node)
+    return all(any(re.fullmatch(node.consensus.pattern, line) for line in lines) for lines in logs)
 
 
 async def reports_start(client: ClusterClient, pod: Object, endorser: Behaviour) -> bool:
     """Whether the pod's log shows that it accepts transactions. Raises ApiError if the cluster does not answer."""
-    return any(endorser.endorser_line in line for lines in await _read_logs(client, pod, endorser) for line in lines)
+    return any(
+        endorser.endorser_line in line for lines in await _read_logs(client, Pod(pod), endorser) for line in lines
+    )
 
 
 async def count_led_channels(client: ClusterClient, pod: Object, node: Behaviour) -> int:
@@ -52,7 +40,7 @@ async def count_led_channels(client: ClusterClient, pod: Object, node: Behaviour
     """
     if node.consensus is None or node.consensus.leadership is None:
         return 0
-    logs = await _read_logs(client, pod, node)
+    logs = await _read_logs(client, Pod(pod), node)
     return sum(len(find_led_channels(lines, node.consensus.leadership)) for lines in logs)
 
 
@@ -67,15 +55,14 @@ def find_led_channels(lines: Iterable[str], leadership: Leadership) -> set[str]:
     return channels
 
 
-async def _read_logs(client: ClusterClient, pod: Object, node: Behaviour) -> list[list[str]]:
+async def _read_logs(client: ClusterClient, pod: Pod, node: Behaviour) -> list[list[str]]:
     """The lines of each container of the pod that `node` describes."""
-    name, namespace = str(pod["metadata"]["name"]), str(pod["metadata"]["namespace"])
     logs = []
-    for container in pod["spec"]["containers"]:
-        if not re.fullmatch(node.container, container["name"]):
+    for container in pod.pod_spec.containers:
+        if not re.fullmatch(node.container, container.name):
             continue
         try:
-            lines = await client.logs(namespace, name, container["name"], tail=_LINES)
+            lines = await client.logs(str(pod.namespace), pod.name, container.name, tail=_LINES)
         except ApiError as error:
             if error.status == 0:
                 raise

@@ -7,22 +7,19 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.node_answers import ask_program
 from bevel_tui.clusters.nodes.node_control import read_pods
 from bevel_tui.clusters.nodes.node_pods import NodePods, is_ready, judge_pod
-from bevel_tui.clusters.nodes.node_roles import (
-    count_led_channels,
-    find_consensus_container,
-    list_consensus_sets,
-)
+from bevel_tui.clusters.nodes.node_roles import count_led_channels
 from bevel_tui.network.model import Network
 from bevel_tui.network.stop_rule import State, sees_everybody
+from bevel_tui.plan.running.node_roles import find_consensus_container, list_consensus_sets
 from bevel_tui.platforms.common.node_metrics import Program
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.objects import Object
+from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import LedgerFigures
 from bevel_tui.records.steps import Endpoint, ObjectRef, ReleaseStep
 from bevel_tui.tasks import gather_all
@@ -51,7 +48,7 @@ class NodeReader:
         access = self.clusters.get(nodes[0].cluster)
         if access is not None:
             try:
-                pods = await access.client.list("v1", "Pod", nodes[0].namespace)
+                pods = [Pod(pod) for pod in await access.client.list("v1", "Pod", nodes[0].namespace)]
                 states = await gather_all(self._judge_workloads(access, node, pods) for node in nodes)
                 return dict(zip(nodes, states, strict=True))
             except ApiError:
@@ -59,7 +56,7 @@ class NodeReader:
         nodes = [node for node in nodes if node.managed or self._list_endpoints(node)]
         return dict(zip(nodes, map(_judge_answers, await gather_all(map(self._ask, nodes))), strict=True))
 
-    async def _judge_workloads(self, access: ConnectedCluster, node: LedgerNode, pods: Sequence[Object]) -> State:
+    async def _judge_workloads(self, access: ConnectedCluster, node: LedgerNode, pods: Sequence[Pod]) -> State:
         """The state of the first workload that does not work. `pods` are those of the namespace. Raises ApiError."""
         step = self.steps[node.id]
         for workload in list_workloads(step):
@@ -113,16 +110,11 @@ class NodeReader:
             return ()
         blank = LedgerFigures(node.cluster, node.organization, node.release, asked=time.time())
         access, workloads = self.clusters.get(node.cluster), list_workloads(self.steps[node.id])
-        if access is not None:
-            if not isinstance(access.client, KubeClient):
-                return ()  # a cluster in memory has no nodes that answer
-            if workloads:
-                seconds, pod = self.network.probe.timeout, f"{workloads[0].name}-0"
-                program = Program(node.role, node.role, metrics.port, "/metrics")
-                if (
-                    reply := await ask_program(access.client, node.namespace, pod, program, seconds)
-                ).state == "answers":
-                    return metrics.read_page(reply.page, blank)
+        if access is not None and workloads:
+            pod, program = f"{workloads[0].name}-0", Program(node.role, node.role, metrics.port, "/metrics")
+            reply = await ask_program(access.client, node.namespace, pod, program, self.network.probe.timeout)
+            if reply.state == "answers":
+                return metrics.read_page(reply.page, blank)
         facts = {name: value for result in await self._ask(node) for name, value in result.facts.items()}
         return metrics.read_facts(facts, blank)
 

@@ -12,13 +12,12 @@ from dataclasses import dataclass
 from typing import Literal
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.nodes.node_roles import find_endorser
 from bevel_tui.clusters.nodes.node_states import NodeReader
 from bevel_tui.network import stop_rule
 from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_services
 from bevel_tui.network.stop_rule import Objection, State
-from bevel_tui.plan.running.node_roles import plan_stop_lanes
+from bevel_tui.plan.running.node_roles import find_endorser, plan_stop_lanes
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ReleaseStep, Step

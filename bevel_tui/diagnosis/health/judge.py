@@ -21,6 +21,7 @@ from bevel_tui.diagnosis.health.partitions import (
     find_unreached,
     find_unreached_clusters,
     list_peer_reports,
+    list_unshared_pools,
 )
 from bevel_tui.diagnosis.health.paths import LOCAL_LINKS, find_broken_links, list_other_ledgers
 from bevel_tui.diagnosis.health.services import YES, ServiceJudge, describe_unasked
@@ -83,12 +84,19 @@ def _judge_network(snapshot: Snapshot, network: NetworkFacts) -> Health:
         return Health("no", "no node is installed", states)
     shape = replace(shape, services=tuple(_use_listed_voters(network, shape, service) for service in shape.services))
     health = _apply_checks(snapshot, network, shape, _judge_paths(snapshot, network, shape, states))
-    if is_changing and (health.answer != "yes" or health.cuts or health.unreached or health.blocked):
+    works_for_all = health.answer == "yes" and not health.is_split and not health.blocked
+    if is_changing and not works_for_all:
         return Health("unknown", "a run of bevel-tui is changing the network", states, is_changing=True)
-    is_unasked = any(state.unasked and not state.answers for state in states)
-    if is_unasked and health.answer == "unknown" and not (health.broken_links or health.cuts or health.stuck_pools):
+    if _lacks_only_answers(health):
         return replace(health, reason="its nodes have not been asked yet", is_asking=True)
     return health
+
+
+def _lacks_only_answers(health: Health) -> bool:
+    """Whether nothing speaks against the ledger, and a running node has not been asked yet."""
+    if health.answer != "unknown" or health.broken_links or health.cuts or health.stuck_pools:
+        return False
+    return any(state.unasked and not state.answers for state in health.nodes)
 
 
 def _use_listed_voters(network: NetworkFacts, shape: LedgerShape, service: Service) -> Service:
@@ -132,6 +140,7 @@ def _add_stopped_services(
 ) -> Health:
     first_service, first_verdict = refusals[0]
     culprits = {state.node: state for _, verdict in refusals for state in verdict.culprits}
+    is_unexplained = not (culprits or has_two_ledgers) and judge.has_grown_rounds(first_service)
     return replace(
         health,
         answer="no",
@@ -139,7 +148,9 @@ def _add_stopped_services(
         stopped=tuple(service.name for service, _ in refusals),
         culprits=tuple(culprits.values()),
         lacks_consensus=any(service.kind == "consensus" for service, _ in refusals),
-        has_grown_rounds=not (culprits or has_two_ledgers) and judge.has_grown_rounds(first_service),
+        strangers=judge.list_needed_strangers(first_service),
+        has_grown_rounds=is_unexplained,
+        stuck_pools=tuple(list_unshared_pools(health.nodes)) if is_unexplained else (),
     )
 
 
@@ -157,9 +168,8 @@ def _block_everybody(health: Health, *, has_failed_relay: bool) -> Health:
 def _add_doubts(health: Health, doubts: Sequence[str]) -> Health:
     """The answer is unknown if a service is in doubt, or if all organizations that are not blocked are."""
     verdicts = health.organizations.values()
-    if (health.blocked or any(broken.is_doubt for broken in health.broken_links)) and all(
-        verdict.answer != "yes" for verdict in verdicts
-    ):
+    has_evidence = health.blocked or any(broken.is_doubt for broken in health.broken_links)
+    if has_evidence and all(verdict.answer != "yes" for verdict in verdicts):
         doubts = [*doubts, *(verdict.reason for verdict in verdicts if verdict.answer == "unknown")]
     if not doubts:
         return replace(health, reason=_describe_restriction(health))
@@ -187,29 +197,39 @@ def _judge_organization(
 ) -> Verdict:
     """The worst verdict on the organization's path. Among equals, the one nearest to the ledger counts."""
     organization, cluster = entries[0].node.organization, entries[0].cluster
-    verdicts = [
-        verdict
-        if verdict.answer == "no"
-        else min(judge.judge_sender(service, organization, cluster), verdict, key=rank_verdict)
-        for service, verdict in services
-    ]
-    broken = {one.state.node: one for one in links if not one.is_doubt}
-    usable = [state for state in entries if state.node not in broken]
+    verdicts = []
+    for service, verdict in services:
+        if verdict.answer != "no":
+            verdicts.append(judge.judge_sender(service, organization, cluster))
+        verdicts.append(verdict)
     # clients stay with the node that they know, so another one only helps if requests pass there
-    linked = {one.state.node for one in links}
-    other_counts = [counts for state in entries if state.node not in linked for counts in state.requests]
-    if not any(counts.is_passing and counts.step in _LAST_STEPS for counts in other_counts):
-        met = [one for one in links if one.link == "requests" and one.state.node.organization == organization]
-        verdicts += [Verdict("unknown" if one.is_doubt else "no", one.reason) for one in met]
+    if not _has_passing_requests(entries, links):
+        for broken in links:
+            if broken.link == "requests" and broken.state.node.organization == organization:
+                verdicts.append(Verdict("unknown" if broken.is_doubt else "no", broken.reason))
+    return min(*verdicts, _judge_entries(entries, links), YES, key=rank_verdict)
+
+
+def _has_passing_requests(entries: Sequence[NodeState], links: Sequence[BrokenLink]) -> bool:
+    """Whether clients send transactions through one of these nodes that has no broken link."""
+    affected = {broken.state.node for broken in links}
+    all_counts = [counts for state in entries if state.node not in affected for counts in state.requests]
+    return any(counts.is_passing and counts.step in _LAST_STEPS for counts in all_counts)
+
+
+def _judge_entries(entries: Sequence[NodeState], links: Sequence[BrokenLink]) -> Verdict:
+    """Whether the clients of an organization have a node that works and reaches its partners."""
+    reasons = {broken.state.node: broken.reason for broken in links if not broken.is_doubt}
+    usable = [state for state in entries if state.node not in reasons]
     if not usable:
         is_down = all(state.state == "down" for state in entries)
-        verdicts.append(Verdict("no", describe_failures(entries) if is_down else broken[entries[0].node].reason))
-    elif not any(state.is_working for state in usable):
-        verdicts.append(Verdict("unknown", describe_unasked(usable)))
-    elif untested := _list_untested(usable):
-        way = f"the way from {organization} to {untested[0].partner}"
-        verdicts.append(Verdict("unknown", f"{way} is not proved ({untested[0].detail})"))
-    return min(verdicts, key=rank_verdict, default=YES)
+        return Verdict("no", describe_failures(entries) if is_down else reasons[entries[0].node])
+    if not any(state.is_working for state in usable):
+        return Verdict("unknown", describe_unasked(usable))
+    if untested := _list_untested(usable):
+        way = f"the way from {entries[0].node.organization} to {untested[0].partner}"
+        return Verdict("unknown", f"{way} is not proved ({untested[0].detail})")
+    return YES
 
 
 def _list_untested(states: Sequence[NodeState]) -> list[ProgramAnswer]:
@@ -238,10 +258,9 @@ def _describe_fault(health: Health) -> str:
         return describe_cuts(health.cuts)
     if health.unreached:
         return describe_unreached(health.unreached)
-    down = [state for state in health.nodes if state.state == "down"]
-    return (
-        describe_failures(down) if down else next((one.reason for one in health.broken_links if not one.is_doubt), "")
-    )
+    if down := [state for state in health.nodes if state.state == "down"]:
+        return describe_failures(down)
+    return next((broken.reason for broken in health.broken_links if not broken.is_doubt), "")
 
 
 def _apply_checks(snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, health: Health) -> Health:
@@ -252,10 +271,14 @@ def _apply_checks(snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape,
     if "failed" in sent:
         return replace(health, answer="no", reason=f"the test transaction has failed: {sent['failed'].summary}")
     if "ok" in sent:
-        organizations = {name: one if one.answer == "no" else YES for name, one in health.organizations.items()}
-        proved = replace(health, answer="yes", organizations=organizations)
-        return replace(proved, reason=_describe_restriction(proved))
+        return _end_doubts(health)
     has_failed = any((c.id, c.target, c.status) == (WORKS, network.name, "failed") for c in snapshot.checks)
     if shape.metrics is None and has_failed and health.answer == "yes":
         return replace(health, answer="unknown", reason="enough nodes are ready, but a check of the ledger has failed")
     return health
+
+
+def _end_doubts(health: Health) -> Health:
+    organizations = {name: one if one.answer == "no" else YES for name, one in health.organizations.items()}
+    proved = replace(health, answer="yes", organizations=organizations)
+    return replace(proved, reason=_describe_restriction(proved))

@@ -7,6 +7,7 @@ the ledger takes transactions. Views take the sign from the fact ``answer``.
 from __future__ import annotations
 
 from bevel_tui.diagnosis.health.judge import WORKS, judge_health
+from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.requests import CHECK_CHAINCODE
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
@@ -18,31 +19,43 @@ def list_ledger_lines(snapshot: Snapshot) -> list[CheckResult]:
 
 
 def _write_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
-    health = judge_health(snapshot, network)
-    # what the checks of the single nodes add up to
-    totals = (
-        c for c in reversed(snapshot.checks) if (c.id, c.target) == (WORKS, network.name) and c.status != "skipped"
-    )
-    cluster = min(network.clusters, default="")
-    line = next(totals, None) or CheckResult(id=WORKS, cluster=cluster, target=network.name, status="ok", summary="")
-    summary, facts = health.sentence, {**line.facts, "answer": health.answer}
+    health, total = judge_health(snapshot, network), _find_total(snapshot, network)
+    facts = {**total.facts, "answer": health.answer}
     if health.answer == "yes" and health.blocked:
         facts["not-from"] = " ".join(health.blocked)
-    if health.answer == "yes" and not health.reason and line.status != "ok":
-        summary += f", but {line.summary}"
-    elif line.summary and not (
-        health.reason and health.nodes
-    ):  # some platforms describe no nodes, and only have checks
-        summary += f"; {line.summary}"
-    changes: dict[str, object] = {"summary": summary, "facts": facts}
+    line = total.model_copy(update={"summary": _write_summary(health, total), "facts": facts})
     if health.needs_repair:
-        remedy = line.remedy or "To find the cause, run bevel-tui diagnose."
-        if any(broken.link == "chaincode" for broken in health.broken_links):  # `diagnose` does not ask chaincodes
-            remedy = f"{CHECK_CHAINCODE} To list manual changes, run bevel-tui plan {network.name} --diff."
-        evidence = (*dict.fromkeys(broken.error for broken in health.broken_links if broken.error), *line.evidence)
-        changes |= {"status": "failed", "code": "ledger-not-everywhere", "remedy": remedy, "evidence": evidence}
-    elif line.status == "ok" and health.answer != "yes":
-        changes["status"] = "skipped"
-    elif line.status == "ok" and health.reason:
-        changes |= {"status": "warning", "code": "ledger-not-everywhere"}
-    return line.model_copy(update=changes)
+        return _mark_failed(line, health, network)
+    if line.status == "ok" and health.answer != "yes":
+        return line.model_copy(update={"status": "skipped"})
+    if line.status == "ok" and health.reason:
+        return line.model_copy(update={"status": "warning", "code": "ledger-not-everywhere"})
+    return line
+
+
+def _find_total(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
+    """What the checks of the single nodes add up to. Without checks, an empty result that has passed."""
+    for check in reversed(snapshot.checks):
+        if (check.id, check.target) == (WORKS, network.name) and check.status != "skipped":
+            return check
+    cluster = min(network.clusters, default="")
+    return CheckResult(id=WORKS, cluster=cluster, target=network.name, status="ok", summary="")
+
+
+def _write_summary(health: Health, total: CheckResult) -> str:
+    if health.answer == "yes" and not health.reason and total.status != "ok":
+        return f"{health.sentence}, but {total.summary}"
+    is_explained = health.reason and health.nodes  # some platforms describe no nodes, and only have checks
+    if is_explained or not total.summary:
+        return health.sentence
+    return f"{health.sentence}; {total.summary}"
+
+
+def _mark_failed(line: CheckResult, health: Health, network: NetworkFacts) -> CheckResult:
+    remedy = line.remedy or "To find the cause, run bevel-tui diagnose."
+    if any(broken.link == "chaincode" for broken in health.broken_links):  # `diagnose` does not ask chaincodes
+        remedy = f"{CHECK_CHAINCODE} To list manual changes, run bevel-tui plan {network.name} --diff."
+    evidence = (*dict.fromkeys(broken.error for broken in health.broken_links if broken.error), *line.evidence)
+    return line.model_copy(
+        update={"status": "failed", "code": "ledger-not-everywhere", "remedy": remedy, "evidence": evidence}
+    )

@@ -37,6 +37,7 @@ class BrokenLink:
     - `channels`, `contract`: only these are affected. Empty: all.
     - `far_ends`: the nodes to which the link leads from this one. `error`: the evidence, in the node's words or numbers.
     - `is_doubt`: the evidence is no proof.
+    - `step`: where the requests of clients end. `is_refusal`: the node answers them at once, with an error.
     """
 
     link: Link
@@ -47,6 +48,8 @@ class BrokenLink:
     far_ends: tuple[NodeState, ...] = field(default=(), repr=False)
     error: str = ""
     is_doubt: bool = False
+    step: str = ""
+    is_refusal: bool = False
     host: str = ""
     check: CheckResult | None = field(default=None, repr=False)
 
@@ -69,8 +72,9 @@ class Health:
     - `culprits`: the nodes that these services lack.
     - `cuts`: the directions in which clusters cannot connect.
     - `unreached`: the organizations whose nodes cannot connect to another's, although nothing else on that way is broken.
-    - `stuck_pools`: the nodes whose transactions get into no block, although the chain has recent blocks.
+    - `stuck_pools`: the nodes whose transactions get into no block, because a link that seems to work loses their messages.
     - `lacks_consensus`: one of the `stopped` services orders transactions.
+    - `strangers`: voters outside the preset that may be what such a service lacks.
     - `has_grown_rounds`: enough voters work and see each other, but they wait in different rounds.
     - `is_asking`: the answer is only unknown because running nodes have not been asked yet.
     - `is_changing`: it is unknown because a run holds the Lease.
@@ -87,6 +91,7 @@ class Health:
     unreached: frozenset[Partners] = frozenset()
     stuck_pools: tuple[NodeState, ...] = field(default=(), repr=False)
     lacks_consensus: bool = False
+    strangers: tuple[str, ...] = ()
     has_grown_rounds: bool = False
     is_asking: bool = False
     is_changing: bool = False
@@ -106,12 +111,17 @@ class Health:
         return tuple(name for name, verdict in self.organizations.items() if verdict.answer == "no")
 
     @property
+    def is_split(self) -> bool:
+        """Whether some nodes cannot connect to others."""
+        return bool(self.cuts or self.unreached)
+
+    @property
     def needs_repair(self) -> bool:
         """Whether something is broken that does not end by itself."""
         waiting = {broken.state.node.organization for broken in self.broken_links if broken.link == "download"}
         lasting = {*DISABLING, "program", "requests"}
         has_broken_node = any(broken.link in lasting and not broken.is_doubt for broken in self.broken_links)
-        return bool(self.stopped or self.cuts or self.unreached or set(self.blocked) - waiting or has_broken_node)
+        return bool(self.stopped or self.is_split or set(self.blocked) - waiting or has_broken_node)
 
 
 def rank_verdict(verdict: Verdict) -> int:
@@ -132,6 +142,8 @@ def describe_unreached_pod(state: NodeState) -> str:
 def describe_failures(states: Sequence[NodeState]) -> str:
     """A clause about nodes that are down. It names those that hang, or else all."""
     hung = [state for state in states if state.silent_programs]
+    if len(states) == 1 and states[0].is_only_unready:
+        return f"{states[0].node} runs, but fails its readiness probe"
     if not hung:
         return f"{name_nodes(states)} {'is' if len(states) == 1 else 'are'} not ready"
     names = [

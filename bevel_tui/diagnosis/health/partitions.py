@@ -15,9 +15,12 @@ from typing import NamedTuple
 from bevel_tui.diagnosis.health.model import BrokenLink, Direction, Partners
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
 from bevel_tui.platforms.common.block_lag import LATENESS, count_gap
-from bevel_tui.platforms.common.quorums import Service
+from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.snapshot import LedgerFigures, Snapshot
 from bevel_tui.records.text.enumerations import join_names
+
+#: how far the pools of connected nodes may differ, because transactions are on their way: a factor, and a number on top of it
+_POOL_RATIO, _POOL_MARGIN = 1.25, 5
 
 
 class NodeReport(NamedTuple):
@@ -46,6 +49,14 @@ def list_peer_reports(states: Sequence[NodeState], channel: str) -> list[NodeRep
 def count_seen(reports: Sequence[NodeReport]) -> int:
     """The most nodes that one of these sees, itself included."""
     return max(((report.figures.peers or 0) + 1 for report in reports), default=0)
+
+
+def group_by_cluster(reports: Iterable[NodeReport]) -> dict[str, list[NodeReport]]:
+    """The reports by the cluster of their node."""
+    groups: dict[str, list[NodeReport]] = {}
+    for report in reports:
+        groups.setdefault(report.source.cluster, []).append(report)
+    return groups
 
 
 def list_missed(group: Sequence[NodeReport], outsiders: Sequence[NodeState]) -> list[NodeState]:
@@ -85,6 +96,19 @@ def list_stuck_pools(shape: LedgerShape, states: Sequence[NodeState]) -> list[No
     return [state for state in suspects if limit is not None and any(one.waited >= limit for one in state.figures)]
 
 
+def list_unshared_pools(states: Sequence[NodeState]) -> list[NodeState]:
+    """The nodes whose pools have far more transactions than those of another cluster, although they are connected.
+
+    Ask this about a chain that has stopped. Its nodes still pass their transactions on, unless the link loses their messages.
+    """
+    reports = [report for report in list_peer_reports(states, "") if report.figures.waiting is not None]
+    if not all(report.is_settled and report.figures.peers for report in reports):
+        return []
+    sizes = [max(one.figures.waiting or 0 for one in local) for local in group_by_cluster(reports).values()]
+    usual = _POOL_RATIO * min(sizes, default=0) + _POOL_MARGIN
+    return [report.source for report in reports if (report.figures.waiting or 0) > usual]
+
+
 def find_cuts(shape: LedgerShape, states: Sequence[NodeState], links: Sequence[BrokenLink]) -> frozenset[Direction]:
     """The directions in which clusters cannot connect."""
     cuts: set[Direction] = set()
@@ -101,17 +125,19 @@ def find_unreached(snapshot: Snapshot, states: Sequence[NodeState], obstructed: 
 
     A partner's node that is down or has just started explains that, unless checks have found the way to it `obstructed`.
     """
-    outcomes: dict[Partners, set[str]] = {}
     excused = {
         (state.node.organization, state.node.role)
         for state in states
         if state.state == "down" or (state.settled > snapshot.taken and state.node.organization not in obstructed)
     }
+    outcomes: dict[Partners, set[str]] = {}
     for state in states:
-        if state.state == "ready" and state.settled <= snapshot.taken:
-            for answer in (one for one in state.relayed if (one.partner, state.node.role) not in excused):
+        if state.state != "ready" or state.settled > snapshot.taken:
+            continue
+        for answer in state.relayed:
+            if (answer.partner, state.node.role) not in excused:
                 outcomes.setdefault((answer.organization, answer.partner), set()).add(answer.state)
-    return frozenset(partners for partners, found in outcomes.items() if found == {"silent"})
+    return frozenset(partners for partners in outcomes if outcomes[partners] == {"silent"})
 
 
 def find_unreached_clusters(states: Sequence[NodeState], unreached: frozenset[Partners]) -> frozenset[Direction]:
@@ -138,40 +164,36 @@ def describe_unreached(unreached: Iterable[Partners]) -> str:
 def describe_cuts(cuts: Iterable[Direction]) -> str:
     """``clusters east and west cannot reach each other``, or ``cluster west cannot reach east``."""
     cuts = set(cuts)
-    pairs = sorted((source, target) for source, target in cuts if source < target and (target, source) in cuts)
+    pairs = [{source, target} for source, target in cuts if source < target and (target, source) in cuts]
     if not pairs:
         sources, targets = (sorted(set(names)) for names in zip(*cuts, strict=True))
-        return f"cluster{'s' * (len(sources) > 1)} {join_names(sources, most=3)} cannot reach {join_names(targets, most=3)}"
-    clusters = sorted({cluster for pair in pairs for cluster in pair})
-    common = [cluster for cluster in clusters if all(cluster in pair for pair in pairs)]
+        noun = "cluster" if len(sources) == 1 else "clusters"
+        return f"{noun} {join_names(sources, most=3)} cannot reach {join_names(targets, most=3)}"
+    clusters, common = set.union(*pairs), set.intersection(*pairs)
     if len(common) == 1:
-        return f"cluster {common[0]} is cut off from {join_names(name for name in clusters if name != common[0])}"
-    return f"clusters {join_names(clusters, most=3)} cannot reach each other"
+        return f"cluster {join_names(common)} is cut off from {join_names(sorted(clusters - common))}"
+    return f"clusters {join_names(sorted(clusters), most=3)} cannot reach each other"
 
 
 def _find_one_way_cuts(states: Sequence[NodeState], links: Sequence[BrokenLink], channel: str) -> Iterator[Direction]:
     """A peer fetches its blocks from the orderers. If all peers of a cluster without orderers are stuck, it reaches none."""
-    ordering = {report.source.cluster for report in list_reports(states, channel) if report.figures.has_leader}
-    peers = [report for report in list_reports(states, channel) if report.figures.has_leader is None]
+    reports = list_reports(states, channel)
+    ordering = {report.source.cluster for report in reports if report.figures.has_leader}
     stuck = {broken.state.node for broken in links if broken.link == "blocks"}
-    for cluster in {report.source.cluster for report in peers} - ordering if ordering else ():
-        if all(one.source.node in stuck for one in peers if one.source.cluster == cluster):
+    for cluster, peers in group_by_cluster(one for one in reports if one.figures.has_leader is None).items():
+        if cluster not in ordering and _collect_nodes(peers) <= stuck:
             yield from product([cluster], ordering)
+
+
+def _collect_nodes(reports: Iterable[NodeReport]) -> set[LedgerNode]:
+    return {report.source.node for report in reports}
 
 
 def _find_among_peers(shape: LedgerShape, states: Sequence[NodeState], channel: str) -> Iterator[Direction]:
     reports = list_peer_reports(states, channel)
-    # without a contract, the other operators may not have joined the channel yet
-    endorsers = {n for s in shape.services if s.contract and s.channel == channel for n in s.quorum.list_nodes()}
-    unseen = [
-        state
-        for state in states
-        if state.state == "unseen" and (not channel or (state.node in endorsers and state.node.role == "peer"))
-    ]
-    others = [*(report.source for report in reports), *unseen]
+    others = [*(report.source for report in reports), *_list_unseen_members(shape, states, channel)]
     period = shape.metrics.block_period if shape.metrics else 0.0
-    for cluster in {report.source.cluster for report in reports}:
-        local = [report for report in reports if report.source.cluster == cluster]
+    for cluster, local in group_by_cluster(reports).items():
         # a node need not be connected to all others, so fresh blocks count more than few peers
         if period and any((report.figures.block_age or 0.0) <= 2 * period + LATENESS / 2 for report in local):
             continue
@@ -179,21 +201,37 @@ def _find_among_peers(shape: LedgerShape, states: Sequence[NodeState], channel: 
             yield cluster, missed.cluster
 
 
+def _list_unseen_members(shape: LedgerShape, states: Sequence[NodeState], channel: str) -> list[NodeState]:
+    """Without a contract, the other operators may not have joined a channel yet."""
+    unseen = [state for state in states if state.state == "unseen"]
+    if not channel:
+        return unseen
+    endorsers: set[LedgerNode] = set()
+    for service in shape.services:
+        if service.contract and service.channel == channel:
+            endorsers.update(service.quorum.list_nodes())
+    return [state for state in unseen if state.node in endorsers and state.node.role == "peer"]
+
+
 def _find_among_voters(states: Sequence[NodeState], consensus: Service) -> Iterator[Direction]:
     """A cluster whose voters have no leader, although the voters of all clusters together are enough."""
     voters = [report for report in list_reports(states, consensus.channel) if report.figures.has_leader is not None]
-    if not all(report.is_settled for report in voters) or not consensus.quorum.is_met({r.source.node for r in voters}):
+    if not all(report.is_settled for report in voters) or not consensus.quorum.is_met(_collect_nodes(voters)):
         return
-    by_cluster: dict[str, list[NodeReport]] = {}
-    for report in voters:
-        by_cluster.setdefault(report.source.cluster, []).append(report)
-    led = {name for name, local in by_cluster.items() if any(report.figures.has_leader for report in local)}
-    if led and not 1 < count_seen(voters) < len(voters):
-        return  # the followers of a new leader learn of it seconds later
-    if not led and any(consensus.quorum.is_met({r.source.node for r in local}) for local in by_cluster.values()):
-        return  # these would need no other cluster
     peers = list_peer_reports(states, consensus.channel)
     connected = {report.source.cluster for report in peers if count_seen([report]) >= len(peers)}
-    for first, second in product(by_cluster.keys() - led, led or by_cluster):
+    for first, second in _pair_leaderless_clusters(voters, consensus):
         if first != second and not {first, second} <= connected:
             yield first, second
+
+
+def _pair_leaderless_clusters(voters: Sequence[NodeReport], consensus: Service) -> Iterable[Direction]:
+    """Each cluster without a leader, with each cluster whose voters it needs."""
+    by_cluster = group_by_cluster(voters)
+    led = {report.source.cluster for report in voters if report.figures.has_leader}
+    if led:
+        misses_voters = 1 < count_seen(voters) < len(voters)  # the followers of a new leader learn of it seconds later
+        return product(by_cluster.keys() - led, led) if misses_voters else ()
+    if any(consensus.quorum.is_met(_collect_nodes(local)) for local in by_cluster.values()):
+        return ()  # these would need no other cluster
+    return product(by_cluster, by_cluster)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from itertools import product
 
 from bevel_tui.diagnosis.health.model import BrokenLink, Link, describe_failures, describe_unreached_pod
 from bevel_tui.diagnosis.health.requests import find_request_link
@@ -36,35 +37,39 @@ def find_broken_links(
     failures = [c for c in snapshot.checks if c.status == "failed" and c.vantage == "here" and c.id in _LINKS]
     failures.sort(key=lambda check: list(_LINKS).index(check.id))
     for state in states:
-        if state.state == "down" or state.silent_programs:
-            yield BrokenLink("program" if state.silent_programs else "pod", state, describe_failures([state]))
+        if state.silent_programs:
+            yield BrokenLink("program", state, describe_failures([state]))
+        elif state.state == "down":
+            yield BrokenLink("pod", state, describe_failures([state]))
         elif shape.metrics is not None and state.state != "absent":
-            endpoints = list_client_endpoints(network, shape, state)
-            tests = ((check, one.host) for check in failures for one in endpoints if _is_test_of(check, one))
-            link = (
+            patience = shape.metrics.choose_patience(shape.network.probe.timeout)
+            if link := (
                 _find_missing_channels(snapshot, network, shape.metrics, state, states)
                 or _find_missing_vote(snapshot, state)
                 or _find_lag(snapshot, shape.metrics, state, states)
-                or next((_describe_failed_check(state, *test) for test in tests), None)
-                or find_request_link(
-                    snapshot, state, states, shape.metrics.choose_patience(shape.network.probe.timeout)
-                )
-            )
-            yield from filter(None, [link])
+                or _find_failed_check(state, list_client_endpoints(network, shape, state), failures)
+                or find_request_link(snapshot, state, states, patience)
+            ):
+                yield link
 
 
 def _find_missing_channels(
     snapshot: Snapshot, network: NetworkFacts, metrics: NodeMetrics, state: NodeState, states: Sequence[NodeState]
 ) -> BrokenLink | None:
-    """Nodes of bevel-tui 0.1 have no metrics. Earlier snapshots do not say that, so there the other nodes must have some."""
-    answer = next((one for one in state.answers if one.program == state.node.role and one.state == "answers"), None)
-    if answer is None or state.node.role not in metrics.roles or state.settled > snapshot.taken:
+    if state.node.role not in metrics.roles or state.settled > snapshot.taken or not _has_metrics(state, states):
         return None
-    has_metrics = any(other.figures for other in states) if answer.has_metrics is None else answer.has_metrics
     missing = tuple(name for name in metrics.list_channels(state.node) if not state.find_figures(name))
-    if not (has_metrics and missing) or _has_open_steps(snapshot, network):
+    if not missing or _has_open_steps(snapshot, network):
         return None
     return BrokenLink("channel", state, f"{state.node} is not in channel {join_names(missing, most=3)}", missing)
+
+
+def _has_metrics(state: NodeState, states: Sequence[NodeState]) -> bool:
+    """Nodes of bevel-tui 0.1 have no metrics. Earlier snapshots do not say that, so there the other nodes must have some."""
+    for answer in state.answers:
+        if (answer.program, answer.state) == (state.node.role, "answers"):
+            return any(other.figures for other in states) if answer.has_metrics is None else answer.has_metrics
+    return False
 
 
 def _has_open_steps(snapshot: Snapshot, network: NetworkFacts) -> bool:
@@ -91,18 +96,26 @@ def _find_lag(
         if lag is None:
             continue
         if lag.is_stuck and state.settled <= figures.asked:
-            # the blocks of two ledgers cannot be compared
-            others = (
-                f"cannot follow the chain ({c.summary})"
-                for c in list_other_ledgers(snapshot)
-                if c.cluster == state.cluster
-            )
-            clause = next(others, f"stays {lag.blocks} block{'s' * (lag.blocks != 1)} behind")
-            return BrokenLink("blocks", state, f"{state.node} {clause}")
+            return BrokenLink("blocks", state, _describe_standstill(snapshot, state, lag.blocks))
         if figures.peers and metrics.tolerated_lag is not None and lag.blocks > metrics.tolerated_lag:
-            return BrokenLink(
-                "download", state, f"{state.node} is downloading the chain, and lacks {lag.blocks} blocks"
-            )
+            reason = f"{state.node} is downloading the chain, and lacks {lag.blocks} blocks"
+            return BrokenLink("download", state, reason)
+    return None
+
+
+def _describe_standstill(snapshot: Snapshot, state: NodeState, missing_blocks: int) -> str:
+    for check in list_other_ledgers(snapshot):
+        if check.cluster == state.cluster:  # the blocks of two ledgers cannot be compared
+            return f"{state.node} cannot follow the chain ({check.summary})"
+    return f"{state.node} stays {missing_blocks} {'block' if missing_blocks == 1 else 'blocks'} behind"
+
+
+def _find_failed_check(
+    state: NodeState, endpoints: Sequence[PlannedEndpoint], failures: Sequence[CheckResult]
+) -> BrokenLink | None:
+    for check, endpoint in product(failures, endpoints):
+        if _is_test_of(check, endpoint):
+            return _describe_failed_check(state, check, endpoint.host)
     return None
 
 
@@ -124,12 +137,10 @@ def list_other_ledgers(snapshot: Snapshot) -> list[CheckResult]:
 
 def list_client_endpoints(network: NetworkFacts, shape: LedgerShape, state: NodeState) -> list[PlannedEndpoint]:
     """The endpoints of a node that carry transactions. Empty if its platform does not name them."""
-    suffix = f"/{shape.metrics.client_endpoint}" if shape.metrics else None
-    return [
-        e
-        for e in network.list_endpoints(state.node.organization, state.node.release)
-        if suffix and e.id.endswith(suffix)
-    ]
+    if shape.metrics is None:
+        return []
+    endpoints = network.list_endpoints(state.node.organization, state.node.release)
+    return [endpoint for endpoint in endpoints if endpoint.id.endswith(f"/{shape.metrics.client_endpoint}")]
 
 
 def _is_test_of(check: CheckResult, endpoint: PlannedEndpoint) -> bool:

@@ -1,7 +1,7 @@
 """The links that requests show as broken: those of real clients, and our reads of each contract.
 
-One request that passes proves a step. Failures only count if none has passed since. What one client may have caused raises a
-doubt at most, unless somebody has changed a node on that link.
+One request that passes proves a step. Failures and refusals only count if none has passed since. What one client may have caused
+raises a doubt at most, unless somebody has changed a node on that link, or the clients of another organization meet it, too.
 """
 
 from __future__ import annotations
@@ -13,7 +13,12 @@ from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.records.snapshot import RequestCounts, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
-CHECK_CHAINCODE = "Check that the chaincode's server has the id of the installed package, and read the logs of both."
+CHECK_CHAINCODE = (
+    "Check that the chaincode's package is installed on the peer, and that the organization's approval and the chaincode's server "
+    "have its id. Read the logs of the peer and the server."
+)
+#: refusals in a row that raise a doubt. Two are common where clients also send some wrong requests
+REFUSALS = 3
 #: the weight of the evidence against a step. A hint raises a doubt, and a change on the link adds one
 _TRACE, _HINT, _PROOF = range(3)
 #: seconds after which Fabric has given up any call of a running chaincode [core.yaml: chaincode.executetimeout]
@@ -44,12 +49,16 @@ def find_request_link(
 def _judge_counts(
     snapshot: Snapshot, state: NodeState, states: Sequence[NodeState], counts: RequestCounts, timeout: float
 ) -> BrokenLink | None:
-    if (evidence := _weigh_counts(counts, timeout)) is None:
-        return None
-    (weight, outcome), (subject, roles) = evidence, _STEPS[counts.step]
+    subject, roles = _STEPS[counts.step]
     others = _list_far_ends(state, states, roles, counts.contract, is_local=counts.step == "chaincode")
-    if any(_is_changed(snapshot, one) for one in (state, *others)):
-        weight += 1
+    is_changed = any(_is_changed(snapshot, end) for end in (state, *others))
+    failure = _weigh_failures(counts, timeout)
+    if failure is not None:
+        weight, outcome = failure
+        if is_changed:
+            weight += 1
+    else:
+        weight, outcome = _weigh_refusals(counts, states, is_changed=is_changed), "are refused"
     if weight < _HINT:
         return None
     subject = subject.format(contract=f"chaincode {counts.contract}" if counts.contract else "a chaincode")
@@ -63,6 +72,8 @@ def _judge_counts(
         far_ends=others,
         error=f"since its start: {counts.passed} passed, {counts.failed} failed, {counts.refused} refused, {counts.waiting} waiting",
         is_doubt=weight < _PROOF,
+        step=counts.step,
+        is_refusal=failure is None,
     )
 
 
@@ -70,18 +81,38 @@ def _has_down_end(link: BrokenLink) -> bool:
     return any(end.state == "down" for end in link.far_ends)
 
 
-def _weigh_counts(counts: RequestCounts, timeout: float) -> tuple[int, str] | None:
-    if counts.recent_failed > 1:
+def _weigh_failures(counts: RequestCounts, timeout: float) -> tuple[int, str] | None:
+    if counts.recent_failed - counts.recent_hasty > 1:
         return _PROOF, "fail"
+    if counts.recent_failed > 1:  # a tiny timeout looks the same in a client and in the node
+        return _HINT, "time out at once"
     if counts.waited >= timeout and counts.step == "block":
         return _HINT, "get into no block"
     if counts.waited >= timeout:
         return _PROOF if counts.waited >= _LONGEST_CALL else _HINT, "get no answer"
-    if counts.failed > 1 and not counts.passed:
-        return _TRACE, "have all failed"
-    if counts.recent_failed or counts.recent_refused > 1:
-        return _TRACE, "are refused"
+    if is_frequent(counts.failed, counts) and not counts.is_passing and counts.recent_refused < REFUSALS:
+        return _TRACE, "have often failed" if counts.passed else "have all failed"
     return None
+
+
+def is_frequent(errors: int, counts: RequestCounts) -> bool:
+    """Whether errors are over a quarter of a step's requests. Then a moment without requests does not show that they are over."""
+    return errors > 1 and 4 * errors > counts.passed + counts.failed + counts.refused
+
+
+def _weigh_refusals(counts: RequestCounts, states: Sequence[NodeState], *, is_changed: bool) -> int:
+    """A node refuses wrong requests, but also right ones that the ledger cannot serve."""
+    if counts.recent_refused > 1 and _is_refused_everywhere(counts.step, states):
+        return _PROOF
+    is_suspect = counts.recent_failed or counts.recent_refused > 1
+    return _HINT if counts.recent_refused >= REFUSALS or (is_suspect and is_changed) else _TRACE
+
+
+def _is_refused_everywhere(step: str, states: Sequence[NodeState]) -> bool:
+    """Whether the clients of several organizations are refused at a step, and no request passes it anywhere."""
+    readings = [(state.node, counts) for state in states for counts in state.requests if counts.step == step]
+    refused = {node.organization for node, counts in readings if counts.recent_refused > 1}
+    return len(refused) > 1 and not any(counts.is_passing for _, counts in readings)
 
 
 def _find_silent_contracts(snapshot: Snapshot, state: NodeState, states: Sequence[NodeState]) -> Iterator[BrokenLink]:

@@ -6,7 +6,8 @@ answer is yes. If not even the second is, it is no. Everything between is unknow
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections import Counter
+from collections.abc import Container, Mapping, Sequence
 
 from bevel_tui.diagnosis.health.model import (
     DISABLING,
@@ -32,6 +33,7 @@ from bevel_tui.diagnosis.health.partitions import (
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
 from bevel_tui.platforms.common.block_lag import LATENESS
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
+from bevel_tui.reachability.ledger_voters import has_working_leader
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
@@ -75,14 +77,7 @@ class ServiceJudge:
         """Whether the service works for any organization."""
         disabled, doubted = self._list_disabled(service), self._list_disabled(service, is_doubt=True)
         if not service.quorum.is_met(self._possible - disabled.keys()):
-            down = [state for state in self.list_states(service) if state.state == "down"]
-            subject = f"{service.name} lacks {'endorsers' if service.kind == 'endorsement' else 'its quorum'}"
-            cause = (
-                describe_failures(down)
-                if down
-                else next(iter(disabled.values()), "voters that it still lists were removed")
-            )
-            return Verdict("no", f"{cause}, so {subject}", (*down, *map(self._by_node.__getitem__, disabled)))
+            return YES if self._has_unready_quorum(service) else self._name_culprits(service, disabled)
         if not service.quorum.is_met(self._possible - disabled.keys() - doubted.keys()):
             return Verdict("unknown", next(iter(doubted.values())))
         if service.kind == "consensus":
@@ -92,32 +87,72 @@ class ServiceJudge:
         without_peers = Verdict("unknown", f"channel {service.channel} has no peer")
         return max(verdicts, key=rank_verdict, default=without_peers)
 
+    def _has_unready_quorum(self, service: Service) -> bool:
+        """Whether voters that are not ready still take part in a consensus. Readiness is only a hint, and blocks are a proof."""
+        unready = {state.node for state in self._states if state.is_only_unready}
+        voters = (self._possible | unready) - self._list_disabled(service).keys()
+        return service.kind == "consensus" and service.quorum.is_met(voters) and self._is_ordering(service)
+
+    def _list_witnesses(self, service: Service) -> list[NodeReport]:
+        """Every node of a chain with steady blocks can tell whether they come. Elsewhere, only the voters know their leader."""
+        has_steady_blocks = self._shape.metrics is not None and self._shape.metrics.block_period
+        return list_reports(self._states if has_steady_blocks else self.list_states(service), service.channel)
+
+    def _find_block_age(self, reports: Sequence[NodeReport]) -> float | None:
+        ages = (read_block_age(self._snapshot, report) for report in reports)
+        return min((age for age in ages if age is not None), default=None)
+
+    def _is_ordering(self, service: Service) -> bool:
+        """Whether the voters have a leader, or the chain has a recent block."""
+        reports, metrics = self._list_witnesses(service), self._shape.metrics
+        if has_working_leader([report.figures for report in reports]):
+            return True
+        age = self._find_block_age(reports)
+        return metrics is not None and age is not None and age <= metrics.longest_pause + LATENESS
+
+    def _name_culprits(self, service: Service, disabled: Mapping[LedgerNode, str]) -> Verdict:
+        down = [state for state in self.list_states(service) if state.state == "down"]
+        lack = "endorsers" if service.kind == "endorsement" else "its quorum"
+        cause = next(iter(disabled.values()), "voters that it still lists were removed")
+        if down:
+            cause = describe_failures(down)
+        culprits = (*down, *(self._by_node[node] for node in disabled))
+        return Verdict("no", f"{cause}, so {service.name} lacks {lack}", culprits)
+
     def judge_sender(self, service: Service, organization: str, cluster: str) -> Verdict:
         """Whether a service that works also does so for one organization. Yes if the organization does not use it."""
+        if not self._is_used_by(service, organization):
+            return YES
         reachable = self._list_reachable(cluster) - self._list_disabled(service).keys()
         own_cuts = [cut for cut in self._cuts if cluster in cut]
-        if service.kind == "consensus":
-            is_cut_off = not service.channel and own_cuts and not service.quorum.is_met(reachable)
-            return Verdict("no", describe_cuts(own_cuts)) if is_cut_off else YES
-        peers = [state.node for state in self._list_peers(service)]
-        if all(peer.organization != organization for peer in peers):
-            return YES
-        consensus = self._consensus.get(service.channel)
-        if own_cuts and not (
-            service.quorum.is_met(reachable) and (not consensus or consensus.quorum.is_met(reachable))
-        ):
+        consensus = service if service.kind == "consensus" else self._consensus.get(service.channel, service)
+        if own_cuts and not (service.quorum.is_met(reachable) and consensus.quorum.is_met(reachable)):
             return Verdict("no", describe_cuts(own_cuts))
+        return YES if service.kind == "consensus" else self._judge_partners(service, organization, cluster, reachable)
+
+    def _is_used_by(self, service: Service, organization: str) -> bool:
+        """The consensus of a channel is judged with its contracts, because clients reach it through their peers."""
+        if service.kind == "consensus":
+            return not service.channel
+        return any(peer.node.organization == organization for peer in self._list_peers(service))
+
+    def _judge_partners(self, service: Service, organization: str, cluster: str, reachable: set[LedgerNode]) -> Verdict:
         unreached = [partners for partners in self._unreached if partners[0] == organization]
         reachable = {node for node in reachable if (organization, node.organization) not in unreached}
         if unreached and not service.quorum.is_met(reachable):
             return Verdict("no", describe_unreached(unreached))
+        return self._judge_gossip(service, organization, cluster, reachable)
+
+    def _judge_gossip(self, service: Service, organization: str, cluster: str, reachable: set[LedgerNode]) -> Verdict:
+        """Whether the peers of an organization know enough of the `reachable` endorsers. They only ask those that they know."""
+        peers = [state.node for state in self._list_peers(service)]
         reports = list_peer_reports(self._states, service.channel)
         own = [report for report in reports if report.source.node.organization == organization]
         if list_missed(own, [report.source for report in reports if report not in own]):
             reachable = {node for node in reachable if node.organization == organization}
             if not service.quorum.is_met(reachable):
                 return Verdict("no", f"{service.name} lacks endorsers: its peers do not see each other")
-        sure = self._list_sure(own, reports, [peer for peer in peers if peer in self._list_reachable(cluster)])
+        sure = self._list_sure(own, reports, self._list_reachable(cluster).intersection(peers))
         if own and service.quorum.is_met(reachable & sure):
             doubt = self._find_doubt(service, cluster, sees_all_peers=count_seen(own) >= len(peers))
             return Verdict("unknown", doubt) if doubt else YES
@@ -158,55 +193,58 @@ class ServiceJudge:
         """The nodes that may work, and to which the pods of a cluster can connect."""
         return {node for node in self._possible if (cluster, self._by_node[node].cluster) not in self._cuts}
 
-    def _doubt(self, service: Service, known: Iterable[LedgerNode], otherwise: str) -> Verdict:
-        known = set(known)
+    def _doubt(self, service: Service, known: Container[LedgerNode], otherwise: str) -> Verdict:
         states = [state for state in self.list_states(service) if state.state != "down"]
         unknown = [state for state in states if state.node not in known or state.unasked]
-        # the ledger may not count on these yet, as after a failed join
-        if absent := [state for state in unknown if state.state == "absent"]:
-            return Verdict("unknown", f"{name_nodes(absent)} {'is' if len(absent) == 1 else 'are'} not installed")
-        if unknown and service.channel and all(state.has_answered for state in unknown):
-            return Verdict("unknown", f"{name_nodes(unknown)} reported nothing about channel {service.channel}")
-        return Verdict("unknown", describe_unasked(unknown) if unknown else otherwise)
+        return Verdict("unknown", _describe_unknown(unknown, service.channel) if unknown else otherwise)
 
     def _judge_consensus(self, service: Service) -> Verdict:
-        metrics, voters = self._shape.metrics, self.list_states(service)
-        if metrics is None:
+        if self._shape.metrics is None:
             return YES if service.quorum.is_met(self._ready) else self._doubt(service, self._ready, "")
-        if not any(service.quorum.is_met(self._list_reachable(voter.cluster)) for voter in voters):
+        if not any(service.quorum.is_met(self._list_reachable(voter.cluster)) for voter in self.list_states(service)):
             return Verdict("no", describe_cuts(self._cuts))
-        reports = list_reports(self._states if metrics.block_period else voters, service.channel)
-        if any(report.figures.has_leader for report in reports):
-            return YES
-        ages = [age for report in reports if (age := read_block_age(self._snapshot, report)) is not None]
-        if ages and min(ages) <= metrics.longest_pause + LATENESS:
-            return Verdict("unknown", describe_stuck_pools(self.stuck_pools)) if self.stuck_pools else YES
+        if not self._is_ordering(service):
+            return self._judge_standstill(service)
+        return Verdict("unknown", describe_stuck_pools(self.stuck_pools)) if self.stuck_pools else YES
+
+    def _judge_standstill(self, service: Service) -> Verdict:
+        """The verdict without a leader and without a recent block. Nodes that have just started prove nothing."""
+        reports = self._list_witnesses(service)
+        block_age = self._find_block_age(reports)
         stalled = {report.source.node for report in reports if report.is_settled}
-        if ages and len(stalled) == len(reports):
-            return Verdict("no", f"its newest block is {_format_age(min(ages))} old{self._describe_strangers(service)}")
-        if not ages and not service.quorum.is_met(self._possible - stalled):
-            return Verdict("no", f"{service.name} has no leader{self._describe_strangers(service)}")
-        return self._doubt(service, (report.source.node for report in reports), "its nodes have just started")
+        strangers = self._describe_strangers(service)
+        if block_age is not None and len(stalled) == len(reports):
+            return Verdict("no", f"its newest block is {_format_age(block_age)} old{strangers}")
+        if block_age is None and not service.quorum.is_met(self._possible - stalled):
+            return Verdict("no", f"{service.name} has no leader{strangers}")
+        return self._doubt(service, {report.source.node for report in reports}, "its nodes have just started")
+
+    def list_needed_strangers(self, service: Service) -> tuple[str, ...]:
+        """The voters outside the preset, unless the network's own voters could spare one of theirs.
+
+        A block lists the voters before its own vote, so the next one may need one more.
+        """
+        has_spare_voter = service.quorum.count_met(self._possible) > service.quorum.needed + len(service.strangers)
+        return () if has_spare_voter else service.strangers
 
     def _describe_strangers(self, service: Service) -> str:
-        """A further clause if the network's own voters are not enough."""
-        working = service.quorum.count_met(self._possible)
-        if not service.strangers or working >= service.quorum.needed + len(service.strangers):
+        strangers = self.list_needed_strangers(service)
+        if not strangers:
             return ""
-        return f", and its quorum needs voters that are not in the preset ({join_names(service.strangers, most=3)})"
+        is_certain = service.quorum.count_met(self._possible) < service.quorum.needed + len(strangers)
+        verb = "needs" if is_certain else "may need"
+        return f", and its quorum {verb} voters that are not in the preset ({join_names(strangers, most=3)})"
 
     def _list_sure(
-        self, own: Sequence[NodeReport], reports: Sequence[NodeReport], peers: list[LedgerNode]
+        self, own: Sequence[NodeReport], reports: Sequence[NodeReport], peers: set[LedgerNode]
     ) -> set[LedgerNode]:
         """The servers that answer, and the peers of which an organization surely sees one for each of their organizations."""
         missed_count = len(peers) - count_seen(own)
         sure = {node for node in self._ready if node.role != "peer"} | {report.source.node for report in own}
         if missed_count <= 0:
-            sure |= set(peers)
-        for report in reports:
-            siblings = [other for other in reports if other.figures.organization == report.figures.organization]
-            if len(siblings) > missed_count:
-                sure.add(report.source.node)
+            sure |= peers
+        sizes = Counter(report.figures.organization for report in reports)
+        sure |= {report.source.node for report in reports if sizes[report.figures.organization] > missed_count}
         return {node for node in sure if not self._by_node[node].unasked}
 
     def _find_doubt(self, service: Service, cluster: str, *, sees_all_peers: bool) -> str:
@@ -215,17 +253,28 @@ class ServiceJudge:
             return f"the server of {service.name} is not part of the network"
         reports = list_reports(self._states, service.channel)
         leading = {report.source.cluster for report in reports if report.figures.has_leader}
-        reached = {cluster}
+        # gossip also uses connections that the other side has opened, so a pod's own test counts more
+        if failed := sorted(self._list_tested_clusters(cluster, "failed") & (leading - {cluster})):
+            return f"a pod in {cluster} has failed to reach {join_names(failed, most=3)}"
+        reached = {cluster} | self._list_tested_clusters(cluster, "ok")
         if sees_all_peers:
             reached |= {report.source.cluster for report in list_peer_reports(self._states, service.channel)}
-        paths = [check for check in self._snapshot.checks if (check.id, check.vantage) == ("cluster-path", cluster)]
-        reached |= {check.cluster for check in paths if check.status == "ok"}
-        # gossip also uses connections that the other side has opened, so a pod's own test counts more
-        if failed := sorted({check.cluster for check in paths if check.status == "failed"} & (leading - {cluster})):
-            return f"a pod in {cluster} has failed to reach {join_names(failed, most=3)}"
         if not leading or leading & reached:
             return ""
         return f"only bevel-tui check can test whether the peers in {cluster} reach the orderers in {join_names(sorted(leading), most=3)}"
+
+    def _list_tested_clusters(self, vantage: str, status: str) -> set[str]:
+        wanted = ("cluster-path", vantage, status)
+        return {check.cluster for check in self._snapshot.checks if (check.id, check.vantage, check.status) == wanted}
+
+
+def _describe_unknown(states: Sequence[NodeState], channel: str) -> str:
+    # the ledger may not count on these yet, as after a failed join
+    if absent := [state for state in states if state.state == "absent"]:
+        return f"{name_nodes(absent)} {'is' if len(absent) == 1 else 'are'} not installed"
+    if channel and all(state.has_answered for state in states):
+        return f"{name_nodes(states)} reported nothing about channel {channel}"
+    return describe_unasked(states)
 
 
 def describe_unasked(states: Sequence[NodeState]) -> str:

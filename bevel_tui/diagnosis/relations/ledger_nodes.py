@@ -6,12 +6,12 @@ A node that could not be looked at is ``unseen``, which is neither ready nor dow
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable, Iterator
+from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import lru_cache
 from typing import Literal
 
-from bevel_tui.diagnosis.object_fields import age, workload_of
+from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
@@ -22,19 +22,13 @@ from bevel_tui.records.checks import split_target
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import (
-    Object,
-    find_condition,
-    get_metadata,
-    get_name,
-    get_namespace,
-    get_spec,
-    get_status,
-    has_ready_condition,
+    Pod,
 )
 from bevel_tui.records.snapshot import (
     ClusterSnapshot,
     LedgerFigures,
     NetworkFacts,
+    PlannedEndpoint,
     ProgramAnswer,
     RequestCounts,
     Snapshot,
@@ -96,6 +90,11 @@ class NodeState:
         return self.is_working and bool(self.answers)
 
     @property
+    def is_only_unready(self) -> bool:
+        """Whether its pod has lost its readiness, although all its programs answer. It keeps its connections, and may still vote."""
+        return self.state == "down" and {answer.state for answer in self.answers} == {"answers"}
+
+    @property
     def silent_programs(self) -> tuple[str, ...]:
         """The names of the programs that hang."""
         return tuple(answer.program for answer in self.answers if answer.state == "silent")
@@ -129,24 +128,13 @@ def list_node_states(snapshot: Snapshot, network: NetworkFacts) -> list[NodeStat
         return []
     steps = {step.id: step for step in network.steps}
     last_job = max(_list_job_ends(snapshot, network), default=0.0)
-    figures = _collect_figures(snapshot, network, shape.metrics)
-    answers: dict[tuple[str, str, str], list[ProgramAnswer]] = {}
-    for answer in (answer for answer in snapshot.answers if answer.network == network.name):
-        answers.setdefault((answer.organization, answer.node, answer.start), []).append(answer)
+    figures = _collect_figures(snapshot, network, shape.metrics) if shape.metrics else {}
     answering_hosts = {split_target(c.target)[0] for c in snapshot.checks if (c.id, c.status) == ("protocol", "ok")}
     states = []
     for node in shape.nodes:
-        name = network.organizations.get(node.organization, node.cluster)
-        state = _read_pods(snapshot, NodeState(node, name, "unseen"), steps.get(node.id), shape.metrics)
-        own_answers = answers.get((node.organization, node.release, state.start), ())
-        state = replace(
-            state,
-            answers=tuple(answer for answer in own_answers if not answer.partner),
-            relayed=tuple(answer for answer in own_answers if answer.partner and not answer.contract),
-        )
-        if set(state.silent_programs) - {program.name for program in state.programs if program.is_for_clients}:
-            state = replace(state, state="down")
-        cluster = snapshot.cluster(name)
+        unseen = NodeState(node, network.organizations.get(node.organization, node.cluster), "unseen")
+        state = _add_answers(_read_pods(snapshot, unseen, steps.get(node.id), shape.metrics), snapshot, network)
+        cluster = snapshot.cluster(state.cluster)
         # a watch keeps the last answers from a cluster or a pod that is gone
         if state.state != "down" and (cluster is None or cluster.access.state == "ok"):
             own_figures = tuple(figures.get((node.organization, node.release), ()))
@@ -155,6 +143,18 @@ def list_node_states(snapshot: Snapshot, network: NetworkFacts) -> list[NodeStat
             state = replace(state, unasked=tuple(_list_unasked(network, state, answering_hosts)))
         states.append(state)
     return states
+
+
+def _add_answers(state: NodeState, snapshot: Snapshot, network: NetworkFacts) -> NodeState:
+    start = (network.name, state.node.organization, state.node.release, state.start)
+    answers = [one for one in snapshot.answers if (one.network, one.organization, one.node, one.start) == start]
+    state = replace(
+        state,
+        answers=tuple(answer for answer in answers if not answer.partner),
+        relayed=tuple(answer for answer in answers if answer.partner and not answer.contract),
+    )
+    only_for_clients = {program.name for program in state.programs if program.is_for_clients}
+    return state if only_for_clients.issuperset(state.silent_programs) else replace(state, state="down")
 
 
 def _list_unasked(network: NetworkFacts, state: NodeState, answering_hosts: Container[str]) -> Iterator[str]:
@@ -171,111 +171,128 @@ def _list_unasked(network: NetworkFacts, state: NodeState, answering_hosts: Cont
 def _read_pods(
     snapshot: Snapshot, unseen: NodeState, step: SnapshotStep | None, metrics: NodeMetrics | None
 ) -> NodeState:
-    cluster, namespace = snapshot.cluster(unseen.cluster), unseen.node.namespace
-    if step is None or cluster is None or cluster.access.state != "ok" or not cluster.covers(namespace):
+    cluster = snapshot.cluster(unseen.cluster)
+    if step is None or cluster is None or cluster.access.state != "ok" or not cluster.covers(unseen.node.namespace):
         return unseen
-    keys = (key for key in step.renders if key.startswith(("StatefulSet/", "Deployment/")))
-    workloads = tuple(key for key in keys if f"/{MANAGER_PREFIX}" not in key)
+    workloads = _list_workloads(step)
     if not workloads:
         return unseen
     pods = _index_pods(cluster)
     ready_pods = [[pod for pod in pods.get(key, ()) if _is_serving(cluster, pod)] for key in workloads]
     if all(ready_pods):
         pod = ready_pods[0][0]
-        settled = _find_settling(snapshot, cluster, (find_condition(pod, "Ready") or {}).get("lastTransitionTime"))
+        settled = _find_settling(snapshot, cluster, pod.condition("Ready").changed_at)
         return _add_pod(replace(unseen, state="ready", workloads=workloads, settled=settled), pod, metrics)
-    if running_pod := next((pod for pod in pods.get(workloads[0], ()) if _has_lost_readiness(cluster, pod)), None):
-        return _add_pod(replace(unseen, state="down", workloads=workloads), running_pod, metrics)
-    has_workload = any(key in pods or cluster.find(*key.split("/")) for key in workloads)
-    is_installed = has_workload or any((r.namespace, r.name) == (namespace, step.release) for r in cluster.releases)
-    can_read_pods = cluster.knows("Pod") or any(get_namespace(pod) == namespace for pod in cluster.of("Pod"))
-    if not can_read_pods or not (is_installed or step.managed):
-        return unseen
-    return replace(unseen, state="down" if is_installed else "absent", workloads=workloads)
+    for pod in pods.get(workloads[0], ()):
+        if _has_lost_readiness(cluster, pod):
+            return _add_pod(replace(unseen, state="down", workloads=workloads), pod, metrics)
+    state = _judge_missing_pod(cluster, unseen.node.namespace, step)
+    return unseen if state == "unseen" else replace(unseen, state=state, workloads=workloads)
 
 
-def _add_pod(state: NodeState, pod: Object, metrics: NodeMetrics | None) -> NodeState:
-    restarts = sum(int(entry.get("restartCount") or 0) for entry in get_status(pod).get("containerStatuses") or ())
-    containers = [container["name"] for container in get_spec(pod).get("containers") or ()]
+def _list_workloads(step: SnapshotStep) -> tuple[str, ...]:
+    keys = (key for key in step.renders if key.startswith(("StatefulSet/", "Deployment/")))
+    return tuple(key for key in keys if f"/{MANAGER_PREFIX}" not in key)
+
+
+def _judge_missing_pod(cluster: ClusterSnapshot, namespace: str, step: SnapshotStep) -> State:
+    if not cluster.knows("Pod") and all(pod.namespace != namespace for pod in cluster.of("Pod")):
+        return "unseen"
+    has_workload = any(key in _index_pods(cluster) or cluster.find(*key.split("/")) for key in _list_workloads(step))
+    if has_workload or any((one.namespace, one.name) == (namespace, step.release) for one in cluster.releases):
+        return "down"
+    return "absent" if step.managed else "unseen"
+
+
+def _add_pod(state: NodeState, pod: Pod, metrics: NodeMetrics | None) -> NodeState:
+    restarts = sum(status.restarts for status in pod.statuses)
+    containers = [container.name for container in pod.pod_spec.containers]
     programs = metrics.list_programs(state.node.role, containers) if metrics else ()
-    return replace(state, pod=get_name(pod), start=f"{get_metadata(pod).get('uid')}/{restarts}", programs=programs)
+    return replace(state, pod=pod.name, start=f"{pod.meta.get('uid')}/{restarts}", programs=programs)
 
 
-def _has_lost_readiness(cluster: ClusterSnapshot, pod: Object) -> bool:
+def _has_lost_readiness(cluster: ClusterSnapshot, pod: Pod) -> bool:
     """Whether a pod has stopped being ready although all its containers have kept running."""
-    ready = find_condition(pod, "Ready") or {}
-    if ready.get("status") != "False" or get_metadata(pod).get("deletionTimestamp"):
+    ready = pod.condition("Ready")
+    if not ready.is_false or pod.is_being_deleted or not pod.statuses:
         return False
-    unready_for = age(cluster, ready.get("lastTransitionTime"))
-    starts = [(entry.get("state") or {}).get("running") for entry in get_status(pod).get("containerStatuses") or ()]
-    return bool(starts) and all(
-        start and age(cluster, start.get("startedAt")) > unready_for + _STARTED for start in starts
-    )
+    shortest_run = min(_measure_age(cluster, status.running.started_at) for status in pod.statuses)
+    return shortest_run > _measure_age(cluster, ready.changed_at) + _STARTED
 
 
-def _index_pods(cluster: ClusterSnapshot) -> dict[str, list[Object]]:
+def _measure_age(cluster: ClusterSnapshot, moment: float | None) -> float:
+    return 0.0 if moment is None else max(0.0, cluster.now - moment)
+
+
+def _index_pods(cluster: ClusterSnapshot) -> dict[str, list[Pod]]:
     """The pods by the key of their workload."""
     if "pods by workload" not in cluster.memo:
-        index: dict[str, list[Object]] = {}
+        index: dict[str, list[Pod]] = {}
         for pod in cluster.of("Pod"):
             kind, name = workload_of(cluster, pod, "Pod")
-            index.setdefault(f"{kind}/{get_namespace(pod)}/{name}", []).append(pod)
+            index.setdefault(f"{kind}/{pod.namespace}/{name}", []).append(pod)
         cluster.memo["pods by workload"] = index
-    pods: dict[str, list[Object]] = cluster.memo["pods by workload"]
+    pods: dict[str, list[Pod]] = cluster.memo["pods by workload"]
     return pods
 
 
-def _is_serving(cluster: ClusterSnapshot, pod: Object) -> bool:
+def _is_serving(cluster: ClusterSnapshot, pod: Pod) -> bool:
     """The kubelet of a lost Kubernetes node cannot take back the readiness of its pods."""
-    host = cluster.find("Node", None, str(get_spec(pod).get("nodeName")))
-    is_lost = (find_condition(host or {}, "Ready") or {}).get("status") == "Unknown"
-    return has_ready_condition(pod) and not get_metadata(pod).get("deletionTimestamp") and not is_lost
+    host = cluster.find("Node", None, pod.pod_spec.node_name)
+    is_lost = host is not None and host.condition("Ready").status == "Unknown"
+    return pod.is_ready and not pod.is_being_deleted and not is_lost
 
 
-def _find_settling(snapshot: Snapshot, cluster: ClusterSnapshot, timestamp: object) -> float:
+def _find_settling(snapshot: Snapshot, cluster: ClusterSnapshot, moment: float | None) -> float:
     """The time on this machine's clock at which the nodes have got over an event in a cluster."""
-    return snapshot.taken - age(cluster, timestamp) + (_SIMULATED_DISCOVERY if cluster.simulated else _DISCOVERY)
+    discovery = _SIMULATED_DISCOVERY if cluster.simulated else _DISCOVERY
+    return snapshot.taken - _measure_age(cluster, moment) + discovery
 
 
 def _list_job_ends(snapshot: Snapshot, network: NetworkFacts) -> Iterator[float]:
     """Jobs join peers to channels and admit validators, after which the nodes begin to look for each other."""
     for step in network.steps:
         cluster = snapshot.cluster(step.cluster)
+        if cluster is None:
+            continue
         for key in step.renders:
-            job = cluster.find(*key.split("/")) if cluster is not None and key.startswith("Job/") else None
-            if cluster is not None and (ended := get_status(job or {}).get("completionTime")):
+            job = cluster.find(*key.split("/")) if key.startswith("Job/") else None
+            if job is not None and (ended := job.status.time("completionTime")):
                 yield _find_settling(snapshot, cluster, ended)
 
 
 def _collect_figures(
-    snapshot: Snapshot, network: NetworkFacts, metrics: NodeMetrics | None
-) -> dict[tuple[str, str], Iterable[LedgerFigures]]:
+    snapshot: Snapshot, network: NetworkFacts, metrics: NodeMetrics
+) -> dict[tuple[str, str], Sequence[LedgerFigures]]:
     """The figures by organization and node: from its metrics, or else from the facts of its checks."""
-    if metrics is None:
-        return {}
     stored: dict[tuple[str, str], list[LedgerFigures]] = {}
     for figures in snapshot.ledgers:
         if figures.network in {"", network.name}:
             stored.setdefault((figures.organization, figures.node), []).append(figures)
-    collected: dict[tuple[str, str], Iterable[LedgerFigures]] = {
+    collected: dict[tuple[str, str], Sequence[LedgerFigures]] = {
         key: [one for one in several if one.channel or one.block_age is not None] for key, several in stored.items()
     }
-    facts_by_host = {
-        split_target(check.target)[0]: check.facts
-        for check in snapshot.checks
-        if check.id == "protocol" and check.facts
-    }
-    # a check may be older than the loss of a channel
-    read = {(one.organization, one.node) for one in snapshot.answers if one.has_metrics and one.network == network.name}
-    for endpoint in network.endpoints:
+    for endpoint, facts in _list_checked_endpoints(snapshot, network):
         key = (endpoint.organization, endpoint.release)
-        if endpoint.host not in facts_by_host or key in read or (collected.get(key) and snapshot.answers):
+        if collected.get(key) and snapshot.answers:
             continue
         node = LedgerFigures(endpoint.cluster, *key, network=network.name, asked=snapshot.taken)
-        checked = metrics.read_facts(facts_by_host[endpoint.host], stored.get(key, [node])[0])
-        # earlier versions read the metrics once, so only the checks show a height that does not change
-        since = {one.channel: one.since for one in checked}
-        collected[key] = [
-            replace(one, since=since.get(one.channel, one.since)) for one in collected.get(key, ())
-        ] or checked
+        collected[key] = _merge_figures(collected.get(key, ()), metrics.read_facts(facts, stored.get(key, [node])[0]))
     return collected
+
+
+def _list_checked_endpoints(
+    snapshot: Snapshot, network: NetworkFacts
+) -> Iterator[tuple[PlannedEndpoint, Mapping[str, str]]]:
+    """The endpoints with their facts, without nodes whose metrics were read: a check may be older than the loss of a channel."""
+    facts_by_host = {split_target(c.target)[0]: c.facts for c in snapshot.checks if c.id == "protocol" and c.facts}
+    read = {(one.organization, one.node) for one in snapshot.answers if one.has_metrics and one.network == network.name}
+    for endpoint in network.endpoints:
+        if endpoint.host in facts_by_host and (endpoint.organization, endpoint.release) not in read:
+            yield endpoint, facts_by_host[endpoint.host]
+
+
+def _merge_figures(stored: Sequence[LedgerFigures], checked: Sequence[LedgerFigures]) -> Sequence[LedgerFigures]:
+    """Earlier versions read the metrics once, so only the checks show a height that does not change."""
+    since = {figures.channel: figures.since for figures in checked}
+    return [replace(figures, since=since.get(figures.channel, figures.since)) for figures in stored] or checked

@@ -6,11 +6,11 @@ explains another one, and on a broken link it is the first suspect.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Literal
 
 from bevel_tui.diagnosis.finding import Pending, advise_rollback, kubectl, make_finding
-from bevel_tui.diagnosis.object_fields import has_ended, list_mounted_objects, workload_of
+from bevel_tui.diagnosis.object_fields import list_mounted_objects, workload_of
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.kubernetes.changed_objects import (
@@ -23,12 +23,7 @@ from bevel_tui.records.kubernetes.changed_objects import (
     name_object,
 )
 from bevel_tui.records.objects import (
-    Object,
-    get_labels,
-    get_name,
-    get_namespace,
-    get_spec,
-    has_ready_condition,
+    Pod,
     matches_selector,
     parse_time,
 )
@@ -41,8 +36,8 @@ _UNITS = ((86400, "days"), (3600, "hours"), (60, "minutes"))
 _WAY_KINDS = frozenset({*ROUTE_KINDS, "Host", "TLSContext", "Listener", "Service", "IngressClass"})
 #: the kinds whose changes can stop a running program
 _PROGRAM_KINDS = frozenset({*WORKLOADS, "ConfigMap", "Secret", "Service"})
-#: what a gateway needs in order to read its routes
-_ACCESS_KINDS = frozenset({"ServiceAccount", "Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding"})
+#: a gateway also needs the rights to read its routes
+_GATEWAY_KINDS = {*_WAY_KINDS, *_PROGRAM_KINDS, "ServiceAccount", "Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding"}  # fmt: skip
 
 
 def report_changed_objects(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
@@ -56,8 +51,8 @@ def _has_own_rule(snapshot: ClusterSnapshot, change: ChangedObject) -> bool:
     """Whether WL-ZERO or HELM-GONE reports the change."""
     if change.fields == (DELETED,):
         return snapshot.knows(change.kind)
-    obj = snapshot.find(change.kind, change.namespace, change.name) or {}
-    return change.fields == ("replicas",) and get_spec(obj).get("replicas") == 0
+    obj = snapshot.find(change.kind, change.namespace, change.name)
+    return change.fields == ("replicas",) and obj is not None and obj.spec.get("replicas") == 0
 
 
 def _report_change(snapshot: ClusterSnapshot, change: ChangedObject) -> Finding:
@@ -94,17 +89,19 @@ def build_repair_command(snapshot: ClusterSnapshot, change: ChangedObject) -> st
     """Return one shell line that undoes a change, with the placeholder CONTEXT. Another owner's policy is only shown."""
     if not change.release:
         return kubectl(change.namespace, f"describe {change.kind.lower()} {change.name}")
-    patched, rollback = [change], []
-    if _needs_helm(change):
-        namespace = _find_release_namespace(snapshot, change)
-        rollback = [advise_rollback(change.release, namespace, change.revision)[1]]
-        # Helm applies the whole release, and fails at any object with a changed port
-        siblings = (one for one in snapshot.changed if (one.namespace, one.release) == (namespace, change.release))
-        patched += [one for one in siblings if one is not change and _needs_helm(one)]
-    commands = [*(_build_patch_command(one) for one in patched if one.undo), *rollback]
+    commands = _list_helm_commands(snapshot, change) if _needs_helm(change) else [_build_patch_command(change)]
     if pods := _find_readers(snapshot, change) or _find_stuck_pods(snapshot, change):
         commands.append(kubectl(change.namespace, f"delete pod {' '.join(pods)}"))
-    return " && ".join(f"({each})" if " || " in each and len(commands) > 1 else each for each in commands)
+    return " && ".join(f"({command})" if " || " in command and len(commands) > 1 else command for command in commands)
+
+
+def _list_helm_commands(snapshot: ClusterSnapshot, change: ChangedObject) -> list[str]:
+    """Helm applies the whole release, and fails at any object with a changed port. So patches precede the rollback."""
+    namespace = _find_release_namespace(snapshot, change)
+    siblings = [one for one in snapshot.changed if (one.namespace, one.release) == (namespace, change.release)]
+    changes = [change, *(sibling for sibling in siblings if sibling is not change and _needs_helm(sibling))]
+    patches = [_build_patch_command(patched) for patched in changes if patched.undo]
+    return [*patches, advise_rollback(change.release, namespace, change.revision)[1]]
 
 
 def _needs_helm(change: ChangedObject) -> bool:
@@ -159,7 +156,7 @@ def list_suspects(
 
 
 def _list_program_changes(
-    cluster: ClusterSnapshot, namespace: str, release: str, pods: list[Object]
+    cluster: ClusterSnapshot, namespace: str, release: str, pods: Sequence[Pod]
 ) -> Iterator[ChangedObject]:
     mounted = {pair for pod in pods for pair in list_read_objects(pod)}
     for change in cluster.changed:
@@ -171,24 +168,26 @@ def _list_program_changes(
 def _list_way_changes(
     snapshot: Snapshot, cluster: ClusterSnapshot, namespace: str, release: str
 ) -> Iterator[ChangedObject]:
-    """The changes of a node's routes, which may have a release of their own that is named after it, and of its gateway."""
+    """The changes of a node's routes, and of its gateway."""
     gateways = {
         endpoint.gateway.partition("/")[0]
         for network in snapshot.networks
         for endpoint in network.endpoints
         if (endpoint.cluster, endpoint.service_namespace) == (cluster.cluster, namespace) and endpoint.gateway
     }
-    gateway_pods = [pod for pod in cluster.of("Pod") if get_namespace(pod) in gateways]
+    gateway_pods = [pod for pod in cluster.of("Pod") if pod.namespace in gateways]
     for change in cluster.changed:
         if _find_release_namespace(cluster, change) in gateways:
-            if change.kind in _WAY_KINDS | _PROGRAM_KINDS | _ACCESS_KINDS or _selects_any(
-                cluster, change, gateway_pods
-            ):
+            if change.kind in _GATEWAY_KINDS or _selects_any(cluster, change, gateway_pods):
                 yield change
-        elif change.namespace == namespace and change.kind in _WAY_KINDS:
-            is_route_of_node = change.kind != "Service" and change.release.rpartition("-")[0] == release
-            if change.release == release or is_route_of_node:
-                yield change
+        elif change.namespace == namespace and _is_on_way(change, release):
+            yield change
+
+
+def _is_on_way(change: ChangedObject, release: str) -> bool:
+    """The routes of a node may have a release of their own that is named after it."""
+    is_route_of_node = change.kind != "Service" and change.release.rpartition("-")[0] == release
+    return change.kind in _WAY_KINDS and (change.release == release or is_route_of_node)
 
 
 def _is_significant(change: ChangedObject) -> bool:
@@ -197,16 +196,16 @@ def _is_significant(change: ChangedObject) -> bool:
     return not all(field.startswith(harmless) for field in change.fields)
 
 
-def _selects_any(cluster: ClusterSnapshot, change: ChangedObject, pods: list[Object]) -> bool:
+def _selects_any(cluster: ClusterSnapshot, change: ChangedObject, pods: Sequence[Pod]) -> bool:
     """Whether the change is one of a network policy for any of these pods."""
     policy = cluster.find(change.kind, change.namespace, change.name) if change.kind == "NetworkPolicy" else None
     if policy is None:
         return False
-    selector = get_spec(policy).get("podSelector") or {}
-    return any(get_namespace(pod) == change.namespace and matches_selector(selector, get_labels(pod)) for pod in pods)
+    selector = policy.spec.part("podSelector")
+    return any(pod.namespace == change.namespace and matches_selector(selector, pod.labels) for pod in pods)
 
 
-def _list_release_pods(snapshot: Snapshot, cluster: ClusterSnapshot, namespace: str, release: str) -> list[Object]:
+def _list_release_pods(snapshot: Snapshot, cluster: ClusterSnapshot, namespace: str, release: str) -> list[Pod]:
     rendered = {
         key
         for network in snapshot.networks
@@ -216,7 +215,7 @@ def _list_release_pods(snapshot: Snapshot, cluster: ClusterSnapshot, namespace: 
     }
     pods = []
     for pod in cluster.of("Pod"):
-        if get_namespace(pod) == namespace:
+        if pod.namespace == namespace:
             kind, name = workload_of(cluster, pod, "Pod")
             if kind != "Job" and object_key(kind, namespace, name) in rendered:
                 pods.append(pod)
@@ -232,33 +231,24 @@ def _find_stuck_pods(snapshot: ClusterSnapshot, change: ChangedObject) -> list[s
     """The pods of a StatefulSet that keep a changed template after a rollback, because they are not ready."""
     if change.kind != "StatefulSet" or not any(path.startswith("template.") for path in change.fields):
         return []
-    return [
-        get_name(pod)
-        for pod in snapshot.of("Pod")
-        if (get_namespace(pod), get_name(pod).rpartition("-")[0]) == (change.namespace, change.name)
-        and not has_ready_condition(pod)
-    ]
+    unready_pods = (pod for pod in snapshot.of("Pod") if pod.namespace == change.namespace and not pod.is_ready)
+    return [pod.name for pod in unready_pods if pod.name.rpartition("-")[0] == change.name]
 
 
 def _find_readers(snapshot: ClusterSnapshot, change: ChangedObject) -> list[str]:
     """The pods that read a ConfigMap or a Secret. They need a restart, because most programs read it only when they start."""
-    return [
-        get_name(pod)
-        for pod in snapshot.of("Pod")
-        if get_namespace(pod) == change.namespace
-        and not has_ended(pod)
-        and (change.kind, change.name) in list_read_objects(pod)
-    ]
+    pods = (pod for pod in snapshot.of("Pod") if pod.namespace == change.namespace and not pod.has_ended)
+    return [pod.name for pod in pods if (change.kind, change.name) in list_read_objects(pod)]
 
 
-def list_read_objects(pod: Object) -> Iterator[tuple[str, str]]:
+def list_read_objects(pod: Pod) -> Iterator[tuple[str, str]]:
     """Yield (kind, name) of what a pod mounts, or takes all variables from."""
     yield from list_mounted_objects(pod)
-    for container in get_spec(pod).get("containers") or ():
-        for source in container.get("envFrom") or ():
+    for container in pod.pod_spec.containers:
+        for source in container.parts("envFrom"):
             for field, kind in (("configMapRef", "ConfigMap"), ("secretRef", "Secret")):
                 if field in source:
-                    yield kind, str(source[field].get("name"))
+                    yield kind, source.text(field, "name")
 
 
 def _describe_age(now: float, when: str) -> str:

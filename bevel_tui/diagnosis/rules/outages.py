@@ -2,16 +2,22 @@
 
 from __future__ import annotations
 
+import re
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
+from itertools import chain
 
 from bevel_tui.diagnosis.finding import bevel_tui_command, kubectl, make_finding
 from bevel_tui.diagnosis.health.judge import judge_health
-from bevel_tui.diagnosis.health.model import BrokenLink, Health, describe_unreached_pod
+from bevel_tui.diagnosis.health.model import BrokenLink, Health, describe_failures, describe_unreached_pod
 from bevel_tui.diagnosis.health.partitions import describe_cuts, describe_unreached
 from bevel_tui.diagnosis.health.requests import CHECK_CHAINCODE
 from bevel_tui.diagnosis.health.services import describe_stuck_pools
 from bevel_tui.diagnosis.logs.access_logs import LOST_BACKEND
+from bevel_tui.diagnosis.logs.log_lines import extract_message, is_complaint
 from bevel_tui.diagnosis.messages.failed_connections import find_stage
+from bevel_tui.diagnosis.messages.general_remedies import find_remedy
+from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.records.checks import split_target
 from bevel_tui.records.findings import Facts, Finding
@@ -23,6 +29,10 @@ HUNG, PARTITION, ROUNDS, OUTAGE = "POD-HUNG", "NET-PARTITION", "LEDGER-ROUNDS", 
 _QUOTED = 8
 _TIMEOUTS = frozenset({"protocol-timeout", "tls-timeout"})
 _TEST = "This command tests each name, connection and TLS handshake from a pod:"
+_LARGE_PACKETS = (
+    "whether the way between the clusters drops large packets: compare the MTU of the pods with that of tunnels, "
+    "VPNs and load balancers, and allow ICMP"
+)
 _RESTORE_KEY = "The channel does not list the orderer's TLS key. Restore its Secret from a backup."
 #: by link: the code, the remedy, and the command of bevel-tui
 _LINKS = {
@@ -33,6 +43,14 @@ _LINKS = {
     "blocks": ("LEDGER-BEHIND", f"Check whether its pod can connect to the nodes that make the blocks. {_TEST}", "check"),
     "download": ("LEDGER-BEHIND", "Wait until it has caught up. If its height stays, read its log.", ""),
 }  # fmt: skip
+#: by the step at which requests are refused, also by the orderers: the remedy, and the command of bevel-tui
+_STEP_REMEDIES = {
+    "endorsement": (f"Read the error that a client gets. If its requests are right: {CHECK_CHAINCODE} This command asks each chaincode:", "check"),
+    "ordering": ("Read the orderers' logs, and check the channel's state and policies. This command sends a transaction:", "check --transaction"),
+}  # fmt: skip
+#: by step: the function under whose name a peer logs its errors [hyperledger/fabric: internal/pkg/gateway, core/endorser]
+_METHODS = {"ordering": "Submit", "chaincode": "simulateProposal"}
+_LONG_ID = re.compile(r" \w{1,20}=[0-9a-f]{32,}")
 #: by the stage at which a request to another organization has failed: the code, the cause and the remedy
 _STAGES = {
     "name": ("POD-RESOLVE", "cannot look up the name of", "Check the cluster's DNS, and the servers to which it forwards:"),
@@ -44,22 +62,30 @@ def report_health(snapshot: Snapshot) -> Iterator[Finding]:
     """Report the broken links that no Kubernetes object shows, and each ledger that takes no transactions."""
     for network in snapshot.networks:
         health = judge_health(snapshot, network)
-        is_explained = health.stopped or health.cuts or health.unreached or health.stuck_pools
-        for broken in health.broken_links:
-            if broken.link in {"pod", "program"} and broken.state.pod:
-                yield from _report_hang(snapshot, network, broken.state)
-            elif broken.link in _LINKS and not (broken.link == "requests" and is_explained):
-                yield _report_link(network, health, broken)
-            elif _is_cut_from_gateway(snapshot, broken):
-                yield _report_unreached_pod(broken)
-        if health.cuts or health.unreached:
+        yield from _report_links(snapshot, network, health)
+        if health.is_split:
             yield from _report_partition(network, health)
-        elif health.stopped or (health.answer == "no" and health.broken_links):
-            yield _report_outage(network, health)
         elif health.stuck_pools:
             yield _report_lost_packets(network, health)
-        if health.has_grown_rounds:
+        elif health.stopped or (health.answer == "no" and health.broken_links):
+            yield _report_outage(network, health)
+        if health.has_grown_rounds and not (health.stuck_pools or health.strangers):
             yield _report_rounds(network, health)
+
+
+def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> Iterator[Finding]:
+    are_requests_explained = health.stopped or health.is_split or health.stuck_pools
+    for broken in health.broken_links:
+        if broken.link == "requests" and are_requests_explained:
+            continue
+        if broken.state.is_only_unready:
+            yield _report_lost_readiness(snapshot, broken.state)
+        elif broken.link in {"pod", "program"} and broken.state.pod:
+            yield from _report_hang(snapshot, network, broken.state)
+        elif broken.link in _LINKS:
+            yield _report_link(snapshot, network, health, broken)
+        elif _is_cut_from_gateway(snapshot, broken):
+            yield _report_unreached_pod(broken)
 
 
 def _report_at(
@@ -76,12 +102,7 @@ def _report_hang(snapshot: Snapshot, network: NetworkFacts, state: NodeState) ->
     """Without an answer of its own, a program counts as hung if its pod has lost its readiness and requests to it time out."""
     evidence = [f"{answer.program}: {answer.detail}" for answer in state.answers if answer.state == "silent"]
     if not state.silent_programs and all(answer.state == "unasked" for answer in state.answers):
-        hosts = {endpoint.host for endpoint in network.list_endpoints(state.node.organization, state.node.release)}
-        evidence = [
-            f"{c.target}: {c.summary}"
-            for c in snapshot.checks
-            if c.code in _TIMEOUTS and split_target(c.target)[0] in hosts
-        ]
+        evidence = _quote_timeouts(snapshot, network, state)
     if evidence:
         yield make_finding(
             HUNG,
@@ -95,6 +116,32 @@ def _report_hang(snapshot: Snapshot, network: NetworkFacts, state: NodeState) ->
             evidence=evidence,
             facts=Facts(is_guess=not state.silent_programs),
         )
+
+
+def _quote_timeouts(snapshot: Snapshot, network: NetworkFacts, state: NodeState) -> list[str]:
+    hosts = {endpoint.host for endpoint in network.list_endpoints(state.node.organization, state.node.release)}
+    timeouts = (check for check in snapshot.checks if check.code in _TIMEOUTS)
+    return [f"{check.target}: {check.summary}" for check in timeouts if split_target(check.target)[0] in hosts]
+
+
+def _report_lost_readiness(snapshot: Snapshot, state: NodeState) -> Finding:
+    """The node is not starting, so its log's newest complaint counts at once. The rule for all pods waits for a slow start."""
+    namespace, complaints = state.node.namespace, _list_complaints(snapshot, state)[-3:]
+    cause, remedy = f"Node {describe_failures([state])}, so it gets no requests.", ""
+    if complaints:
+        message = quote(extract_message(complaints[-1]))
+        cause, remedy = f"{cause} It reports: {message}", find_remedy(message)
+    return make_finding(
+        "POD-PROBE",
+        state.cluster,
+        "Pod",
+        state.pod,
+        cause,
+        remedy or "Check whether a client overloads the node, and whether the pod lacks processor time or memory.",
+        where=namespace,
+        command=kubectl(namespace, f"logs {state.pod} --all-containers"),
+        evidence=complaints,
+    )
 
 
 def is_unreached_pod(finding: Finding) -> bool:
@@ -128,9 +175,13 @@ def _report_unreached_pod(broken: BrokenLink) -> Finding:
     )
 
 
-def _report_link(network: NetworkFacts, health: Health, broken: BrokenLink) -> Finding:
+def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, broken: BrokenLink) -> Finding:
     state, (code, remedy, words) = broken.state, _LINKS[broken.link]
     clause = broken.reason if code == "LEDGER-REQUESTS" else f"Node {broken.reason}"
+    if broken.is_refusal or broken.step == "ordering":
+        remedy, words = _STEP_REMEDIES.get(broken.step, (remedy, words))
+    if error := _find_request_error(snapshot, broken):
+        clause, remedy = f"{clause}: {error.rstrip('.')}", f"{find_remedy(error)} {remedy}".lstrip()
     command = bevel_tui_command(network.name, words) if words else None
     finding = _report_at(
         state, code, state.node.release, clause, remedy, command, [broken.error, *_quote_figures([state])]
@@ -140,29 +191,56 @@ def _report_link(network: NetworkFacts, health: Health, broken: BrokenLink) -> F
     return finding.model_copy(update={"severity": "warning"}) if broken.is_doubt else finding
 
 
+def _find_request_error(snapshot: Snapshot, broken: BrokenLink) -> str:
+    """The node's newest complaint about the requests of the broken step. The counters only have the name of the error."""
+    method = _METHODS.get(broken.step)
+    lines = [line for line in _list_complaints(snapshot, broken.state) if method and f"{method} ->" in line]
+    return quote(_LONG_ID.sub("", extract_message(lines[-1]))) if lines else ""
+
+
+def _list_complaints(snapshot: Snapshot, state: NodeState) -> list[str]:
+    cluster, prefix = snapshot.cluster(state.cluster), f"{state.node.namespace}/{state.pod}/"
+    logs = cluster.logs.items() if cluster is not None else ()
+    return [line for key, log in logs if key.startswith(prefix) for line in log if is_complaint(line)]
+
+
 def _report_partition(network: NetworkFacts, health: Health) -> Iterator[Finding]:
     """The stage at which requests have failed chooses the cause. Only a connection that has failed points to a firewall."""
     clusters = {state.node.organization: state.cluster for state in health.nodes}
     directions = health.cuts or {(clusters[source], clusters.get(target)) for source, target in health.unreached}
-    nodes = [state for state in health.nodes if any(state.cluster in direction for direction in directions)]
-    failures = {
-        find_stage(one.detail): (state, one) for state in nodes for one in state.relayed if one.state == "silent"
-    }
-    yield from (_report_stage(stage, *failure) for stage, failure in failures.items() if stage in _STAGES)
+    involved, sources = set(chain(*directions)), Counter(source for source, _ in directions)
+    nodes = [state for state in health.nodes if state.cluster in involved]
+    failures = {find_stage(answer.detail): (state, answer) for state, answer in _list_lost_requests(nodes)}
+    for stage, failure in failures.items():
+        if stage in _STAGES:
+            yield _report_stage(stage, *failure)
     reporting = [state for state in reversed(nodes) if state.figures or state.relayed]
-    place = max(reporting, key=lambda state: sum(state.cluster == source for source, _ in directions))
-    effect = f"{join_names(health.blocked or ['some clients'], most=3)} cannot send transactions"
-    clause = describe_cuts(health.cuts) if health.cuts else describe_unreached(health.unreached)
-    clause += f", so {'the ledger takes no transactions' if health.answer == 'no' else effect}"
+    place = max(reporting, key=lambda state: sources[state.cluster])
+    remedy = _advise_on_partition(network, nodes)
+    if "connection" in failures:
+        remedy = f"Check the firewalls, security groups and routes between these clusters. {remedy}"
+    clause, command = _describe_partition(health), bevel_tui_command(network.name, "check")
+    yield _report_at(place, PARTITION, network.name, clause, remedy, command, _quote_figures(nodes))
+
+
+def _list_lost_requests(states: Sequence[NodeState]) -> list[tuple[NodeState, ProgramAnswer]]:
+    return [(state, answer) for state in states for answer in state.relayed if answer.state == "silent"]
+
+
+def _describe_partition(health: Health) -> str:
+    fault = describe_cuts(health.cuts) if health.cuts else describe_unreached(health.unreached)
+    if health.answer == "no":
+        return f"{fault}, so the ledger takes no transactions"
+    return f"{fault}, so {join_names(health.blocked or ['some clients'], most=3)} cannot send transactions"
+
+
+def _advise_on_partition(network: NetworkFacts, nodes: Sequence[NodeState]) -> str:
     endpoints = (e for state in nodes for e in network.list_endpoints(state.node.organization, state.node.release))
     ports = ", ".join(map(str, sorted({endpoint.port for endpoint in endpoints} - {80})))
     remedy = f"The pods of each cluster must reach the gateway of the other{f' (TCP {ports})' if ports else ''}."
-    if "connection" in failures:
-        remedy = f"Check the firewalls, security groups and routes between these clusters. {remedy}"
     if unseen := sorted({state.node.organization for state in nodes if state.state == "unseen"}):
         remedy += f" Ask whether the nodes of {', '.join(unseen)} are running."
-    command = bevel_tui_command(network.name, "check")
-    yield _report_at(place, PARTITION, network.name, clause, f"{remedy} {_TEST}", command, _quote_figures(nodes))
+    return f"{remedy} {_TEST}"
 
 
 def _report_stage(stage: str, state: NodeState, answer: ProgramAnswer) -> Finding:
@@ -177,12 +255,14 @@ def _report_stage(stage: str, state: NodeState, answer: ProgramAnswer) -> Findin
 
 def _report_lost_packets(network: NetworkFacts, health: Health) -> Finding:
     clause = "The nodes lose their connections, and only empty blocks get through"
-    remedy = (
-        "Check whether the way between the clusters drops large packets: compare the MTU of the pods with that of tunnels, "
-        f"VPNs and load balancers, and allow ICMP. {_TEST}"
-    )
-    evidence = [describe_stuck_pools(health.stuck_pools), *_quote_figures(health.nodes)]
-    command = bevel_tui_command(network.name, "check")
+    evidence = [describe_stuck_pools(health.stuck_pools)]
+    if health.stopped:
+        clause = (
+            "The validators are connected, but their transactions and blocks do not get from one cluster to the other"
+        )
+        evidence = [f"{s.node} has {one.waiting} transactions in its pool" for s in health.nodes for one in s.figures]
+    evidence += _quote_figures(health.nodes)
+    remedy, command = f"Check {_LARGE_PACKETS}. {_TEST}", bevel_tui_command(network.name, "check")
     return _report_at(health.stuck_pools[0], PARTITION, network.name, clause, remedy, command, evidence)
 
 
@@ -190,13 +270,17 @@ def _report_rounds(network: NetworkFacts, health: Health) -> Finding:
     voters = [state for state in health.nodes if state.node.role == "validator"]
     place = next(state for state in voters if state.figures)
     clause = "The validators see each other, but make no blocks: their round timeouts have grown"
+    command = bevel_tui_command(network.name)
+    return _report_at(place, ROUNDS, network.name, clause, _advise_on_rounds(voters), command, _quote_figures(voters))
+
+
+def _advise_on_rounds(voters: Sequence[NodeState]) -> str:
     remedy = "Restart all validators at the same time, which resets their timeouts."
     if foreign := sorted({state.node.organization for state in voters if not state.node.managed}):
         remedy += f" Ask the operators of {join_names(foreign, most=3)} to restart theirs, too."
-    remedy += " A deployment does that:"
-    return _report_at(
-        place, ROUNDS, network.name, clause, remedy, bevel_tui_command(network.name), _quote_figures(voters)
-    )
+    if len({state.cluster for state in voters}) > 1 and any(one.waiting for state in voters for one in state.figures):
+        remedy = f"Unless the validators were stopped or separated, check {_LARGE_PACKETS}. Otherwise: {remedy}"
+    return f"{remedy} A deployment does that:"
 
 
 def _report_outage(network: NetworkFacts, health: Health) -> Finding:
@@ -204,23 +288,30 @@ def _report_outage(network: NetworkFacts, health: Health) -> Finding:
         place = (health.culprits or [state for state in health.nodes if state.figures] or health.nodes)[0]
     else:
         place = health.broken_links[0].state
-    remedy, command = "Get these nodes running again. Their events and logs show why they are not.", None
-    if not health.culprits:
-        remedy, command = (
-            f"Check whether the nodes can reach each other. {_TEST}",
-            bevel_tui_command(network.name, "check"),
-        )
+    remedy, command = _advise_on_outage(network, health)
     evidence = [f"stopped: {name}" for name in health.stopped]
     finding = _report_at(place, OUTAGE, network.name, f"No transactions: {health.reason}", remedy, command, evidence)
     blames = tuple(f"@{s.cluster}/{key}" for s in health.culprits if s.state == "down" for key in s.workloads)
     return finding.model_copy(update={"blames": blames})
 
 
+def _advise_on_outage(network: NetworkFacts, health: Health) -> tuple[str, str | None]:
+    if health.culprits:
+        return "Get these nodes running again. Their events and logs show why they are not.", None
+    if health.strangers:
+        remedy = (
+            "Somebody has added these voters. Ask their owner to start them: without a quorum, no vote can remove them."
+        )
+        if health.has_grown_rounds:
+            return f"{remedy} If they run, restart all validators together:", bevel_tui_command(network.name)
+        return remedy, None
+    return f"Check whether the nodes can reach each other. {_TEST}", bevel_tui_command(network.name, "check")
+
+
 def _quote_figures(states: Sequence[NodeState]) -> Iterator[str]:
     """The errors of requests come first, because they say the most."""
-    for state in states:
-        for answer in (answer for answer in state.relayed if answer.state == "silent"):
-            yield f"{state.cluster}: {state.node} gets no answer from {answer.partner}: {answer.detail}"
+    for state, answer in _list_lost_requests(states):
+        yield f"{state.cluster}: {state.node} gets no answer from {answer.partner}: {answer.detail}"
     for state, figures in ((one, figures) for one in states for figures in one.figures):
         if figures.has_leader is False:
             yield f"{state.cluster}: {state.node} has no leader in channel {figures.channel}"

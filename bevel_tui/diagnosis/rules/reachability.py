@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 from functools import partial
+from itertools import chain
 
 from bevel_tui.diagnosis.check_outcomes import CONNECTED, is_timed_out, may_be_lost_behind_gateway, read_check_facts
 from bevel_tui.diagnosis.finding import (
@@ -20,7 +21,7 @@ from bevel_tui.diagnosis.knowledge.advice import KEEP_IDENTITY, NO_REMEDY, UNKNO
 from bevel_tui.diagnosis.logs.log_lines import extract_message, is_complaint, is_failure
 from bevel_tui.diagnosis.messages.failed_connections import states_failed_connection
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
-from bevel_tui.diagnosis.object_fields import containers, find_service_pods, quote
+from bevel_tui.diagnosis.object_fields import find_service_pods, quote
 from bevel_tui.diagnosis.relations.awaited_controllers import ACTOR, find_program, list_filters
 from bevel_tui.diagnosis.relations.network_presence import may_be_deployed
 from bevel_tui.diagnosis.relations.rollouts import ANSWERS, has_newly_settled_pod, list_blamed_services
@@ -42,6 +43,8 @@ from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, PlannedEndpo
 #: code by a check's id; `lb-address` is missing, because a rule for the Service reports it
 _CODES = {
     "port-on-service": "SVC-PORT",
+    "dns-zone": "DNS-ZONE",
+    "external-dns": "DNS-EXTERNAL",
     "dns-resolves": "DNS-RECORD",
     "dns-address": "DNS-WRONG",
     "tcp-connect": "NET-CLOSED",
@@ -61,8 +64,14 @@ _NAMES = {
     **dict.fromkeys(("dns-gateway-moved", "dns-address-blocked"), "DNS-WRONG"),
     **dict.fromkeys(("dns-dnssec-bogus", "dns-lame-delegation", "dns-not-delegated", "dns-servfail"), "DNS-ZONE"),
 }
-#: code of all other failures, by the id of checks for names
-_ABOUT_NAMES = {"dns-zone": "DNS-ZONE", "external-dns": "DNS-EXTERNAL"}
+#: code of all other failures, by the category of the check
+_CATEGORIES = {
+    "ledger": "LEDGER-CHECK",
+    "dns": "DNS-RECORD",
+    "connection": "NET-CLOSED",
+    "tls": "TLS-SERVED",
+    "clusters": "NET-CLOSED",
+}
 #: code by the error code of checks for routes and their objects; all other errors of routes are GW-ROUTE
 _ROUTES = {
     "route-no-secret": "TLS-MISSING",
@@ -125,20 +134,19 @@ def report_failed_checks(snapshot: Snapshot) -> Iterator[Finding]:
 
 def _list_waiting_clusters(snapshot: Snapshot) -> set[str]:
     """The clusters in which no network is deployed yet."""
-    clusters: dict[bool, set[str]] = {True: set(), False: set()}
-    for network in snapshot.networks:
-        clusters[may_be_deployed(snapshot, network)].update(endpoint.cluster for endpoint in network.endpoints)
-    return clusters[False] - clusters[True]
+    deployed = [network for network in snapshot.networks if may_be_deployed(snapshot, network)]
+    in_use = {endpoint.cluster for network in deployed for endpoint in network.endpoints}
+    return {endpoint.cluster for network in snapshot.networks for endpoint in network.endpoints} - in_use
+
+
+def _list_endpoints(snapshot: Snapshot, cluster: str) -> list[PlannedEndpoint]:
+    return [endpoint for network in snapshot.networks for endpoint in network.endpoints if endpoint.cluster == cluster]
 
 
 def _report_results(snapshot: Snapshot, code: str, subject: DependencyNode, results: list[CheckResult]) -> Finding:
     first, names = results[0], tuple(dict.fromkeys(result.target for result in results))
-    label, more = first.target, []
-    if len(names) > 1:
-        label = f"{len(names)} names under {subject.name}" if subject.kind == "Domain" else label
-        more = [f"names: {', '.join(names[:6])}{' ...' if len(names) > 6 else ''}"]
-    summary = first.summary.rstrip(".")
-    cause = f"{summary}." if summary.startswith(f"{label} ") else f"{label}: {summary}."
+    cause = _describe_failure(first, subject, len(names))
+    more = [f"names: {', '.join(names[:6])}{' ...' if len(names) > 6 else ''}"] if len(names) > 1 else []
     remedy = first.remedy or NO_REMEDY + " Check the logs of the components involved."
     if last_lines := _read_last_lines(snapshot, subject) if code in _STOPPED else ():
         sentence, remedy = _explain_last_lines(last_lines, remedy, is_halted=code == "LEDGER-HEIGHT")
@@ -159,6 +167,13 @@ def _report_results(snapshot: Snapshot, code: str, subject: DependencyNode, resu
         blames=_list_blames(subject),
         facts=read_check_facts(first),
     )
+
+
+def _describe_failure(result: CheckResult, subject: DependencyNode, name_count: int) -> str:
+    label, summary = result.target, result.summary.rstrip(".")
+    if name_count > 1 and subject.kind == "Domain":
+        label = f"{name_count} names under {subject.name}"
+    return f"{summary}." if summary.startswith(f"{label} ") else f"{label}: {summary}."
 
 
 def _refine_remedy(snapshot: Snapshot, finding: Finding, result: CheckResult) -> Finding:
@@ -240,11 +255,10 @@ def _read_last_lines(snapshot: Snapshot, node: DependencyNode) -> tuple[str, ...
 def _list_node_logs(snapshot: Snapshot, node: DependencyNode) -> Iterator[tuple[str, ...]]:
     """Yield the collected lines of a ledger node. Its container is named after it; without such a name, all containers count."""
     for cluster, service in list_node_services(snapshot, node):
-        place = service["metadata"].get("namespace")
         for pod in find_service_pods(cluster, service):
-            names = [name for name, _ in containers(pod)]
+            names = [status.name for status in pod.all_statuses]
             for container in [name for name in names if name.startswith(node.name)] or names:
-                yield cluster.logs.get(f"{place}/{pod['metadata']['name']}/{container}", ())
+                yield cluster.logs.get(f"{pod.namespace}/{pod.name}/{container}", ())
 
 
 def _report_blocking_policies(
@@ -267,10 +281,10 @@ def _report_blocked_hosts(snapshot: Snapshot, cluster_name: str) -> dict[str, Fi
     if cluster is None:
         return {}
     policies_by_host: dict[str, Finding] = {}
-    for endpoint in (endpoint for network in snapshot.networks for endpoint in network.endpoints):
-        if endpoint.cluster != cluster_name or not endpoint.gateway:
+    for endpoint in _list_endpoints(snapshot, cluster_name):
+        service = cluster.find("Service", endpoint.service_namespace, endpoint.service_name)
+        if service is None or not endpoint.gateway:
             continue
-        service = cluster.find("Service", endpoint.service_namespace, endpoint.service_name) or {}
         if finding := report_blocked_gateway(cluster, endpoint.gateway.partition("/")[0], service):
             policies_by_host[endpoint.host] = finding
     failed_hosts = {split_target(result.target)[0] for result in snapshot.checks if result.status == "failed"}
@@ -304,54 +318,35 @@ def _restore_route(snapshot: Snapshot, result: CheckResult) -> tuple[str, str] |
     """The remedy and command that restore the route of a checked address. Helm applies the release's revision again."""
     host, port = split_target(result.target)
     cluster = snapshot.cluster(result.cluster)
-    for network in snapshot.networks:
-        for endpoint in network.endpoints:
-            if (
-                endpoint.cluster != result.cluster
-                or host not in {endpoint.host, ""}
-                or port not in {None, endpoint.port}
-            ):
-                continue
-            for release in cluster.releases if cluster is not None else ():
-                if (release.namespace, release.name, release.status) == (
-                    endpoint.service_namespace,
-                    endpoint.release,
-                    "deployed",
-                ):
-                    return advise_rollback(release.name, release.namespace, release.revision)
+    if cluster is None:
+        return None
+    deployed = {(one.namespace, one.name): one for one in cluster.releases if one.status == "deployed"}
+    for endpoint in _list_endpoints(snapshot, result.cluster):
+        release = deployed.get((endpoint.service_namespace, endpoint.release))
+        if release and host in {endpoint.host, ""} and port in {None, endpoint.port}:
+            return advise_rollback(release.name, release.namespace, release.revision)
     return None
 
 
 def choose_finding_code(result: CheckResult) -> str | None:
     """The code of the finding for a check. None if the check has passed, or if another rule reports its problem."""
-    if result.id in _ELSEWHERE or result.category == "exposure":
-        return None
     code = result.code or ""
-    if result.category == "objects" and code != "route-missing" and result.status == "failed":
-        return _ROUTES.get(code, "GW-ROUTE")
-    if code in _SEEN_ELSEWHERE or result.status not in {"failed", "warning"}:
+    is_reported_elsewhere = result.id in _ELSEWHERE or code in _SEEN_ELSEWHERE or result.category == "exposure"
+    if is_reported_elsewhere or result.status not in {"failed", "warning"}:
         return None
+    if (result.category, result.status) == ("objects", "failed") and code != "route-missing":
+        return _ROUTES.get(code, "GW-ROUTE")
     if code in _NAMES:
         return _NAMES[code]
     if result.status == "warning":
         return "DNS-STALE" if result.id == "dns-resolves" else None
-    return _LEDGER.get(code) or _ABOUT_NAMES.get(result.id) or _CODES.get(result.id) or _by_category(result)
-
-
-def _by_category(result: CheckResult) -> str | None:
-    return {
-        "ledger": "LEDGER-CHECK",
-        "dns": "DNS-RECORD",
-        "connection": "NET-CLOSED",
-        "tls": "TLS-SERVED",
-        "clusters": "NET-CLOSED",
-    }.get(result.category)
+    return _LEDGER.get(code) or _CODES.get(result.id) or _CATEGORIES.get(result.category)
 
 
 def _locate_check(snapshot: Snapshot, result: CheckResult, code: str) -> DependencyNode:
     """The object for a check's finding."""
     place, (host, port) = partial(DependencyNode, result.cluster), split_target(result.target)
-    endpoints = [e for network in snapshot.networks for e in network.endpoints if e.cluster == result.cluster]
+    endpoints = _list_endpoints(snapshot, result.cluster)
     if code == "SVC-PORT" and (gateway := next((e.gateway for e in endpoints if e.gateway), "")):
         return place("Service", *gateway.split("/", 1))
     if result.id == "route-backend":
@@ -359,10 +354,14 @@ def _locate_check(snapshot: Snapshot, result: CheckResult, code: str) -> Depende
         return place("Service", service_namespace, service_name)
     if code.startswith("LEDGER-") and (endpoint := next((e for e in endpoints if e.host == host), None)):
         return locate_node(snapshot, endpoint)
-    for network in snapshot.networks if code.startswith("DNS-") else ():
-        if (domain := network.domains.get(result.cluster)) and f".{host}".endswith(f".{domain}"):
-            return place("Domain", "", domain)
+    if code.startswith("DNS-") and (domain := _find_domain(snapshot, result.cluster, host)):
+        return place("Domain", "", domain)
     return place("Host", "", _name_address(host, port, endpoints) if is_address(host) else host)
+
+
+def _find_domain(snapshot: Snapshot, cluster: str, host: str) -> str | None:
+    domains = (network.domains.get(cluster) for network in snapshot.networks)
+    return next((domain for domain in domains if domain and f".{host}".endswith(f".{domain}")), None)
 
 
 def _name_address(address: str, port: int | None, endpoints: Iterable[PlannedEndpoint]) -> str:
@@ -421,8 +420,8 @@ def _report_genesis_mismatch(network: NetworkFacts | None, nodes: list[LedgerFig
     # if two groups have the same size, the founder's is correct; its endpoint is the first in the plan
     founder = next(((e.cluster, e.release) for e in network.endpoints), None) if network is not None else None
     most = max(groups.values(), key=lambda several: (len(several), founder in {(n.cluster, n.node) for n in several}))
-    for several in groups.values():
-        for node in several if several is not most else ():
+    for node in chain(*groups.values()):
+        if node not in most:
             yield make_finding(
                 "LEDGER-GENESIS",
                 node.cluster,
@@ -431,26 +430,22 @@ def _report_genesis_mismatch(network: NetworkFacts | None, nodes: list[LedgerFig
                 f"Node {node.node} of {node.organization} has a different genesis block from {most[0].node}.",
                 TWO_LEDGERS,
                 command=_pod_of(network, node),
-                evidence=[
-                    f"{compared_node.node}: {compared_node.genesis}, latest block {compared_node.height}"
-                    for compared_node in (node, most[0])
-                ],
+                evidence=[f"{one.node}: {one.genesis}, latest block {one.height}" for one in (node, most[0])],
             )
 
 
 def _report_halt(network: NetworkFacts | None, nodes: list[LedgerFigures]) -> Iterator[Finding]:
     nodes_with_height = [node for node in nodes if node.height is not None]
-    if not nodes_with_height:
-        return
-    highest = max(nodes_with_height, key=lambda node: node.height or 0)
     record = PLATFORMS.get(network.platform) if network is not None else None
-    if record is not None and record.steady_blocks and all(node.since >= _STILL for node in nodes_with_height):
+    pause = min((node.since for node in nodes_with_height), default=0.0)
+    if record is not None and record.steady_blocks and pause >= _STILL:
+        highest = max(nodes_with_height, key=lambda node: node.height or 0)
         yield make_finding(
             "LEDGER-HEIGHT",
             highest.cluster,
             "Ledger",
             highest.node,
-            f"No block has been created for {min(node.since for node in nodes_with_height):.0f} s: the latest block is {highest.height}.",
+            f"No block has been created for {pause:.0f} s: the latest block is {highest.height}.",
             "Check the validators: more than two thirds of them must be running and connected to each other.",
             evidence=[f"{node.node}: height {node.height}" for node in nodes_with_height][:5],
         )

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from bevel_tui.platforms.common.block_lag import find_lag
+from bevel_tui.reachability.ledger_agreement import list_node_answers
 from bevel_tui.reachability.ledger_questions import TRANSACTION
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import LedgerFigures
@@ -54,13 +55,13 @@ class NodeBlocks:
 def find_reporting_nodes(results: Iterable[CheckResult]) -> list[NodeBlocks]:
     """The nodes that report their blocks, in descending order of their newest block."""
     reporting_nodes = []
-    for result in results:
-        if result.id == "protocol" and result.vantage == "here" and result.facts.get(RECENT):
+    for result in list_node_answers(results):
+        if result.facts.get(RECENT):
             pairs = (entry.partition(":") for entry in result.facts[RECENT].split())
             blocks = {int(number): block for number, _, block in pairs}
             times = (float(result.facts.get(name, 0.0)) for name in (AGE, INTERVAL))
             reporting_nodes.append(NodeBlocks(result, blocks, *times))
-    return sorted(reporting_nodes, key=lambda node: (-node.newest, node.result.cluster, node.result.target))
+    return sorted(reporting_nodes, key=lambda node: -node.newest)
 
 
 def compare(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
@@ -69,12 +70,7 @@ def compare(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
 
     Empty if fewer than two nodes report their blocks. `agreement` reports nodes with another genesis.
     """
-    reporting_nodes = find_reporting_nodes(results)
-    chains = Counter(node.result.facts.get("genesis") for node in reporting_nodes)
-    if not chains:
-        return []
-    usual = chains.most_common(1)[0][0]
-    chain_nodes = [node for node in reporting_nodes if node.result.facts.get("genesis") == usual]
+    chain_nodes = _select_usual_chain(find_reporting_nodes(results))
     cluster_nodes = [node for node in chain_nodes if node.result.cluster == cluster]
     if not cluster_nodes or len(chain_nodes) < 2:
         return []
@@ -85,6 +81,13 @@ def compare(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
     summary = f"the nodes in {cluster} have the same blocks as all other nodes, at least up to block {number}"
     evidence = tuple(f"{node.result.target}: latest block {node.newest}" for node in cluster_nodes)
     return [CheckResult(id=BLOCKS, cluster=cluster, target=f"the nodes of {cluster}", status="ok", summary=summary, evidence=evidence)]  # fmt: skip
+
+
+def _select_usual_chain(nodes: Sequence[NodeBlocks]) -> list[NodeBlocks]:
+    chains: dict[str | None, list[NodeBlocks]] = {}
+    for node in nodes:
+        chains.setdefault(node.result.facts.get("genesis"), []).append(node)
+    return max(chains.values(), key=len, default=[])
 
 
 def _find_problem(node: NodeBlocks, chain_nodes: Sequence[NodeBlocks]) -> CheckResult | None:
@@ -148,15 +151,14 @@ def describe_blocks(results: Iterable[CheckResult]) -> Iterator[str]:
     """
     results = list(results)
     reporting_nodes = find_reporting_nodes(results)
-    protocol_results = [result for result in results if result.id == "protocol" and result.vantage == "here"]
-    chains = [result.facts["genesis"] for result in protocol_results if "genesis" in result.facts]
+    chains = [answer.facts["genesis"] for answer in list_node_answers(results) if "genesis" in answer.facts]
     if len(chains) > max(len(reporting_nodes), 1) and len(set(chains)) == 1:
         yield f"all {len(chains)} nodes have the same genesis block"
         return
     if not reporting_nodes:
         return
     number = min(node.newest for node in reporting_nodes)
-    newest = not any(result.id == TRANSACTION and result.status == "ok" for result in results)
+    newest = not any((result.id, result.status) == (TRANSACTION, "ok") for result in results)
     if len(reporting_nodes) > 1:
         yield f"all {len(reporting_nodes)} nodes have the same blocks" + (f" (latest: {number})" if newest else "")
     elif newest:

@@ -17,6 +17,7 @@ from collections.abc import Iterable, Sequence
 from itertools import pairwise
 
 from bevel_tui.platforms.ethereum.block_agreement import AGE, INTERVAL, NEWEST, RECENT, recent_numbers
+from bevel_tui.reachability.ledger_agreement import list_node_answers
 from bevel_tui.reachability.protocols.http import as_json, http, must_be_served, quote_response
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
@@ -32,45 +33,61 @@ PEERS_REQUEST = '{"jsonrpc":"2.0","id":1,"method":"admin_peers","params":[]}'
 
 def mesh(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
     """One warning for each node of a cluster without connections to others, or else one result for all of them. Empty
-    if fewer than two nodes report their id, or if no node of this cluster reports its peers.
-
-    The members of different organizations do not know each other's addresses. So a peer counts as missing only if none
-    of the node's peers is connected to it, provided that the node is connected to most of the others, or to all such nodes.
-    """
-    here = [result for result in results if result.vantage == "here"]
-    nodes = sorted(
-        ((r.facts[NODE], r) for r in here if r.id == "protocol" and NODE in r.facts),
-        key=lambda item: (item[1].cluster, item[1].target),
-    )
-    peers = {(r.cluster, r.target): r.facts[PEERS].split() for r in here if r.id == "ledger-peers" and PEERS in r.facts}
-    peers_of = {node_key: set(peers.get((r.cluster, r.target), ())) for node_key, r in nodes}
-    # The nodes are asked at different times, so only one side may have reported a new connection.
-    for node_key, own_peers in peers_of.items():
-        for peer in own_peers & peers_of.keys():
-            peers_of[peer].add(node_key)
-
-    hubs = {key for key, near in peers_of.items() if is_majority(len(near & set(peers_of)), len(nodes) - 1)}
-
-    def reached(own: str) -> set[str]:
-        near = peers_of[own]
-        is_well_connected = own in hubs or (len(hubs) > 1 and hubs <= near)
-        return near.union(*(peers_of.get(peer, set()) for peer in near if is_well_connected))
-
-    cluster_nodes = [(node_key, r) for node_key, r in nodes if r.cluster == cluster and (cluster, r.target) in peers]
-    if len(nodes) < 2 or not cluster_nodes:
+    if fewer than two nodes report their id, or if no node of this cluster reports its peers."""
+    graph = _PeerGraph(list(results))
+    own_nodes = [node for node in graph.nodes if node.cluster == cluster and graph.list_reported(node) is not None]
+    others = len(graph.nodes) - 1
+    if others < 1 or not own_nodes:
         return []
     problems = [
-        _report_missing_peers(node, missed, len(nodes) - 1)
-        for node_key, node in cluster_nodes
-        if len(peers[cluster, node.target]) < MAX_PEERS
-        and (missed := [other_node for id, other_node in nodes if id != node_key and id not in reached(node_key)])
+        _report_missing_peers(node, missed, others) for node in own_nodes if (missed := graph.list_missed(node))
     ]
     if problems:
         return problems
-    is_complete = all(peers_of[node_key] >= set(peers_of) - {node_key} for node_key, _ in cluster_nodes)
-    summary = f"every node that reports its peers is connected to {'all' if is_complete else 'most of the'} {len(nodes) - 1} others"
-    evidence = tuple(f"{node.target}: {len(peers[cluster, node.target])} peers" for _, node in cluster_nodes)
+    share = "all" if all(map(graph.is_connected_to_all, own_nodes)) else "most of the"
+    summary = f"every node that reports its peers is connected to {share} {others} others"
+    evidence = tuple(f"{node.target}: {len(graph.list_reported(node) or ())} peers" for node in own_nodes)
     return [_make_result(cluster, f"the nodes of {cluster}", summary, evidence)]
+
+
+class _PeerGraph:
+    """The connections between the `nodes` that report their id."""
+
+    def __init__(self, results: Sequence[CheckResult]) -> None:
+        self.nodes = [answer for answer in list_node_answers(results) if NODE in answer.facts]
+        self._reported = {
+            (result.cluster, result.target): result.facts[PEERS].split()
+            for result in results
+            if (result.id, result.vantage) == ("ledger-peers", "here") and PEERS in result.facts
+        }
+        self._peers = {node.facts[NODE]: set(self.list_reported(node) or ()) for node in self.nodes}
+        # The nodes are asked at different times, so only one side may have reported a new connection.
+        for own_id, peer_ids in self._peers.items():
+            for peer_id in peer_ids & self._peers.keys():
+                self._peers[peer_id].add(own_id)
+
+    def list_reported(self, node: CheckResult) -> list[str] | None:
+        """None if the node does not tell its peers."""
+        return self._reported.get((node.cluster, node.target))
+
+    def is_connected_to_all(self, node: CheckResult) -> bool:
+        return self._peers[node.facts[NODE]] >= self._peers.keys() - {node.facts[NODE]}
+
+    def list_missed(self, node: CheckResult) -> list[CheckResult]:
+        """The members of different organizations do not know each other's addresses. So a peer counts as missing only if none
+        of the node's peers is connected to it, provided that the node is connected to most of the others, or to all such nodes."""
+        if len(self.list_reported(node) or ()) >= MAX_PEERS:
+            return []
+        own_id, hubs = node.facts[NODE], self._find_hubs()
+        near = self._peers[own_id]
+        reached = {own_id, *near}
+        if own_id in hubs or (len(hubs) > 1 and hubs <= near):
+            reached.update(*(self._peers.get(peer_id, ()) for peer_id in near))
+        return [other for other in self.nodes if other.facts[NODE] not in reached]
+
+    def _find_hubs(self) -> set[str]:
+        others = len(self.nodes) - 1
+        return {key for key, near in self._peers.items() if is_majority(len(near & self._peers.keys()), others)}
 
 
 def is_majority(count: int, others: int) -> bool:
@@ -225,14 +242,10 @@ async def grows(target: Target, trust: Trust | None, *, over_tls: bool, period: 
     first = _parse_quantity(await call(target, trust, over_tls, "eth_blockNumber", phases), "eth_blockNumber")
     age = await _newest_age(target, trust, over_tls)
     times = f"block period of an idle chain: {period:g} s, or up to {pause:g} s if validators are down"
-    recent = first > 0 and age is not None and -CLOCKS_DIFFER <= age <= pause
-    if age is not None and recent and (period >= SELDOM or (first > YOUNG and age <= period)):
+    if age is not None and _is_recent_enough(first, age, period, pause):
         summary = f"blocks are being created: the latest block ({first}) is {max(age, 0.0):.0f} s old"
         return ProbeResult(summary, (*target.route, f"eth_blockNumber {first}", times), phases)
-    patience = min(2 * period, SELDOM)
-    if recent or age is None:
-        patience = max(patience, pause - (age or 0.0))
-    patience += 1
+    patience = max(min(2 * period, SELDOM), _find_remaining_pause(first, age, pause)) + 1
     started, block = time.perf_counter(), first
     while block <= first and (waited := time.perf_counter() - started) < patience:
         await asyncio.sleep(min(max(period / 10, 0.1), 1.0, patience - waited))
@@ -243,6 +256,19 @@ async def grows(target: Target, trust: Trust | None, *, over_tls: bool, period: 
         summary = f"no new block within {took:.0f} s: the latest block is still {first}"
         raise ProbeError("halted", summary, evidence=evidence, phases=phases)
     return ProbeResult(f"blocks are being created: {first}, then {block}", evidence, phases)
+
+
+def _is_recent_enough(block: int, age: float, period: float, pause: float) -> bool:
+    if block == 0 or not -CLOCKS_DIFFER <= age <= pause:
+        return False
+    return period >= SELDOM or (block > YOUNG and age <= period)
+
+
+def _find_remaining_pause(block: int, age: float | None, pause: float) -> float:
+    """The seconds within which the next block is due. The time of the genesis says nothing."""
+    if age is None:
+        return pause
+    return pause - age if block > 0 and age >= -CLOCKS_DIFFER else 0.0
 
 
 async def _newest_age(target: Target, trust: Trust | None, over_tls: bool) -> float | None:

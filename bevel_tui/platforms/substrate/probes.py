@@ -55,28 +55,22 @@ class FinalizedBlock(NamedTuple):
 
 def _find_finalized_blocks(report: PodReport, endpoints: Sequence[Endpoint]) -> Iterator[FinalizedBlock]:
     """The newest finalized blocks of all nodes that report them."""
-    for endpoint in with_health(endpoints):
-        host, port = health_address(endpoint)
-        for answer in report.probe_log.answers(host, port) if report.probe_log is not None else ():
-            answer_fields = dict(part.split("=", 1) for part in answer.split(";")[1:] if "=" in part)
-            if answer_fields.get("first"):
-                block_time = (
-                    int.from_bytes(bytes.fromhex(answer_fields["made"][2:]), "little") / 1000
-                    if answer_fields.get("made")
-                    else 0.0
-                )
-                number, answer_time = (
-                    int(answer_fields.get("number") or "0", 16),
-                    float(answer_fields.get("now") or 0.0),
-                )
-                yield FinalizedBlock(
-                    report.cluster,
-                    f"http://{host}:{port}",
-                    number,
-                    max(answer_time - block_time, 0.0),
-                    answer_fields["first"],
-                )
+    if report.probe_log is None:
+        return
+    for host, port in map(health_address, with_health(endpoints)):
+        for answer in report.probe_log.answers(host, port):
+            if block := _parse_block(report.cluster, f"http://{host}:{port}", answer):
+                yield block
                 break
+
+
+def _parse_block(cluster: str, target: str, answer: str) -> FinalizedBlock | None:
+    fields = dict(part.split("=", 1) for part in answer.split(";")[1:] if "=" in part)
+    if not fields.get("first"):
+        return None
+    made = int.from_bytes(bytes.fromhex(fields.get("made", "")[2:]), "little") / 1000
+    age = max(float(fields.get("now") or 0.0) - made, 0.0)
+    return FinalizedBlock(cluster, target, int(fields.get("number") or "0", 16), age, fields["first"])
 
 
 def compare(
@@ -115,17 +109,14 @@ def compare(
 
 def _find_problem(node: FinalizedBlock, usual_genesis: str, front: FinalizedBlock) -> CheckResult | None:
     if node.first != usual_genesis:
-        code, summary = (
-            "ledger-other-genesis",
-            f"it has a different ledger: its first block is {node.first}, but most nodes have {usual_genesis}",
-        )
-        remedy = TWO_LEDGERS
+        code, remedy = "ledger-other-genesis", TWO_LEDGERS
+        summary = f"it has a different ledger: its first block is {node.first}, but most nodes have {usual_genesis}"
     elif node.age <= HALTED:
         return None
     elif front.age <= HALTED:
-        code, summary = (
-            "ledger-behind",
-            f"it is behind: its latest finalized block is {node.number}, but {front.target} is at block {front.number}",
+        code = "ledger-behind"
+        summary = (
+            f"it is behind: its latest finalized block is {node.number}, but {front.target} is at block {front.number}"
         )
         remedy = "Check whether the node has peers (ledger-health), and read its log. A node that has just started catches up automatically."
     else:
@@ -163,18 +154,11 @@ def _judge_node(report: PodReport, endpoint: Endpoint, others: int) -> CheckResu
     if report.probe_log is None:
         return result("skipped", f"not checked: {report.skipped}")
     answers = report.probe_log.answers(host, port)
-    if answers and all(answer == NO_PROGRAM for answer in answers):
+    if set(answers) == {NO_PROGRAM}:
         return result("skipped", "not tested: the test pod's image does not include curl")
-    node_health = next((health for health in map(_parse_health, answers) if health is not None), None)
+    node_health = next(filter(None, map(_parse_health, answers)), None)
     if node_health is None:
-        came = next((answer for answer in answers if answer not in (NO_ANSWER, NO_PROGRAM)), "")
-        summary = "the node did not report its health: " + (
-            "its Service has no address"
-            if not answers
-            else f"it responded with {came[:60]!r}"
-            if came
-            else "no response"
-        )
+        summary = f"the node did not report its health: {_describe_silence(answers)}"
         return result("warning", summary, "ledger-untold", _UNTOLD, f"asked: {_METHOD}")
     peers, syncing = node_health
     evidence = f"{_METHOD}: {peers} peers, isSyncing {str(syncing).lower()}; other nodes in the network: {others}"
@@ -184,6 +168,13 @@ def _judge_node(report: PodReport, endpoint: Endpoint, others: int) -> CheckResu
     if syncing:
         return result("warning", f"{has} and is still downloading blocks", "ledger-syncing", _SYNCING, evidence)
     return result("ok", f"{has} and is in sync", None, None, evidence)
+
+
+def _describe_silence(answers: Sequence[str]) -> str:
+    if not answers:
+        return "its Service has no address"
+    response = next((answer for answer in answers if answer not in (NO_ANSWER, NO_PROGRAM)), "")
+    return f"it responded with {response[:60]!r}" if response else "no response"
 
 
 _ALONE = (

@@ -8,6 +8,8 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Sequence
+from dataclasses import replace
+from itertools import pairwise
 
 from bevel_tui.records.kubernetes.comparison import FieldChange
 from bevel_tui.records.masking.redaction import MASK, SECRET_NAME, mask_text
@@ -34,18 +36,8 @@ def record_changes(blank: ChangedObject, changes: Sequence[FieldChange]) -> Chan
     values = {_name_field(change): _describe_values(blank.kind, change) for change in changes}
     last = max(changes, key=lambda change: (change.time, change.manager))
     undo = list_undo_operations(changes)
-    return ChangedObject(
-        blank.kind,
-        blank.namespace,
-        blank.name,
-        blank.release,
-        blank.revision,
-        fields=tuple(values),
-        by=last.manager,
-        when=last.time,
-        values=values,
-        undo=json.dumps(undo, separators=(",", ":")) if undo else "",
-    )
+    patch = json.dumps(undo, separators=(",", ":")) if undo else ""
+    return replace(blank, fields=tuple(values), by=last.manager, when=last.time, values=values, undo=patch)
 
 
 def list_undo_operations(changes: Sequence[FieldChange]) -> list[Object]:
@@ -90,20 +82,29 @@ def _name_field(change: FieldChange) -> str:
 
 def _describe_values(kind: str, change: FieldChange) -> tuple[str, str]:
     """The old and the new value as texts. Of a file, only the first line that differs counts."""
-    # the name of a container or a volume says nothing about the values in it
-    names = [
-        part for parent, part in zip(("", *change.path), change.path, strict=False) if not parent.endswith("ontainers")
-    ]
-    if kind == "Secret" or _SECRET_FIELD.search(" ".join(names)):
+    if kind == "Secret" or _is_secret_field(change.path):
         return "" if change.old is None else MASK, "" if change.new is None else MASK
     old_lines, new_lines = (mask_text(_to_text(value)).splitlines() for value in (change.old, change.new))
-    old = next((line for line in old_lines if line not in new_lines), "")
-    new = next((line for line in new_lines if line not in old_lines), "")
     if old_lines == new_lines:  # they differ only in what is masked or not shown
         return MASK, MASK
-    equal_length = next((number for number, pair in enumerate(zip(old, new, strict=False)) if pair[0] != pair[1]), 0)
-    start = max(0, equal_length - _VALUE // 2) if max(len(old), len(new)) > _VALUE else 0
+    old = next((line for line in old_lines if line not in new_lines), "")
+    new = next((line for line in new_lines if line not in old_lines), "")
+    start = _choose_start(old, new)
     return _shorten_value(old, start), _shorten_value(new, start)
+
+
+def _is_secret_field(path: Sequence[str]) -> bool:
+    """The name of a container says nothing about the values in it."""
+    names = [name for parent, name in pairwise(("", *path)) if not parent.endswith("ontainers")]
+    return bool(_SECRET_FIELD.search(" ".join(names)))
+
+
+def _choose_start(old: str, new: str) -> int:
+    """The position from which two values are shown, so that long ones show their first difference."""
+    if max(len(old), len(new)) <= _VALUE:
+        return 0
+    equal_length = next((number for number, pair in enumerate(zip(old, new, strict=False)) if pair[0] != pair[1]), 0)
+    return max(0, equal_length - _VALUE // 2)
 
 
 def _to_text(value: object) -> str:

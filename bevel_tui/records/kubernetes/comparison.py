@@ -14,7 +14,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
-from bevel_tui.records.objects import Object, get_metadata
+from bevel_tui.records.objects import JsonView, KubeObject, Object
 from bevel_tui.records.text.quantities import number
 
 #: kinds that bevel-tui changes without Helm: it renews certificates, expands volumes and hands off files
@@ -108,7 +108,7 @@ def compare_object(deployed: Object, live: Object) -> list[FieldChange]:
     claims = tuple(_read_claims(live))
     if not claims:
         return []
-    changes = _compare_values(_select_fields(deployed), _select_fields(live), _Place(claims))
+    changes = _compare_values(_select_fields(KubeObject(deployed)), _select_fields(KubeObject(live)), _Place(claims))
     if not any(claim.is_helm for claim in claims):  # it was created again, so its creator also manages the defaults
         changes = (change for change in changes if change.old is not None)
     manual = [change for change in changes if not _is_automatic(change, str(deployed.get("kind")))]
@@ -119,15 +119,15 @@ def list_editors(live: Object) -> list[Object]:
     """Return the entries in managedFields of people and programs, without those of Helm and of Kubernetes' controllers."""
     entries = _list_entries(live)
     helm = _find_helm_managers(entries)
-    return [entry for entry in entries if entry["manager"] not in helm and not entry["manager"].startswith("kube-")]
+    return [one.json for one in entries if one["manager"] not in helm and not one["manager"].startswith("kube-")]
 
 
 def omit_deployed_fields(fields: Object, deployed: Object) -> Object:
     """Return a manager's ``fieldsV1`` without the fields that a manifest sets."""
-    return _omit_fields(fields, _select_fields(deployed))
+    return _omit_fields(fields, _select_fields(KubeObject(deployed)))
 
 
-def _omit_fields(fields: Object, deployed: Any) -> Object:
+def _omit_fields(fields: Object, deployed: object) -> Object:
     kept = {}
     for key, inner_fields in fields.items():
         if key == ".":
@@ -140,7 +140,7 @@ def _omit_fields(fields: Object, deployed: Any) -> Object:
     return kept
 
 
-def _find_deployed_part(deployed: Any, key: str) -> Any:
+def _find_deployed_part(deployed: object, key: str) -> object:
     if isinstance(deployed, list):
         return next((item for item in deployed if _is_item(key, item)), None)
     return deployed.get(key.removeprefix("f:")) if isinstance(deployed, dict) else None
@@ -159,20 +159,14 @@ def _is_item(key: str, item: object) -> bool:
     return all(item.get(field, value) == value for field, value in json.loads(key[2:]).items())
 
 
-def _list_entries(live: Object) -> list[Object]:
-    entries = get_metadata(live).get("managedFields") or ()
+def _list_entries(live: Object) -> list[JsonView]:
+    entries = KubeObject(live).meta.parts("managedFields")
     return [entry for entry in entries if entry.get("manager") and entry.get("subresource") != "status"]
 
 
-def _find_helm_managers(entries: Sequence[Object]) -> set[str]:
-    managers = set()
-    for entry in entries:
-        fields = entry.get("fieldsV1")
-        for key in _HELM_MARK:
-            fields = fields.get(key) if fields else None
-        if fields is not None and not _PERSON.match(entry["manager"]):
-            managers.add(entry["manager"])
-    return managers
+def _find_helm_managers(entries: Sequence[JsonView]) -> set[str]:
+    markers = {entry.text("manager") for entry in entries if entry.value("fieldsV1", *_HELM_MARK) is not None}
+    return {manager for manager in markers if not _PERSON.match(manager)}
 
 
 def _read_claims(live: Object) -> Iterator[_Claim]:
@@ -180,17 +174,16 @@ def _read_claims(live: Object) -> Iterator[_Claim]:
     helm = _find_helm_managers(entries)
     for entry in entries:
         if fields := entry.get("fieldsV1"):
-            yield _Claim(entry["manager"], str(entry.get("time") or ""), fields, entry["manager"] in helm)
+            yield _Claim(entry["manager"], entry.text("time"), fields, entry["manager"] in helm)
 
 
-def _select_fields(obj: Object) -> dict[str, Any]:
+def _select_fields(obj: KubeObject) -> dict[str, object]:
     """Return what a manifest can set, as the API server stores it."""
     fields = {key: value for key, value in obj.items() if key not in ("apiVersion", "kind", "status", "stringData")}
-    metadata = get_metadata(obj)
-    fields["metadata"] = {key: metadata.get(key) for key in ("labels", "annotations")}
-    if obj.get("kind") in ("ConfigMap", "Secret"):  # a gateway's keys are ports, which YAML reads as numbers
-        fields["data"] = {str(key): value for key, value in (obj.get("data") or {}).items()}
-        for key, text in (obj.get("stringData") or {}).items():
+    fields["metadata"] = {key: obj.meta.get(key) for key in ("labels", "annotations")}
+    if obj.kind in ("ConfigMap", "Secret"):  # a gateway's keys are ports, which YAML reads as numbers
+        fields["data"] = {str(key): value for key, value in obj.data.items()}
+        for key, text in obj.mapping("stringData").items():
             fields["data"][str(key)] = base64.b64encode(str(text).encode()).decode()
     return fields
 
@@ -255,13 +248,17 @@ def _compare_items(deployed: list[Object], live: list[Object], place: _Place) ->
             undo = (*place.item_test, {"op": "replace", "path": place.pointer, "value": deployed})
             yield replace(place.describe(deployed, live), undo=undo)
         return
-    key = next((key for key in _ITEM_KEYS if all(key in item for item in (*deployed, *live))), None)
+    key = _choose_item_key([*deployed, *live])
     deployed_items, live_items = _index_items(deployed, key), _index_items(live, key)
     for identity, (position, item) in (deployed_items | live_items).items():
         deployed_item = deployed_items[identity][1] if identity in deployed_items else None
         live_item = item if identity in live_items else None
         if deployed_item != live_item:
             yield from _compare_values(deployed_item, live_item, place.enter_item(position, item, key))
+
+
+def _choose_item_key(items: Sequence[Object]) -> str | None:
+    return next((key for key in _ITEM_KEYS if all(key in item for item in items)), None)
 
 
 def _list_ports(ports: Sequence[Object]) -> set[str]:
@@ -277,11 +274,17 @@ def _list_additions(live: Any, place: _Place) -> Iterator[FieldChange]:
     people = [claim for claim in place.claims if not claim.is_helm and _PERSON.match(claim.manager)]
     if not people or live in _EMPTY:
         return
-    is_whole = any(not claim.fields or "." in claim.fields for claim in people) or place.path[-1].startswith("[")
-    if isinstance(live, dict) and (not is_whole or place.path[-1] in _SHARED_MAPS):
+    if isinstance(live, dict) and not _is_added_whole(people, place.path[-1]):
         yield from _compare_maps({}, live, place)
     elif _has_items(live) and any(claim.fields for claim in people):
         yield from _compare_items([], live, place)
     elif not (people[0].is_inherited and place.path[-1] in _DEFAULTS):
         undo = (*place.item_test, {"op": "remove", "path": place.pointer})
         yield replace(place.describe(None, live), undo=undo)
+
+
+def _is_added_whole(people: Sequence[_Claim], key: str) -> bool:
+    """Whether people have added a map or an item of a list, and not only fields in it."""
+    if key in _SHARED_MAPS:
+        return False
+    return key.startswith("[") or any(not claim.fields or "." in claim.fields for claim in people)

@@ -9,9 +9,8 @@ separate steps (`cross_cluster_checks`).
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Coroutine, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, replace
-from typing import Any
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.stop_pause_retry import Cancellation
@@ -31,8 +30,10 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import CheckDone, CheckRetried, StepWaiting
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import CheckStep, Endpoint, ReleaseStep
+from bevel_tui.tasks import run_tasks
 
 STOPPED = Result("cancelled", "stopped while checking")
+_Tell = Callable[[CheckResult], None]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -77,11 +78,8 @@ async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunConte
     async def ready(endpoint: Endpoint | None) -> None:
         awaited_releases = needs if endpoint is None else [each.id for each in releases if _serves(each, endpoint)]
         if missing := ctx.progress.find_unfinished(awaited_releases):
-            ctx.emit(
-                StepWaiting(
-                    step=step.id, cluster=step.cluster, waiting_for=tuple(f"{name} to finish" for name in missing)
-                )
-            )
+            waiting_for = tuple(f"{name} to finish" for name in missing)
+            ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=waiting_for))
             await ctx.progress.wait_for_success(awaited_releases)
 
     asking = CheckSettings(
@@ -95,24 +93,28 @@ async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunConte
         ready=ready if ctx.progress.find_unfinished(needs) else None,
     )
 
-    async def answers() -> Result:
-        await end_grown_rounds(ctx, step)
-        result = await run_checks(asking, ctx.access(step), step)
-        is_early = bool(ctx.progress.find_unfinished(needs))
-        if result.outcome == "failed" and is_early:  # the last releases can take minutes, and may end the failure
-            await ctx.progress.wait_for_success(needs)
-            result = await run_checks(replace(asking, ready=None, retry=0.0), ctx.access(step), step)
-        if result.outcome == "ok":
-            answered(ctx, step)
-        await ctx.progress.wait_for_success(needs)
-        if result.outcome == "failed":
-            await report_crashing_pods(ctx, step)
-        return result
-
-    async def hindered() -> Result:
+    async def skip_after_failure() -> Result:
         return skip_for(await ctx.progress.wait_for_failure(needs))
 
-    return await ctx.cancel.unless_stopped(_await_first(answers(), hindered())) or STOPPED
+    checking = _check_components(ctx, step, asking, answered)
+    return await ctx.cancel.unless_stopped(_await_first(checking, skip_after_failure())) or STOPPED
+
+
+async def _check_components(
+    ctx: RunContext, step: CheckStep, asking: CheckSettings, answered: Callable[[RunContext, CheckStep], None]
+) -> Result:
+    needs = ctx.progress.needs.get(step.id, ())
+    await end_grown_rounds(ctx, step)
+    result = await run_checks(asking, ctx.access(step), step)
+    if result.outcome == "failed" and ctx.progress.find_unfinished(needs):
+        await ctx.progress.wait_for_success(needs)  # the last releases can take minutes, and may end the failure
+        result = await run_checks(replace(asking, ready=None, retry=0.0), ctx.access(step), step)
+    if result.outcome == "ok":
+        answered(ctx, step)
+    await ctx.progress.wait_for_success(needs)
+    if result.outcome == "failed":
+        await report_crashing_pods(ctx, step)
+    return result
 
 
 def _serves(release: ReleaseStep, endpoint: Endpoint) -> bool:
@@ -131,16 +133,11 @@ def choose_retry_time(network: Network) -> float:
     )
 
 
-async def _await_first(*work: Coroutine[Any, Any, Result]) -> Result:
+async def _await_first(*work: Awaitable[Result]) -> Result:
     """Return the first result and cancel the other coroutines."""
-    tasks = [asyncio.create_task(each) for each in work]
-    try:
-        ended_tasks, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
-        return next(task for task in tasks if task in ended_tasks).result()
-    finally:
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
+    async with run_tasks(*work) as tasks:
+        await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+        return next(task for task in tasks if task.done()).result()
 
 
 async def run_checks(asking: CheckSettings, access: ConnectedCluster, step: CheckStep) -> Result:
@@ -156,46 +153,52 @@ async def run_checks(asking: CheckSettings, access: ConnectedCluster, step: Chec
         results.append(result)
         asking.emit(CheckDone(step=step.id, result=result))
 
-    async def questions() -> Result:
-        asking.rounds.forget(step.cluster)
-        asking.rounds.endpoints[step.cluster] = step.endpoints
-        address = find_gateway_step(asking.plan, step.cluster)
-        async for result in asking.reach.check(
-            access, step, address, asking.retry, settled=asking.together, ready=asking.ready
-        ):
-            asking.rounds.answered(result)
-            if asking.here:
-                tell(result)
-        if not asking.together:
-            return summarize_results(results)
-        asking.rounds.here.leave(step.id)
-        await asking.rounds.here.wait()
-        for result in asking.reach.agreement(step.cluster, asking.rounds):
-            asking.rounds.add_result(result)
-            if asking.here:
-                tell(result)
-        if asking.inside:
-            async for result in asking.reach.inside(access, step.id, asking.rounds, asking.retry):
-                asking.rounds.add_result(result)
-                tell(result)
-        if asking.transaction and asking.rounds.first(step.cluster):
-            for sent in await asking.reach.transactions(asking.rounds):
-                asking.rounds.add_result(sent)
-                tell(sent)
-        asking.rounds.end.leave(step.id)
-        await asking.rounds.end.wait()
-        line = asking.rounds.proof(step.cluster, asking.plan.network_name)
-        if asking.judge is not None and asking.rounds.first(step.cluster):
-            line = await asking.judge([*asking.rounds.list_results(), *([line] if line else [])]) or line
-        if line is not None:
-            tell(line)
+    async def check_all() -> Result:
+        await _check_from_here(asking, access, step, tell if asking.here else lambda result: None)
+        if asking.together:
+            await _check_with_others(asking, access, step, tell)
         return summarize_results(results)
 
     try:
-        return await asking.cancel.unless_stopped(questions()) or STOPPED
+        return await asking.cancel.unless_stopped(check_all()) or STOPPED
     finally:
         if asking.together:
             asking.rounds.leave(step.id)
+
+
+async def _check_from_here(asking: CheckSettings, access: ConnectedCluster, step: CheckStep, tell: _Tell) -> None:
+    rounds, reach, gateway = asking.rounds, asking.reach, find_gateway_step(asking.plan, step.cluster)
+    rounds.forget(step.cluster)
+    rounds.endpoints[step.cluster] = step.endpoints
+    async for result in reach.check(access, step, gateway, asking.retry, settled=asking.together, ready=asking.ready):
+        rounds.answered(result)
+        tell(result)
+    if asking.together:
+        rounds.here.leave(step.id)
+        await rounds.here.wait()
+        for result in reach.agreement(step.cluster, rounds):
+            rounds.add_result(result)
+            tell(result)
+
+
+async def _check_with_others(asking: CheckSettings, access: ConnectedCluster, step: CheckStep, tell: _Tell) -> None:
+    """The checks from pods, the transaction and the Ledger line, which need the steps of all clusters."""
+    rounds = asking.rounds
+    if asking.inside:
+        async for result in asking.reach.inside(access, step.id, rounds, asking.retry):
+            rounds.add_result(result)
+            tell(result)
+    if asking.transaction and rounds.first(step.cluster):
+        for result in await asking.reach.transactions(rounds):
+            rounds.add_result(result)
+            tell(result)
+    rounds.end.leave(step.id)
+    await rounds.end.wait()
+    line = rounds.proof(step.cluster, asking.plan.network_name)
+    if asking.judge is not None and rounds.first(step.cluster):
+        line = await asking.judge([*rounds.list_results(), *([line] if line else [])]) or line
+    if line is not None:
+        tell(line)
 
 
 async def ask_elsewhere(reach: Reachability, near: ConnectedCluster, step: CheckStep, emit: Emitter) -> Result:

@@ -19,22 +19,20 @@ async def report_crashing_pods(ctx: RunContext, step: CheckStep) -> None:
     """Emit a finding for each pod of the checked releases that ends with errors."""
     from bevel_tui.diagnosis.rules.all_rules import apply_rules  # a run whose checks pass needs no rules
 
-    needed = [ctx.progress.steps.get(name) for name in ctx.progress.needs.get(step.id, ())]
-    own = {
-        (item.ref.namespace, item.ref.kind, item.ref.name)
-        for release in needed
-        if isinstance(release, ReleaseStep) and release.endpoints
-        for item in release.expects
-        if item.ref.namespace is not None
-    }
-    access = ctx.access(step)
-    namespaces = sorted({str(namespace) for namespace, _, _ in own})
+    own, access = _list_checked_objects(ctx, step), ctx.access(step)
+    namespaces = sorted({namespace for namespace, _, _ in own})
     object_caches = [ctx.tools.watcher.object_cache(step.cluster, access.client, namespace) for namespace in namespaces]
     await asyncio.gather(*(object_cache.follow(("Pod", "ReplicaSet", "Event")) for object_cache in object_caches))
     snapshot = ctx.tools.watcher.snapshot(step.cluster, object_caches, ctx.failure_logs.get(step.cluster, {}))
     for finding in apply_rules(snapshot, ctx.pending(step.cluster)):
         pod = snapshot.find("Pod", finding.namespace, finding.name) if finding.kind == "Pod" else None
-        if pod is None or finding.severity != "error":
-            continue
-        if (finding.namespace, *workload_of(snapshot, pod, "Pod")) in own:
+        if pod and finding.severity == "error" and (pod.namespace, *workload_of(snapshot, pod, "Pod")) in own:
             ctx.emit(FindingRaised(step=step.id, finding=insert_context(finding, access.context)))
+
+
+def _list_checked_objects(ctx: RunContext, step: CheckStep) -> set[tuple[str, str, str]]:
+    """Namespace, kind and name of the objects in the releases with endpoints."""
+    needed = (ctx.progress.steps.get(name) for name in ctx.progress.needs.get(step.id, ()))
+    releases = (release for release in needed if isinstance(release, ReleaseStep) and release.endpoints)
+    refs = (item.ref for release in releases for item in release.expects)
+    return {(ref.namespace, ref.kind, ref.name) for ref in refs if ref.namespace is not None}

@@ -36,6 +36,7 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import CheckDone
 from bevel_tui.records.steps import CheckStep, Step
+from bevel_tui.tasks import stop_tasks
 
 #: nominal seconds for the checks from inside a cluster
 SECONDS = 10.0
@@ -84,9 +85,7 @@ def start_early_checks(ctx: RunContext, answered: CheckStep) -> None:
 
 async def cancel_early_checks(ctx: RunContext) -> None:
     """Cancel the checks of `start_early_checks`, and wait until their pods are deleted."""
-    for task in ctx.checks.early.values():
-        task.cancel()
-    await asyncio.gather(*ctx.checks.early.values(), return_exceptions=True)
+    await stop_tasks(*ctx.checks.early.values())
 
 
 def _should_check_inside(ctx: RunContext) -> bool:
@@ -114,90 +113,101 @@ async def _results_from_inside(ctx: RunContext, step: CheckStep) -> list[CheckRe
     """The results of the early checks from inside, or of new ones if there are none or one has failed."""
     early = ctx.checks.early.get(step.cluster)
     early_results = await early if early is not None else []
-    return (
-        early_results
-        if early_results and all(r.status != "failed" for r in early_results)
-        else await _check_from_pod(ctx, step)
-    )
+    if early_results and all(result.status != "failed" for result in early_results):
+        return early_results
+    return await _check_from_pod(ctx, step)
 
 
 async def _check_after_closing(ctx: RunContext, step: CheckStep) -> list[CheckResult]:
     """The results of `Checks.after_closing` for one cluster."""
     check = platform(ctx.network.platform.type).checks().after_closing
+    if check is None:
+        return []
     unwanted = "" if ctx.network.probe.pods else "the preset disables pods for checks (probe.pods)"
-    return (
-        await check(ctx.network, ClusterPods(ctx.network, {step.cluster: ctx.access(step)}, unwanted)) if check else []
-    )
+    return await check(ctx.network, ClusterPods(ctx.network, {step.cluster: ctx.access(step)}, unwanted))
 
 
 async def perform(ctx: RunContext, step: CheckStep) -> Result:
     """Run a check step of the plan, or one of the final ones. Raises ApiError."""
     if step in ctx.checks.final_steps:
-        return await _check_network(ctx, step)
+        return await _FinalCheck(ctx, step).run()
     return await check_step.perform(ctx, step, start_early_checks)
 
 
-async def _check_network(ctx: RunContext, step: CheckStep) -> Result:
-    """Run the checks that need the whole network. Raises ApiError."""
-    access, rounds, reach = ctx.access(step), ctx.checks.results, ctx.tools.reach
-    from_inside = _should_check_inside(ctx)
-    results: dict[tuple[str, str, str, str], CheckResult] = {}
-    early: dict[str, asyncio.Future[list[CheckResult]]] = {}
+class _FinalCheck:
+    """The checks of one cluster that need the whole network. The steps of all clusters wait for each other between the rounds."""
 
-    def report(result: CheckResult) -> None:
-        results[result.id, result.cluster, result.target, result.vantage] = result
-        ctx.emit(CheckDone(step=step.id, result=result))
+    def __init__(self, ctx: RunContext, step: CheckStep) -> None:
+        self._ctx, self._step, self._rounds, self._reach = ctx, step, ctx.checks.results, ctx.tools.reach
+        self._is_from_inside = _should_check_inside(ctx)
+        self._sends_transaction = ctx.checks.needs_transaction and self._rounds.first(step.cluster)
+        self._results: dict[tuple[str, str, str, str], CheckResult] = {}
+        self._early_transaction: asyncio.Future[list[CheckResult]] | None = None
+        self._early_pod: asyncio.Future[list[CheckResult]] | None = None
 
-    async def check_nodes(retry: float) -> None:
-        step_with_endpoints = replace(step, endpoints=rounds.endpoints.get(step.cluster, ()))
-        async for result in reach.settled(
-            access, step_with_endpoints, find_gateway_step(ctx.plan, step.cluster), retry
-        ):
-            rounds.answered(result)
-            if result.id != "protocol":  # reported with the first check
-                report(result)
+    async def run(self) -> Result:
+        """Raises ApiError."""
+        try:
+            return await self._ctx.cancel.unless_stopped(self._run_rounds()) or STOPPED
+        finally:
+            self._rounds.leave(self._step.id)
+            await stop_tasks(self._early_transaction, self._early_pod)
 
-    async def questions() -> Result:
-        sends_transaction = ctx.checks.needs_transaction and rounds.first(step.cluster)
-        if rounds.well and sends_transaction:
-            early["sent"] = asyncio.ensure_future(reach.transactions(rounds))
-        if rounds.well and from_inside:
-            early["inside"] = asyncio.ensure_future(_results_from_inside(ctx, step))
+    async def _run_rounds(self) -> Result:
+        ctx, step, rounds, loop = self._ctx, self._step, self._rounds, asyncio.get_running_loop()
+        if rounds.well:
+            self._start_early()
         if not _has_final_answers(ctx):
-            await check_nodes(ctx.network.probe.retry)
-        checked_at = asyncio.get_running_loop().time()
+            await self._check_nodes(ctx.network.probe.retry)
+        checked_at = loop.time()
         rounds.here.leave(step.id)
         await rounds.here.wait()
-        for result in reach.agreement(step.cluster, rounds):
-            rounds.add_result(result)
-            report(result)
-        further = await (early.get("inside") or _results_from_inside(ctx, step)) if from_inside else []
-        if sends_transaction:
-            further += await _send_transactions(reach, rounds, early.get("sent"))
-        if ctx.options.close:
-            further += await _check_after_closing(ctx, step)
-        for result in further:
-            rounds.add_result(result)
-            report(result)
+        self._add_results(self._reach.agreement(step.cluster, rounds))
+        self._add_results(await self._check_further())
         rounds.end.leave(step.id)
         await rounds.end.wait()
-        has_failed = any(result.status == "failed" and result.vantage == "here" for result in results.values())
-        if has_failed and asyncio.get_running_loop().time() - checked_at > _OLD:
-            await check_nodes(0.0)
+        has_failed = any((result.status, result.vantage) == ("failed", "here") for result in self._results.values())
+        if has_failed and loop.time() - checked_at > _OLD:
+            await self._check_nodes(0.0)
         rounds.repeated.leave(step.id)
         await rounds.repeated.wait()
         if rounds.first(step.cluster) and (line := await _judge_ledger(ctx, step)) is not None:
-            report(line)
-        combined_result = summarize_results(list(results.values()))
-        return combined_result if from_inside or combined_result.outcome != "ok" else Result("unchanged", WITHOUT)
+            self._report(line)
+        summary = summarize_results(list(self._results.values()))
+        return summary if self._is_from_inside or summary.outcome != "ok" else Result("unchanged", WITHOUT)
 
-    try:
-        return await ctx.cancel.unless_stopped(questions()) or STOPPED
-    finally:
-        rounds.leave(step.id)
-        for task in early.values():
-            task.cancel()
-        await asyncio.gather(*early.values(), return_exceptions=True)
+    def _start_early(self) -> None:
+        if self._sends_transaction:
+            self._early_transaction = asyncio.ensure_future(self._reach.transactions(self._rounds))
+        if self._is_from_inside:
+            self._early_pod = asyncio.ensure_future(_results_from_inside(self._ctx, self._step))
+
+    async def _check_nodes(self, retry: float) -> None:
+        step = replace(self._step, endpoints=self._rounds.endpoints.get(self._step.cluster, ()))
+        gateway = find_gateway_step(self._ctx.plan, step.cluster)
+        async for result in self._reach.settled(self._ctx.access(step), step, gateway, retry):
+            self._rounds.answered(result)
+            if result.id != "protocol":  # reported with the first check
+                self._report(result)
+
+    async def _check_further(self) -> list[CheckResult]:
+        results = []
+        if self._is_from_inside:
+            results += await (self._early_pod or _results_from_inside(self._ctx, self._step))
+        if self._sends_transaction:
+            results += await _send_transactions(self._reach, self._rounds, self._early_transaction)
+        if self._ctx.options.close:
+            results += await _check_after_closing(self._ctx, self._step)
+        return results
+
+    def _add_results(self, results: Iterable[CheckResult]) -> None:
+        for result in results:
+            self._rounds.add_result(result)
+            self._report(result)
+
+    def _report(self, result: CheckResult) -> None:
+        self._results[result.id, result.cluster, result.target, result.vantage] = result
+        self._ctx.emit(CheckDone(step=self._step.id, result=result))
 
 
 async def _judge_ledger(ctx: RunContext, step: CheckStep) -> CheckResult | None:
@@ -205,7 +215,7 @@ async def _judge_ledger(ctx: RunContext, step: CheckStep) -> CheckResult | None:
     if total is None:
         return None
     results, retry = [*ctx.checks.results.list_results(), total], choose_retry_time(ctx.network)
-    return await judge_ledger(ctx.proposal, ctx.clusters, results, retry, holds_lease=True) or total
+    return await judge_ledger(ctx.proposal, ctx.clusters, results, retry, holds_lease=True)
 
 
 async def _send_transactions(

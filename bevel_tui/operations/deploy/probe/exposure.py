@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Iterable, Iterator, Sequence
 
 from bevel_tui.clusters.connect_clusters import close_connections, connect_client, connect_each
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
@@ -15,7 +15,9 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.check_kind import EXPOSURE_OBJECTS
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.gateways.facts import GATEWAYS
-from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, MutableObject
+from bevel_tui.records.network import Organization
+from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, KubeObject, MutableObject
+from bevel_tui.records.problem import Problem
 from bevel_tui.tasks import gather_all
 
 #: kind -> API version
@@ -47,29 +49,39 @@ async def check_objects(network: Network, access: ConnectedCluster) -> AsyncIter
         namespace = namespace_of(network, organization)
         lists = await gather_all(_list_objects(access, version, kind, namespace) for kind, version in kinds.items())
         objects = NamespaceObjects({kind: items for kind, items in zip(kinds, lists, strict=True) if items is not None})
-        result = CheckResult(
-            id=EXPOSURE_OBJECTS,
-            category="exposure",
-            cluster=access.name,
-            target=f"organization {organization.name}",
-            status="ok",
-            summary="its objects show no known password and no needless right",
-            facts={"organization": organization.name},
-        )
         exposures = list(find_exposures(network, organization, objects))
-        for exposure in exposures:
-            fields = {"summary": exposure.cause, "code": exposure.code, "evidence": exposure.evidence}
-            # views keep one result for each check and target
-            target = f"{result.target} ({exposure.code.removeprefix('exposure-')})"
-            yield result.model_copy(
-                update={**fields, "target": target, "status": "warning", "remedy": exposure.remedy or None}
-            )
-        unread_kinds = sorted(kinds.keys() - objects.by_kind.keys())
-        if unread_kinds or not objects.workloads:
-            reason = f"you may not list {', '.join(unread_kinds)}" if unread_kinds else "it has no nodes"
-            yield result.model_copy(update={"status": "skipped", "summary": f"not fully checked: {reason}"})
-        elif not exposures:
+        for result in _report_exposures(organization, exposures, _describe_gap(kinds, objects)):
             yield result
+
+
+def _describe_gap(kinds: Iterable[str], objects: NamespaceObjects) -> str:
+    """Why the objects may not show all weaknesses. Empty if they do."""
+    if unread_kinds := sorted(set(kinds) - objects.by_kind.keys()):
+        return f"you may not list {', '.join(unread_kinds)}"
+    return "" if objects.workloads else "it has no nodes"
+
+
+def _report_exposures(organization: Organization, exposures: Sequence[Problem], gap: str) -> Iterator[CheckResult]:
+    result = CheckResult(
+        id=EXPOSURE_OBJECTS,
+        category="exposure",
+        cluster=organization.cluster,
+        target=f"organization {organization.name}",
+        status="ok",
+        summary="its objects show no known password and no needless right",
+        facts={"organization": organization.name},
+    )
+    for exposure in exposures:
+        fields = {"summary": exposure.cause, "code": exposure.code, "evidence": exposure.evidence}
+        # views keep one result for each check and target
+        target = f"{result.target} ({exposure.code.removeprefix('exposure-')})"
+        yield result.model_copy(
+            update={**fields, "target": target, "status": "warning", "remedy": exposure.remedy or None}
+        )
+    if gap:
+        yield result.model_copy(update={"status": "skipped", "summary": f"not fully checked: {gap}"})
+    elif not exposures:
+        yield result
 
 
 async def read_warnings(network: Network, kubeconfig: str | None) -> list[CheckResult]:
@@ -98,10 +110,7 @@ async def _list_objects(
             return None if error.status == 403 else []
         raise
     if kind == "Secret":
-        return [
-            {"metadata": {"name": item["metadata"]["name"]}, "data": dict.fromkeys(item.get("data") or {}, "")}
-            for item in items
-        ]
+        return [{"metadata": {"name": one.name}, "data": dict.fromkeys(one.data, "")} for one in map(KubeObject, items)]
     return list(items)
 
 
@@ -110,15 +119,10 @@ def add_remedy(network: Network, result: CheckResult, *, fails: bool) -> CheckRe
     if result.category != "exposure" or result.status != "warning":
         return result
     update: dict[str, str] = {"status": "failed"} if fails else {}
-    if result.remedy is None:
-        adopted_names = {
-            organization.name for organization in network.organizations if organization.state == "existing"
-        }
-        if result.facts.get("organization") in adopted_names:
-            update["remedy"] = _ADOPTED
-        else:
-            update["remedy"] = (
-                "Secure the network's passwords and administration APIs. Its nodes restart one at a time."
-            )
-            update["command"] = "bevel-tui close --preset FILE"
+    adopted_names = {organization.name for organization in network.organizations if organization.state == "existing"}
+    if result.remedy is None and result.facts.get("organization") in adopted_names:
+        update["remedy"] = _ADOPTED
+    elif result.remedy is None:
+        update["remedy"] = "Secure the network's passwords and administration APIs. Its nodes restart one at a time."
+        update["command"] = "bevel-tui close --preset FILE"
     return result.model_copy(update=update)

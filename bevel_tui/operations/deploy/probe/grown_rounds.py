@@ -35,26 +35,27 @@ async def end_grown_rounds(ctx: RunContext, step: Step) -> None:
     Only the step in the cluster of the first validator acts, so that they restart once.
     """
     validators = list_validators(ctx) if platform(ctx.network.platform.type).checks().round_timers else []
-    running = [
-        node for node in validators if node.managed and node.id in ctx.decisions and ctx.decisions[node.id].records
-    ]
+    running = [node for node in validators if _was_installed(ctx, node)]
     if not running or running[0].cluster != step.cluster:
         return
     await ctx.progress.wait_for_success([node.id for node in running if node.cluster == step.cluster])
-    health = None
+    health = Health("unknown")
 
     async def is_decided() -> bool:
         nonlocal health
         health = await read_health(ctx.proposal, ctx.clusters)
-        return health is None or health.answer != "unknown" or not _has_new_nodes(health)
+        return health.answer != "unknown" or not _has_new_nodes(health)
 
     async def has_blocks() -> bool:
-        current = await read_health(ctx.proposal, ctx.clusters)
-        return current is not None and current.answer == "yes"
+        return (await read_health(ctx.proposal, ctx.clusters)).answer == "yes"
 
     await wait_until(ctx, is_decided, _PATIENCE)
-    if health is not None and health.has_grown_rounds:
+    if health.has_grown_rounds:
         await restart_validators(ctx, step, validators, has_blocks)
+
+
+def _was_installed(ctx: RunContext, node: ReleaseStep) -> bool:
+    return node.managed and node.id in ctx.decisions and bool(ctx.decisions[node.id].records)
 
 
 def _has_new_nodes(health: Health) -> bool:

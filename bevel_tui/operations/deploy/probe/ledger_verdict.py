@@ -8,7 +8,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.node_answers import ask_contracts, ask_nodes, recount_requests
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
@@ -36,53 +37,55 @@ async def judge_ledger(
     retry: float,
     *,
     holds_lease: bool = False,
-) -> CheckResult | None:
+) -> CheckResult:
     """The check ``ledger-works``, after the other `results`.
 
     It is repeated while it is worse than all of them, because nodes may have just started: a failure for `retry` seconds, and
     a warning once. The contracts are asked after that, and only once.
 
-    None if no cluster can forward ports. `holds_lease`: the caller is the run that changes the network.
+    `holds_lease`: the caller is the run that changes the network.
     """
     deadline, attempts = time.monotonic() + retry, 0
     worst_other = max((_SEVERITY.get(result.status, 0) for result in results), default=0)
     # the other operators may deploy later
     is_shared = holds_lease and not all(organization.managed for organization in proposal.network.organizations)
     while True:
-        if (snapshot := await _read_snapshot(proposal, clusters, results, holds_lease=holds_lease)) is None:
-            return None
+        snapshot = await _read_snapshot(proposal, clusters, results, holds_lease=holds_lease)
         (line,) = list_ledger_lines(snapshot)
         attempts += 1
         is_final = is_shared if line.status == "failed" else attempts > 1
         if _SEVERITY.get(line.status, 0) <= worst_other or is_final or time.monotonic() + _AGAIN > deadline:
             break
         await asyncio.sleep(_AGAIN)
-    (network,) = snapshot.networks
-    health = judge_health(snapshot, network)
-    if not health.is_changing and (answers := await ask_contracts(health, network, _list_clients(clusters))):
-        (line,) = list_ledger_lines(replace(snapshot, answers=snapshot.answers + answers))
+    (line,) = list_ledger_lines(await _add_contract_answers(snapshot, clusters))
     is_new_failure = line.status == "failed" and worst_other < _SEVERITY["failed"]
     return line.model_copy(update={"status": "warning"}) if is_shared and is_new_failure else line
 
 
-def _list_clients(clusters: Mapping[str, ConnectedCluster]) -> dict[str, KubeClient]:
-    return {name: access.client for name, access in clusters.items() if isinstance(access.client, KubeClient)}
+async def _add_contract_answers(snapshot: Snapshot, clusters: Mapping[str, ConnectedCluster]) -> Snapshot:
+    (network,) = snapshot.networks
+    health = judge_health(snapshot, network)
+    answers = () if health.is_changing else await ask_contracts(health, network, _list_clients(clusters))
+    return replace(snapshot, answers=snapshot.answers + answers) if answers else snapshot
 
 
-async def read_health(proposal: Proposal, clusters: Mapping[str, ConnectedCluster]) -> Health | None:
-    """The health of the nodes, for the run that holds the Lease. None if no cluster can forward ports."""
+def _list_clients(clusters: Mapping[str, ConnectedCluster]) -> dict[str, ClusterClient]:
+    return {name: access.client for name, access in clusters.items()}
+
+
+async def read_health(proposal: Proposal, clusters: Mapping[str, ConnectedCluster]) -> Health:
+    """The health of the nodes, for the run that holds the Lease."""
     snapshot = await _read_snapshot(proposal, clusters, (), holds_lease=True)
-    return None if snapshot is None else judge_health(snapshot, snapshot.networks[0])
+    return judge_health(snapshot, snapshot.networks[0])
 
 
 async def _read_snapshot(
     proposal: Proposal, clusters: Mapping[str, ConnectedCluster], results: Sequence[CheckResult], *, holds_lease: bool
-) -> Snapshot | None:
-    if not (clients := _list_clients(clusters)):
-        return None
+) -> Snapshot:
+    clients = _list_clients(clusters)
     network, plan, past = proposal.network, proposal.plan, proposal.new_state or proposal.former_state
     facts = describe_network(network, dump(network), plan, past)
-    reads = (_read_cluster(facts, clusters[name], client, holds_lease=holds_lease) for name, client in clients.items())
+    reads = (_read_cluster(facts, access, holds_lease=holds_lease) for access in clusters.values())
     snapshot = Snapshot(time.time(), tuple(await asyncio.gather(*reads)), (facts,), tuple(results))
     answers, figures = await recount_requests(snapshot, facts, clients, await ask_nodes(snapshot, facts, clients))
     snapshot = replace(snapshot, answers=answers, ledgers=figures)
@@ -92,23 +95,25 @@ async def _read_snapshot(
     return replace(snapshot, networks=(replace(facts, voters=voters),))
 
 
-async def _read_cluster(
-    network: NetworkFacts, access: ConnectedCluster, client: KubeClient, *, holds_lease: bool
-) -> ClusterSnapshot:
-    steps = (s for s in network.steps if s.cluster == access.name and s.organization and s.release and s.managed)
-    namespaces = sorted({str(step.namespace) for step in steps})
+async def _read_cluster(network: NetworkFacts, access: ConnectedCluster, *, holds_lease: bool) -> ClusterSnapshot:
+    namespaces = _list_node_namespaces(network, access.name)
     requests = {kind: (version, namespaces) for kind, version in _API_VERSIONS.items()}
     requests["Node"] = ("v1", [""])
     if not holds_lease:
         requests["Lease"] = ("coordination.k8s.io/v1", [HOME])
-    lists = await asyncio.gather(*(_list_objects(client, kind, *request) for kind, request in requests.items()))
+    lists = await asyncio.gather(*(_list_objects(access.client, kind, *request) for kind, request in requests.items()))
     objects = {kind: several for kind, several in zip(requests, lists, strict=True) if several is not None}
     is_simulated = access.simulation is not None
     return ClusterSnapshot(access.name, time.time(), objects, simulated=is_simulated, namespaces=tuple(namespaces))
 
 
+def _list_node_namespaces(network: NetworkFacts, cluster: str) -> list[str]:
+    steps = (step for step in network.steps if step.cluster == cluster and step.managed)
+    return sorted({str(step.namespace) for step in steps if step.organization and step.release})
+
+
 async def _list_objects(
-    client: KubeClient, kind: str, api_version: str, namespaces: Iterable[str]
+    client: ClusterClient, kind: str, api_version: str, namespaces: Iterable[str]
 ) -> tuple[Object, ...] | None:
     """None if they cannot be read."""
     try:

@@ -2,44 +2,35 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.plan.decide.lost_volumes import list_transaction_endpoints
 from bevel_tui.plan.running.questions import NewestBlocks
-from bevel_tui.records.steps import (
-    CheckStep,
-    ReleaseStep,
-)
+from bevel_tui.records.steps import CheckStep, Endpoint, ReleaseStep
 from bevel_tui.tasks import gather_all
 
 
 async def read_newest_blocks(
     reach: Reachability, clusters: Mapping[str, ConnectedCluster], question: NewestBlocks
 ) -> dict[str, int]:
-    """Ask the nodes from this machine."""
-    network, steps = question.network, question.steps
-    nodes = [step for step in steps if isinstance(step, ReleaseStep) and step.id in question.nodes]
-    by_cluster: dict[str, dict[str, str]] = {}
-    endpoints = []
-    for step in nodes:
-        for endpoint in list_transaction_endpoints(network, step):
-            by_cluster.setdefault(step.cluster, {})[endpoint.url] = step.id
-            endpoints.append(endpoint)
-    blocks_by_step: dict[str, int] = {}
-
-    async def ask(check: CheckStep, near: ConnectedCluster) -> None:
-        steps_by_url = by_cluster[check.cluster]
-        narrowed_check = replace(
-            check, endpoints=tuple(endpoint for endpoint in endpoints if endpoint.cluster == check.cluster)
-        )
-        async for result in reach.elsewhere(near, narrowed_check):
-            if result.id == "protocol" and result.target in steps_by_url and "block" in result.facts:
-                blocks_by_step[steps_by_url[result.target]] = int(result.facts["block"])
-
+    """Ask the nodes from this machine. The result is by the id of their step."""
+    nodes = [step for step in question.steps if isinstance(step, ReleaseStep) and step.id in question.nodes]
+    endpoints = [(node.id, one) for node in nodes for one in list_transaction_endpoints(question.network, node)]
     near = next(iter(clusters.values()))
-    checks = [step for step in steps if isinstance(step, CheckStep) and step.cluster in by_cluster]
-    await gather_all(ask(check, clusters.get(check.cluster, near)) for check in checks)
-    return blocks_by_step
+    checks = (step for step in question.steps if isinstance(step, CheckStep))
+    parts = await gather_all(_ask(reach, clusters.get(check.cluster, near), check, endpoints) for check in checks)
+    return {node: block for part in parts for node, block in part.items()}
+
+
+async def _ask(
+    reach: Reachability, near: ConnectedCluster, check: CheckStep, endpoints: Sequence[tuple[str, Endpoint]]
+) -> dict[str, int]:
+    own = [(node, endpoint) for node, endpoint in endpoints if endpoint.cluster == check.cluster]
+    if not own:
+        return {}
+    results = reach.elsewhere(near, replace(check, endpoints=tuple(endpoint for _, endpoint in own)))
+    blocks = {r.target: int(r.facts["block"]) async for r in results if r.id == "protocol" and "block" in r.facts}
+    return {node: blocks[endpoint.url] for node, endpoint in own if endpoint.url in blocks}

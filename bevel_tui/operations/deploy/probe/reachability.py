@@ -5,13 +5,14 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncGenerator, AsyncIterator, Iterable, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
+from itertools import chain
 
 from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_access import make_dialer, make_resolver, read_dialer
 from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.clusters.probe_pod import place_in, run_probe
 from bevel_tui.clusters.route_objects import Routes
 from bevel_tui.network.model import Network
@@ -19,8 +20,8 @@ from bevel_tui.operations.deploy.dns.addresses import nodes_or_none
 from bevel_tui.operations.deploy.dns.external_dns import check_external_dns
 from bevel_tui.operations.deploy.probe import exposure
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
-from bevel_tui.platforms.common.checks import BetweenNodes, ReachedNode
-from bevel_tui.platforms.common.pod_commands import nothing_sent
+from bevel_tui.platforms.common.checks import BetweenNodes, Checks, ReachedNode
+from bevel_tui.platforms.common.pod_commands import PodRunner, nothing_sent
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.checks import SOCKETS, Ready, ReportRetry, check_cluster
 from bevel_tui.reachability.connection_probes import CONNECTIONS
@@ -33,13 +34,15 @@ from bevel_tui.reachability.dns_records import is_ip, normalize_address, records
 from bevel_tui.reachability.gateway_addresses import choose_addresses, is_private
 from bevel_tui.reachability.ledger_questions import Ask, NodeInterface, NodeQuestions, ProtocolProbe
 from bevel_tui.reachability.probe_pod import cluster_paths, services
+from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import HostQuestion
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import DnsRecord
-from bevel_tui.records.objects import get_spec
+from bevel_tui.records.kubernetes.readiness import balancer_addresses
+from bevel_tui.records.objects import KubeService
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import AddressStep, CheckStep, DnsStep, Endpoint
 from bevel_tui.records.text.address_names import read_address
@@ -49,6 +52,56 @@ FORESEE = 2.0
 #: seconds between two probes from inside; resolvers there may have cached a negative answer from before the records
 #: existed
 _AGAIN = 5.0
+_NO_PODS = "the preset disables pods for checks (probe.pods)"
+
+
+class _EndpointKeys:
+    """The certificates and tokens of a cluster's endpoints by their id, and the ports of a simulated cluster."""
+
+    def __init__(self, access: ConnectedCluster) -> None:
+        self._access = access
+        self.trust: dict[str, str] = {}
+        self.tokens: dict[str, str] = {}
+        self.routes: dict[str, str] = {}
+
+    async def read(self, endpoints: Sequence[Endpoint]) -> None:
+        self.trust.update(await read_ca_certificates(self._access, endpoints))
+        self.tokens.update(await read_tokens(self._access, endpoints))
+        self.routes.update((await read_dialer(self._access)).routes)
+
+    async def read_when_ready(self, ready: Ready, endpoint: Endpoint | None) -> None:
+        """None of them exists before its component."""
+        await ready(endpoint)
+        await self.read([endpoint] if endpoint is not None else [])
+
+
+class _PodTest:
+    """What the probe pod of a cluster asks: the `paths` to all gateways, and the nodes beside it."""
+
+    def __init__(self, network: Network, checks: Checks, rounds: CheckRounds, cluster: str) -> None:
+        self.earlier = cluster_paths.results_by_cluster(rounds.results)
+        self.paths = {
+            name: cluster_paths.questions(endpoints, self.earlier.get(name, cluster_paths.LocalResults()))
+            for name, endpoints in rounds.endpoints.items()
+        }
+        self._own = rounds.endpoints.get(cluster, ())
+        self._other_nodes = sum(endpoint.health is not None for endpoint in chain(*rounds.endpoints.values())) - 1
+        self._health, self._probes = checks.health, checks.pod_probes(network)
+
+    def list_questions(self) -> list[HostQuestion]:
+        about_health = self._health.questions(self._own) if self._health else ()
+        return [*chain(*self.paths.values()), *about_health, *services.questions(self._own, self._probes)]
+
+    def judge_own_nodes(self, report: PodReport) -> list[CheckResult]:
+        about_health = self._health.judge(report, self._own, self._other_nodes) if self._health else ()
+        return [*services.judge(report, self._own, self._probes), *about_health]
+
+    def may_heal(self, report: PodReport) -> bool:
+        return (
+            cluster_paths.may_heal(report, self.paths, self.earlier)
+            or services.may_heal(report, self._own, self._probes)
+            or (self._health is not None and self._health.may_heal(report, self._own, self._other_nodes))
+        )
 
 
 class LiveReachability:
@@ -251,22 +304,11 @@ class LiveReachability:
         if any(endpoint.node_port for endpoint in step.endpoints):
             addresses = await nodes_or_none(access.client)
         self._gateways.update(dict.fromkeys(addresses, step.cluster))
-        cluster = self._network.cluster(step.cluster)
-        if gateway is not None and addresses and step.domain and self._network.dns_mode(cluster) == "external-dns":
+        uses_external_dns = self._network.dns_mode(self._network.cluster(step.cluster)) == "external-dns"
+        if uses_external_dns and gateway is not None and addresses and step.domain:
             yield await check_external_dns(access, step.domain, gateway, self._choose_resolver(access), self._owners)
-        doors = dict((await read_dialer(access)).routes)
-        trust = {} if ready is not None else await read_ca_certificates(access, step.endpoints)
-        tokens = {} if ready is not None else await read_tokens(access, step.endpoints)
-
-        async def started(endpoint: Endpoint | None) -> None:
-            """Wait for a component, then read its certificate and, in a simulated cluster, its port. Neither exists
-            earlier."""
-            if ready is not None:
-                await ready(endpoint)
-                trust.update(await read_ca_certificates(access, (endpoint,) if endpoint is not None else ()))
-                tokens.update(await read_tokens(access, (endpoint,) if endpoint is not None else ()))
-                doors.update((await read_dialer(access)).routes)
-
+        keys = _EndpointKeys(access)
+        await keys.read(step.endpoints if ready is None else ())
         pods = self._prepare_pods(access, (endpoint.host for endpoint in step.endpoints if endpoint.exposed), addresses)
         results = check_cluster(
             step.cluster,
@@ -275,9 +317,9 @@ class LiveReachability:
             addresses=addresses,
             service_ports=ports,
             resolver=replace(self._choose_resolver(access), pods=pods),
-            dialer=Dialer(doors),
-            trust=trust,
-            tokens=tokens,
+            dialer=Dialer(keys.routes),
+            trust=keys.trust,
+            tokens=keys.tokens,
             probes=probes,
             timeout=self._network.probe.timeout,
             retry=retry,
@@ -289,17 +331,20 @@ class LiveReachability:
             exposure_probes=exposure_probes,
             edge=Routes(access, self._network, step, gateway).read if gateway is not None else None,
             others=self._gateways,
-            ready=started if ready is not None else None,
+            ready=partial(keys.read_when_ready, ready) if ready is not None else None,
             report_retry=self.report_retry,
         )
         try:
             async for result in results:
-                if result.id == "dns-address" and result.status != "failed" and "addresses" in result.facts:
-                    self._host_addresses[result.target] = result.facts["addresses"].split()[0]
+                self._note_address(result)
                 yield result
         finally:
             if pods is not None:
                 await pods.close()
+
+    def _note_address(self, result: CheckResult) -> None:
+        if result.id == "dns-address" and result.status != "failed" and "addresses" in result.facts:
+            self._host_addresses[result.target] = result.facts["addresses"].split()[0]
 
     def agreement(self, cluster: str, rounds: CheckRounds) -> list[CheckResult]:
         """Compare the nodes of a cluster with those of all others: whether they have the same ledger, its state, and
@@ -320,15 +365,19 @@ class LiveReachability:
                 private = await self._checks.private_transaction(self._network, nodes, reports, rounds.endpoints)
                 results += [private] if private is not None else []
         if pod_transaction is not None:
-            unwanted = "" if self._network.probe.pods else "the preset disables pods for checks (probe.pods)"
-            if self._options.vantage == "here":
-                unwanted = "it needs a pod, but --from here runs tests only from this machine"
-            pods = ClusterPods(self._network, self._checked, unwanted)
-            results.append(await pod_transaction(self._network, pods))
+            results.append(await pod_transaction(self._network, self._offer_pods()))
         if not results:
             reason = self._checks.no_transaction or f"bevel-tui cannot send a transaction on {self._platform.title}"
             results.append(self._nothing_sent(rounds, reason))
         return results
+
+    def _offer_pods(self) -> PodRunner:
+        from bevel_tui.clusters.pod_commands import ClusterPods  # `status` starts no pods
+
+        unwanted = "" if self._network.probe.pods else _NO_PODS
+        if self._options.vantage == "here":
+            unwanted = "it needs a pod, but --from here runs tests only from this machine"
+        return ClusterPods(self._network, self._checked, unwanted)
 
     async def _list_reached_nodes(self, rounds: CheckRounds) -> list[ReachedNode]:
         """The nodes that accept transactions and answer from here."""
@@ -389,76 +438,51 @@ class LiveReachability:
     async def inside(
         self, access: ConnectedCluster, step: str, rounds: CheckRounds, retry: float
     ) -> AsyncIterator[CheckResult]:
-        """Check every gateway from a pod of the cluster. Yields the results, including the cluster's row of the
-        matrix."""
-        earlier_results = cluster_paths.results_by_cluster(rounds.results)
-        questions_by_cluster = {
-            to: cluster_paths.questions(rounds.endpoints[to], earlier_results.get(to, cluster_paths.LocalResults()))
-            for to in rounds.endpoints
-        }
-        own_endpoints = rounds.endpoints.get(access.name, ())
-        other_node_count = sum(e.health is not None for each in rounds.endpoints.values() for e in each) - 1
-        health, probes = self._checks.health, self._checks.pod_probes(self._network)
-        everything = [question for questions in questions_by_cluster.values() for question in questions]
-        everything += [*(health.questions(own_endpoints) if health else ()), *services.questions(own_endpoints, probes)]
+        """Check every gateway from a pod of the cluster. Yields the results, including the cluster's row of the matrix."""
+        test = _PodTest(self._network, self._checks, rounds, access.name)
+        report = await self._repeat_probe(access, test, retry)
+        for result in test.judge_own_nodes(report):
+            yield result
+        rounds.reports[access.name] = report
+        rounds.inside.leave(step)
+        await rounds.inside.wait()
+        if (health := self._checks.health) is not None:
+            for result in health.compare(rounds.reports.values(), rounds.endpoints, report.cluster, rounds.results):
+                yield result
+        for result in cluster_paths.judge(list(rounds.reports.values()), test.paths, test.earlier, only=report.cluster):
+            yield result
+
+    async def _repeat_probe(self, access: ConnectedCluster, test: _PodTest, retry: float) -> PodReport:
         loop = asyncio.get_running_loop()
         deadline, is_repeated = loop.time() + retry, False
         while True:
-            own_report = await self._run_probe(access, everything)
-            own_results = [
-                *services.judge(own_report, own_endpoints, probes),
-                *(health.judge(own_report, own_endpoints, other_node_count) if health else ()),
-            ]
-            heals = cluster_paths.may_heal(own_report, questions_by_cluster, earlier_results) or services.may_heal(
-                own_report, own_endpoints, probes
-            )
-            heals = heals or (health is not None and health.may_heal(own_report, own_endpoints, other_node_count))
-            is_last = not heals or loop.time() + _AGAIN > deadline
+            report = await self._run_probe(access, test.list_questions())
+            is_last = not test.may_heal(report) or loop.time() + _AGAIN > deadline
             is_repeated |= not is_last
             if is_repeated and self.report_retry is not None:
-                for result in (*own_results, *cluster_paths.judge([own_report], questions_by_cluster, earlier_results)):
+                for result in (*test.judge_own_nodes(report), *cluster_paths.judge([report], test.paths, test.earlier)):
                     self.report_retry(result, max(0.0, deadline - loop.time()))
             if is_last:
-                break
+                return report
             await asyncio.sleep(_AGAIN)
-        for result in own_results:
-            yield result
-        rounds.reports[access.name] = own_report
-        rounds.inside.leave(step)
-        await rounds.inside.wait()
-        if health is not None:
-            for result in health.compare(rounds.reports.values(), rounds.endpoints, own_report.cluster, rounds.results):
-                yield result
-        for result in cluster_paths.judge(
-            list(rounds.reports.values()), questions_by_cluster, earlier_results, only=own_report.cluster
-        ):
-            yield result
 
-    async def resolve_inside(
-        self, access: ConnectedCluster, namespace: str, names: Sequence[str]
-    ) -> cluster_paths.PodReport:
+    async def resolve_inside(self, access: ConnectedCluster, namespace: str, names: Sequence[str]) -> PodReport:
         """Resolve these names in a pod in `namespace`."""
         place = place_in(self._network, access.name)
         if place is None or not self._network.probe.pods:
-            return cluster_paths.PodReport(
-                access.name, problem=Problem("the preset disables pods for checks (probe.pods)")
-            )
+            return PodReport(access.name, problem=Problem(_NO_PODS))
         questions = [HostQuestion(name) for name in names]
         inside = replace(place, namespace=namespace)
         return await run_probe(access, self._network, inside, questions, patience=self._network.probe.timeout)
 
-    async def _run_probe(self, access: ConnectedCluster, questions: list[HostQuestion]) -> cluster_paths.PodReport:
+    async def _run_probe(self, access: ConnectedCluster, questions: list[HostQuestion]) -> PodReport:
         if not self._network.probe.pods:
-            return cluster_paths.PodReport(
-                access.name, problem=Problem("the preset disables pods for checks (probe.pods)")
-            )
+            return PodReport(access.name, problem=Problem(_NO_PODS))
         place = place_in(self._network, access.name)
         if place is None:
-            return cluster_paths.PodReport(
-                access.name, problem=Problem("none of your organizations is in this cluster")
-            )
+            return PodReport(access.name, problem=Problem("none of your organizations is in this cluster"))
         if not questions:
-            return cluster_paths.PodReport(
+            return PodReport(
                 access.name, namespace=place.namespace, problem=Problem("none of the network's host names resolves")
             )
         return await run_probe(access, self._network, place, questions, patience=self._network.probe.timeout)
@@ -491,13 +515,11 @@ async def _read_gateway(
     access: ConnectedCluster, gateway: AddressStep | None
 ) -> tuple[tuple[str, ...], tuple[int, ...] | None, str]:
     """The addresses of a cluster's gateway, its ports (None without a Service), and its name."""
-    from bevel_tui.records.kubernetes.readiness import balancer_addresses
-
     if gateway is None:
         return (), None, "gateway"
     name = f"{gateway.service.namespace}/{gateway.service.name}"
     service = await read_gateway_service(access.client.get, gateway)
     if service is None:
         return (), None, name
-    ports = tuple(int(port.get("port") or 0) for port in get_spec(service).get("ports") or ())
+    ports = tuple(port.number("port") for port in KubeService(service).ports)
     return balancer_addresses(service), ports, name

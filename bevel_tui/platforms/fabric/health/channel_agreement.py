@@ -1,7 +1,8 @@
 """Compare the channels of a Fabric network: block heights of peers, Raft leader, and active consenters. Pure.
 
 The data are metrics of the operations services, which need no client certificate. They do not contain the hash of the
-newest block: only clients with a certificate can read it.
+newest block: only clients with a certificate can read it. The judges of lag and of voters are those of the Ledger line, so this
+module only words their results.
 """
 
 from __future__ import annotations
@@ -11,6 +12,8 @@ from typing import NamedTuple
 
 from bevel_tui.platforms.common.block_lag import find_lag
 from bevel_tui.platforms.fabric.health.node_figures import read_facts
+from bevel_tui.reachability.ledger_agreement import list_node_answers
+from bevel_tui.reachability.ledger_voters import count_voters, find_voter_problem
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import LedgerFigures
 
@@ -33,8 +36,7 @@ class _ChannelNodes(NamedTuple):
 
 def _read_channels(results: Iterable[CheckResult]) -> list[_ChannelNodes]:
     by_name: dict[str, _ChannelNodes] = {}
-    answers = [result for result in results if result.id == "protocol" and result.vantage == "here"]
-    for result in sorted(answers, key=lambda result: (result.cluster, result.target)):
+    for result in list_node_answers(results):
         # the peers of one organization share the rest of their host
         node = LedgerFigures(result.cluster, result.target.partition(".")[2], result.target)
         for figures in read_facts(result.facts, node):
@@ -66,7 +68,7 @@ def compare(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
 def is_synchronized(results: Sequence[CheckResult]) -> bool:
     """Whether every channel has all its consenters, and the same height at all its peers."""
     return not any(
-        len({peer.height for peer in channel.peers}) > 1 or _report_consenters(channel)
+        len({peer.height for peer in channel.peers}) > 1 or find_voter_problem(channel.orderers)
         for channel in _read_channels(results)
     )
 
@@ -107,26 +109,19 @@ def _report_missing_peers(peer: LedgerFigures, channel: _ChannelNodes) -> CheckR
     )
 
 
-def _count_voters(channel: _ChannelNodes) -> tuple[int, int]:
-    """The active orderers, and all that the channel lists."""
-    return max(one.active_voters or 0 for one in channel.orderers), max(one.voters or 0 for one in channel.orderers)
-
-
 def _report_consenters(channel: _ChannelNodes) -> CheckResult | None:
     """The result belongs to the first orderer, so that only one cluster reports it."""
-    if not (orderers := channel.orderers):
+    orderers = channel.orderers
+    code = find_voter_problem(orderers)
+    if code is None:
         return None
-    active, size = _count_voters(channel)
-    active = active or len(orderers)  # without a leader, orderers report no active consenters
-    stopped = f"{size - active} of {size} orderers are not participating"
-    if 2 * active <= size:
-        code, state = "ledger-no-quorum", f"is not accepting transactions: {stopped}, and more than half must be active"
-    elif len(orderers) == size and not any(one.is_leader for one in orderers):
-        code, state = "ledger-no-leader", "is not accepting transactions: its orderers have no leader"
-    elif active < size:
-        code, state = "ledger-stopped-consenter", f"is working, but {stopped}"
-    else:
-        return None
+    active, size = count_voters(orderers)
+    stopped = f"{size - (active or len(orderers))} of {size} orderers are not participating"
+    state = {
+        "ledger-no-quorum": f"is not accepting transactions: {stopped}, and more than half must be active",
+        "ledger-no-leader": "is not accepting transactions: its orderers have no leader",
+        "ledger-stopped-consenter": f"is working, but {stopped}",
+    }[code]
     evidence = tuple(
         f"{one.node}: leader {'yes' if one.is_leader else 'no'}, {one.active_voters} of {one.voters} active"
         for one in orderers
@@ -141,7 +136,7 @@ def _describe_channel(channel: _ChannelNodes) -> str:
         span = " to ".join(map(str, dict.fromkeys((lengths[0], lengths[-1]))))
         text = f"{channel.name}: {span} blocks at {_count_peers(len(lengths))}"
     if channel.orderers:
-        active, size = _count_voters(channel)
+        active, size = count_voters(channel.orderers)
         text += f", {active} of {size} orderers active"
     return text
 

@@ -15,7 +15,7 @@ from bevel_tui.reachability.protocols.http import as_json, http
 from bevel_tui.reachability.protocols.streams import ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.objects import Object, get_name, get_pod_spec, get_spec
+from bevel_tui.records.objects import KubeObject, KubeService, Workload
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
 
@@ -48,9 +48,9 @@ def find_exposures(network: Network, organization: Organization, objects: Namesp
         if evidence := tuple(sentence for password_code, sentence in passwords if password_code == code):
             yield Problem(summary, code=code, evidence=evidence)
     services = [
-        f"Service {get_name(service)} has port {_COUCHDB_PORT}"
-        for service in objects.of("Service")
-        if any(port.get("targetPort") == _COUCHDB_PORT for port in get_spec(service).get("ports") or ())
+        f"Service {service.name} has port {_COUCHDB_PORT}"
+        for service in map(KubeService, objects.of("Service"))
+        if any(port.get("targetPort") == _COUCHDB_PORT for port in service.ports)
     ]
     if services:
         yield Problem(
@@ -69,7 +69,7 @@ def _judge_password(user: str, password: str, owner: str, place: str) -> tuple[s
 
 
 def _find_ca_passwords(objects: NamespaceObjects) -> Iterator[tuple[str, str]]:
-    scripts = "\n".join(((objects.find("ConfigMap", _SCRIPTS) or {}).get("data") or {}).values())
+    scripts = "\n".join(KubeObject(objects.find("ConfigMap", _SCRIPTS)).data.values())
     script_login = _SCRIPT_LOGIN.search(scripts)
     if script_login or "}-pw" in scripts:
         yield (
@@ -77,25 +77,21 @@ def _find_ca_passwords(objects: NamespaceObjects) -> Iterator[tuple[str, str]]:
             f"ConfigMap {_SCRIPTS}: the passwords of the organization's administrator, nodes and users follow from their names",
         )
     logins = {f"ConfigMap {_SCRIPTS}": script_login}
-    for workload in objects.workloads:
-        arguments = [text for container in _list_containers(workload) for text in container.get("args") or ()]
-        logins[get_name(workload)] = _CA_LOGIN.search("\n".join(arguments))
+    for workload in map(Workload, objects.workloads):
+        arguments = [text for container in workload.pod_spec.containers for text in container.texts("args")]
+        logins[workload.name] = _CA_LOGIN.search("\n".join(arguments))
     for place, login in logins.items():
         if login:
             yield _judge_password(login["user"], login["password"], "the CA's administrator", place)
 
 
 def _find_database_passwords(objects: NamespaceObjects) -> Iterator[tuple[str, str]]:
-    for workload in objects.workloads:
-        for container in _list_containers(workload):
-            variables = {variable["name"]: variable.get("value") for variable in container.get("env") or ()}
+    for workload in map(Workload, objects.workloads):
+        for container in workload.pod_spec.containers:
+            variables = {variable.text("name"): variable.text("value") for variable in container.env}
             if password := variables.get("COUCHDB_PASSWORD"):
-                yield _judge_password(variables.get("COUCHDB_USER") or "", password, "CouchDB", get_name(workload))
-    for config_map in objects.of("ConfigMap"):
-        settings = (config_map.get("data") or {}).get("config.yaml", "")
+                yield _judge_password(variables.get("COUCHDB_USER", ""), password, "CouchDB", workload.name)
+    for config_map in map(KubeObject, objects.of("ConfigMap")):
+        settings = config_map.data.get("config.yaml", "")
         if first_password := re.search(r"^default_user_password_initial: *(\S+)", settings, re.MULTILINE):
-            yield _judge_password("admin", first_password[1], "the console", f"ConfigMap {get_name(config_map)}")
-
-
-def _list_containers(workload: Object) -> list[Object]:
-    return list(get_pod_spec(workload).get("containers") or ())
+            yield _judge_password("admin", first_password[1], "the console", f"ConfigMap {config_map.name}")

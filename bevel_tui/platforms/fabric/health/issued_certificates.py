@@ -10,7 +10,7 @@ import base64
 import re
 from collections import defaultdict
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand, PodRunner
 from bevel_tui.platforms.common.renewal.renewal_records import IDENTITIES_KEY, REVOCATIONS, subject_values
@@ -90,12 +90,22 @@ def judge(network: Network, organization: Organization, answer: PodAnswer) -> Ch
     )
     issued = _parse_certificates(reports["issued"])
     if reports["count"] != [str(len(issued))]:
-        reason = answer.refused or next(iter(reports["refused"]), "the list is incomplete")
-        remedy = (
-            answer.problem.remedy if answer.problem else ""
-        ) or "Close the network again, or log in to the CA and run: fabric-ca-client certificate list"
-        summary = f"its certificates could not be listed: {reason}"
-        return result.model_copy(update={"status": "warning", "code": UNLISTED, "summary": summary, "remedy": remedy})
+        return result.model_copy(update=_describe_incomplete_list(answer, reports["refused"]))
+    return result.model_copy(update=_describe_strangers(network, organization, issued, reports))
+
+
+def _describe_incomplete_list(answer: PodAnswer, refusals: Sequence[str]) -> dict[str, object]:
+    reason = answer.refused or next(iter(refusals), "the list is incomplete")
+    remedy = "Close the network again, or log in to the CA and run: fabric-ca-client certificate list"
+    if answer.problem and answer.problem.remedy:
+        remedy = answer.problem.remedy
+    summary = f"its certificates could not be listed: {reason}"
+    return {"status": "warning", "code": UNLISTED, "summary": summary, "remedy": remedy}
+
+
+def _describe_strangers(
+    network: Network, organization: Organization, issued: Sequence[x509.Certificate], reports: dict[str, list[str]]
+) -> dict[str, object]:
     ca_admin = ca_admin_name(organization)
     own_keys = [certificate.public_key() for certificate in _parse_certificates(reports["held"])]
     without_key = [certificate for certificate in issued if certificate.public_key() not in own_keys]
@@ -109,7 +119,7 @@ def judge(network: Network, organization: Organization, answer: PodAnswer) -> Ch
         *(f"identity {name!a} is not in the preset" for name in identities),
         f"certificates of {ca_admin} that name a Job of bevel-tui: {len(of_jobs)}; an intruder can use such a name, and revoking them does no harm",
     )
-    update: dict[str, Any] = {"evidence": evidence}
+    update: dict[str, object] = {"evidence": evidence}
     if without_key or identities:
         update["command"] = _build_revocation(network, organization, [*unknown, *of_jobs], identities)
     if unknown or identities:
@@ -117,7 +127,7 @@ def judge(network: Network, organization: Organization, answer: PodAnswer) -> Ch
             f"it has certificates ({len(unknown)}) or identities ({len(identities)}) that bevel-tui did not request"
         )
         update |= {"status": "warning", "code": UNKNOWN, "summary": summary, "remedy": _REMEDY}
-    return result.model_copy(update=update)
+    return update
 
 
 def _parse_certificates(texts: Sequence[str]) -> list[x509.Certificate]:

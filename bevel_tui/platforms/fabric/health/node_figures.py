@@ -59,13 +59,15 @@ def write_facts(first: Sequence[LedgerFigures], last: Sequence[LedgerFigures]) -
         return {_CONSENTERS: " ".join(f"{f.channel}:{f.is_leader:d}/{f.active_voters}/{f.voters}" for f in voting)}
     if not (first and last):
         return {}
-    facts = {}
-    for reading, heights, moment in ((first, _FIRST, _FIRST_AT), (last, _LAST, _LAST_AT)):
-        facts[heights] = " ".join(f"{one.channel}:{one.height + 1}" for one in reading if one.height is not None)
-        facts[moment] = f"{reading[0].asked:.1f}"
+    facts = {_FIRST: _write_lengths(first), _FIRST_AT: f"{first[0].asked:.1f}"}
+    facts |= {_LAST: _write_lengths(last), _LAST_AT: f"{last[0].asked:.1f}"}
     if known_peers := " ".join(f"{one.channel}:{one.peers}" for one in last if one.peers is not None):
         facts[_KNOWN_PEERS] = known_peers
     return facts
+
+
+def _write_lengths(reading: Sequence[LedgerFigures]) -> str:
+    return " ".join(f"{figures.channel}:{figures.height + 1}" for figures in reading if figures.height is not None)
 
 
 def read_facts(facts: Mapping[str, str], node: LedgerFigures = UNNAMED) -> list[LedgerFigures]:

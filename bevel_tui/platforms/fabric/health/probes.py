@@ -8,7 +8,6 @@ import ssl
 import time
 from collections.abc import Collection
 from dataclasses import replace
-from typing import Any
 
 from bevel_tui.platforms.fabric.health.node_figures import UNNAMED, read_page, write_facts
 from bevel_tui.reachability.protocols.grpc import health
@@ -29,17 +28,16 @@ async def fabric_operations(target: Target, unused_parts: Collection[str] = (), 
     must_be_served(response, target, phases)
     report = as_json(response)
     status = report.get("status")
+    note = "/healthz: OK"
     if response.status != 200 or status != "OK":
-        checks = [check for check in _as_list(report.get("failed_checks")) if isinstance(check, dict)]
-        failed = [f"{c.get('component')}: {c.get('reason')}" for c in checks if c.get("component") not in unused_parts]
-        if checks and not failed:
-            unused_note = f"/healthz: failed only for {', '.join(sorted({str(c['component']) for c in checks}))}, which is not used"
-            facts = await _read_channels(target, pause)
-            return ProbeResult("the component is healthy", (*target.route, unused_note), phases, facts=facts)
-        summary = f"the component is not healthy: {status or f'HTTP {response.status}'}"
-        raise ProbeError("answer", summary, evidence=(*quote_response(response, target), *failed), phases=phases)
+        reasons = _read_reasons(report.get("failed_checks"))
+        failed = [f"{component}: {reason}" for component, reason in reasons.items() if component not in unused_parts]
+        if failed or not reasons:
+            summary = f"the component is not healthy: {status or f'HTTP {response.status}'}"
+            raise ProbeError("answer", summary, evidence=(*quote_response(response, target), *failed), phases=phases)
+        note = f"/healthz: failed only for {', '.join(sorted(reasons))}, which is not used"
     facts = await _read_channels(target, pause)
-    return ProbeResult("the component is healthy", (*target.route, "/healthz: OK"), phases, facts=facts)
+    return ProbeResult("the component is healthy", (*target.route, note), phases, facts=facts)
 
 
 async def _read_channels(target: Target, pause: float) -> dict[str, str]:
@@ -61,8 +59,11 @@ async def _read_metrics(target: Target) -> list[LedgerFigures]:
     return read_page((await http(target, None, False, {}, path="/metrics")).text, node)
 
 
-def _as_list(value: Any) -> list[Any]:
-    return value if isinstance(value, list) else []
+def _read_reasons(checks: object) -> dict[str, object]:
+    """The reasons of failed health checks by component."""
+    if not isinstance(checks, list):
+        return {}
+    return {str(check.get("component")): check.get("reason") for check in checks if isinstance(check, dict)}
 
 
 async def fabric_ca(target: Target, trust: Trust | None) -> ProbeResult:

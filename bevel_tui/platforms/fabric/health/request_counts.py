@@ -7,11 +7,13 @@ only counts as a refusal [hyperledger/fabric: internal/pkg/gateway/endorse.go, s
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 
 from bevel_tui.platforms.common.node_metrics import Sample, count_outcomes, read_samples
 from bevel_tui.records.snapshot import RequestCounts, RequestStep
 
 _RECEIVED, _COMPLETED = "grpc_server_unary_requests_received", "grpc_server_unary_requests_completed"
+_DURATIONS, _SECONDS = "grpc_server_unary_request_duration_count", "grpc_server_unary_request_duration_sum"
 #: A simulation fails if the peer gets no response from the chaincode. An error in the response is no such failure
 #: [core/endorser/endorser.go]
 _FAILED, _ENDED = "endorser_proposal_simulation_failures", "endorser_proposal_duration_count"
@@ -22,7 +24,7 @@ _FAILURES_OF_THE_WAY = frozenset({"Unavailable", "DeadlineExceeded"})
 
 def read_requests(contracts: Iterable[tuple[str, str]], page: str) -> list[RequestCounts]:
     """The counts of each step, of each of the `contracts` (channel, name), and of all chaincodes together."""
-    samples = read_samples(page, _RECEIVED, _COMPLETED, _FAILED, _ENDED)
+    samples = read_samples(page, _RECEIVED, _COMPLETED, _DURATIONS, _SECONDS, _FAILED, _ENDED)
     counts = [_count_calls(samples, method) for method in _METHODS]
     for channel, name in contracts:
         passed, failed = _count_simulations([one for one in samples if one.has_labels(channel=channel, chaincode=name)])
@@ -39,7 +41,9 @@ def _count_calls(samples: Sequence[Sample], method: str) -> RequestCounts:
     passed = outcomes.pop("OK", 0)
     # a client waits for its block for as long as the channel's batch timeout
     waiting = 0 if method == "CommitStatus" else _count_waiting(calls)
-    return count_outcomes(_METHODS[method], passed, outcomes, _FAILURES_OF_THE_WAY, waiting)
+    counts = count_outcomes(_METHODS[method], passed, outcomes, _FAILURES_OF_THE_WAY, waiting)
+    expired = [call for call in calls if call.has_labels(code="DeadlineExceeded")]
+    return replace(counts, expired=_add_up(expired, _DURATIONS), expired_seconds=_add_up(expired, _SECONDS))
 
 
 def _count_waiting(calls: Sequence[Sample]) -> int:

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Sequence
+from itertools import chain
 
 from bevel_tui.platforms.common.pod_commands import PodCommand, PodRunner, nothing_sent, report_pod_problem
 from bevel_tui.platforms.fabric.health.relay import GET_METADATA
@@ -32,22 +33,17 @@ PATIENCE = 30
 
 async def prove(network: Network, pods: PodRunner) -> CheckResult:
     """Send the transaction and find it at every endorsing organization. The result is `skipped` if none can be sent."""
-    all_chaincodes = [
-        definition for chaincode in chaincodes(network) for definition in split_by_channel(network, chaincode)
-    ]
-    if not all_chaincodes:
-        return nothing_sent(network, network.clusters[0].name, "the network has no chaincode")
     by_name = {organization.name: organization for organization in network.organizations}
-    ours = [
-        (chaincode, by_name[chaincode.organizations[0]])
-        for chaincode in all_chaincodes
-        if by_name[chaincode.organizations[0]].managed and by_name[chaincode.organizations[0]].cluster in pods.clusters
-    ]
+    definitions = chain.from_iterable(split_by_channel(network, chaincode) for chaincode in chaincodes(network))
+    calls = [(chaincode, by_name[chaincode.organizations[0]]) for chaincode in definitions]
+    if not calls:
+        return nothing_sent(network, network.clusters[0].name, "the network has no chaincode")
+    ours = [(chaincode, sender) for chaincode, sender in calls if sender.managed and sender.cluster in pods.clusters]
     if not ours:
-        committers = ", ".join(dict.fromkeys(chaincode.organizations[0] for chaincode in all_chaincodes))
+        committers = ", ".join(dict.fromkeys(sender.name for _, sender in calls))
         reason = f"only {committers} can send a transaction, and this machine cannot reach their clusters"
-        return nothing_sent(network, by_name[all_chaincodes[0].organizations[0]].cluster, reason)
-    chaincode, sender = next((pair for pair in ours if pair[0].check), ours[0])
+        return nothing_sent(network, calls[0][1].cluster, reason)
+    chaincode, sender = min(ours, key=lambda call: not call[0].check)  # one whose call the preset names
     members = [by_name[name] for name in chaincode.organizations]
     answer = await pods.run(command(network, chaincode, sender, members))
     if problem := answer.problem:
@@ -124,11 +120,17 @@ def judge(
             "Check whether every organization that uses the chaincode has a running peer, and whether the channel has a leader (ledger-channels).",
             (f"called: {callee}",),
         )
-    call, begun, ended = details_by_kind["sent"][0].rsplit(" ", 2)
+    return _judge_readings(details_by_kind["sent"][0], details_by_kind.get("read", ()), chaincode, sender, members)
+
+
+def _judge_readings(
+    sent: str, readings: Sequence[str], chaincode: Chaincode, sender: Organization, members: Sequence[Organization]
+) -> CheckResult:
+    call, begun, ended = sent.rsplit(" ", 2)
     transaction, _, callee = call.partition(" ")
     evidence = [f"transaction {transaction}", f"called: {callee}"]
     blocks: dict[str, int | None] = {}
-    for line in details_by_kind.get("read", ()):
+    for line in readings:
         endorser, block, *more = line.split(" ", 2)
         name, _, address = endorser.partition("=")
         blocks[name] = _block_number(block)
