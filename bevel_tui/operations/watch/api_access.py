@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import time
 from email.utils import parsedate_to_datetime
 from typing import TYPE_CHECKING
@@ -11,7 +10,7 @@ from bevel_tui.clusters.kube.api_errors import AccessError
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.transport import read_document
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.objects import get_metadata
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import Access, AccessState
 from bevel_tui.records.steps import ObjectRef
 
@@ -43,14 +42,17 @@ async def measure_access(client: KubeClient) -> Access:
         raise ApiError(0, "Unreachable", str(error) or "no response within 10 s") from None
     if response.status >= 500:  # it may pass
         document = await client.version()
-    uid = ""
+    version = str(document.get("gitVersion") or "")
+    return Access("ok", "", client.server, version, latency, skew, await _read_identity(client))
+
+
+async def _read_identity(client: KubeClient) -> str:
     try:
-        system_namespace = await client.get(ObjectRef("v1", "Namespace", "kube-system"))
-        uid = str(get_metadata(system_namespace or {}).get("uid") or "")
+        return KubeObject(await client.get(ObjectRef("v1", "Namespace", "kube-system"))).uid
     except ApiError as error:
         if error.status == 401:
             raise
-    return Access("ok", "", client.server, str(document.get("gitVersion") or ""), latency, skew, uid)
+        return ""
 
 
 def _measure_skew(response: aiohttp.ClientResponse) -> float | None:
@@ -61,22 +63,8 @@ def _measure_skew(response: aiohttp.ClientResponse) -> float | None:
         return None
 
 
-def describe_failed_access(error: ApiError, server: str) -> Access:
-    """Return the access state for a failed request."""
-    return Access(error.state, error.message, server)
-
-
 def describe_unusable_access(error: BevelError, server: str = "") -> Access:
     """Return the access state for a context that cannot be opened."""
     if isinstance(error, AccessError):
         return Access(error.state, " ".join((error.message, *error.details)), server)
     return Access(_STATES.get(error.code, "broken"), error.message, server)
-
-
-async def wait_until_woken(seconds: float, wake: asyncio.Event) -> None:
-    """Wait for some seconds, or until `wake` is set."""
-    try:
-        async with asyncio.timeout(seconds):
-            await wake.wait()
-    except TimeoutError:
-        return

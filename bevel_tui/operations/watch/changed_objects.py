@@ -23,7 +23,6 @@ from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.plan.running.step_questions import UnpackedRecord
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.kubernetes.changed_objects import WORKLOADS
-from bevel_tui.records.objects import get_metadata, get_namespace
 from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot
 
 #: kinds that no release contains, or whose changes say nothing about one
@@ -72,6 +71,6 @@ def _hash_versions(snapshot: ClusterSnapshot, namespaces: Collection[str]) -> di
     for kind in snapshot.objects.keys() - _RESTLESS_KINDS:
         field = "generation" if kind in WORKLOADS else "resourceVersion"
         for obj in snapshot.of(kind):
-            if (namespace := get_namespace(obj)) in versions:
-                versions[namespace].add((get_metadata(obj).get("uid"), get_metadata(obj).get(field)))
+            if obj.namespace in versions:
+                versions[obj.namespace].add((obj.uid, obj.meta.get(field)))
     return {namespace: hash(frozenset(pairs)) for namespace, pairs in versions.items()}

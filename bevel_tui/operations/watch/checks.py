@@ -23,7 +23,7 @@ from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.partitions import count_missing_blocks
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.dns.addresses import locate_endpoints
+from bevel_tui.operations.deploy.dns.addresses import find_gateway_step, locate_endpoints
 from bevel_tui.operations.deploy.probe.listed_voters import needs_listed_voters, read_listed_voters
 from bevel_tui.operations.deploy.probe.reachability import LiveReachability
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
@@ -34,7 +34,8 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.snapshot import LedgerFigures, ListedVoters, NetworkFacts, Snapshot
-from bevel_tui.records.steps import AddressStep, CheckStep, Endpoint
+from bevel_tui.records.steps import CheckStep, Endpoint
+from bevel_tui.tasks import run_tasks
 
 if TYPE_CHECKING:
     from bevel_tui.operations.watch.watch_one_cluster import ClusterFeed
@@ -146,17 +147,17 @@ async def ask_nodes_once(watching: CheckedClusters, network: str, *, relays: boo
     return judge_health(snapshot, facts)
 
 
-async def recount_once(watching: CheckedClusters, network: str) -> bool:
+async def _recount_requests(watching: CheckedClusters, network: str, health: Health) -> bool:
     """Add what clients meet now to the answers of `ask_nodes_once`. Return whether their requests show no fault."""
-    nodes = watching.nodes.get(network, NO_ANSWERS)
-    counted = await recount_requests(
-        watching.now(), watching.describe(network), _list_clients(watching, network), nodes
-    )
+    if not any(state.requests for state in health.nodes):
+        return True
+    nodes, facts = watching.nodes.get(network, NO_ANSWERS), watching.describe(network)
+    counted = await recount_requests(watching.now(), facts, _list_clients(watching, network), nodes)
     if counted is nodes:
         return True
     watching.nodes[network] = counted
     watching.touch()
-    return not judge_health(watching.now(), watching.describe(network)).broken_links
+    return not judge_health(watching.now(), facts).broken_links
 
 
 async def _read_voters(watching: CheckedClusters, name: str) -> tuple[ListedVoters, ...]:
@@ -185,31 +186,24 @@ async def examine_once(watching: CheckedClusters, network: Network) -> bool:
 
     A program that hangs lets both wait for the same timeout.
     """
-    asking = asyncio.ensure_future(ask_nodes_once(watching, network.name))
-    checking = None
-    try:
+    async with contextlib.AsyncExitStack() as stack:
+        (asking,) = await stack.enter_async_context(run_tasks(ask_nodes_once(watching, network.name)))
         await asyncio.wait([asking], timeout=1.0)
         is_quick = asking.done() and _needs_no_block(asking.result())
-        checking = asyncio.ensure_future(probe_once(watching, network, is_quick=is_quick))
+        checking = await stack.enter_async_context(run_tasks(probe_once(watching, network, is_quick=is_quick)))
         limit = asyncio.get_running_loop().time() + network.probe.timeout + 2.0
         health = await asking
         # the answers were late, but they save the wait for a block
-        if _needs_no_block(health) and not is_quick and checking.cancel():
-            await asyncio.wait([checking])
-            checking = asyncio.ensure_future(probe_once(watching, network, is_quick=True))
-        are_requests_well = not any(state.requests for state in health.nodes) or await recount_once(
-            watching, network.name
-        )
+        if _needs_no_block(health) and not is_quick and checking[0].cancel():
+            await asyncio.wait(checking)
+            checking.append(asyncio.ensure_future(probe_once(watching, network, is_quick=True)))
+        are_requests_well = await _recount_requests(watching, network.name, health)
         # without a quorum no block will come, and the checks would wait for one
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout_at(limit if health.culprits else None):
-                await checking
-        has_failed_check = any(result.status == "failed" for result in watching.now().checks)
-        return _has_current_nodes(health) and are_requests_well and not has_failed_check
-    finally:
-        for task in filter(None, (asking, checking)):
-            task.cancel()
-            await asyncio.gather(task, return_exceptions=True)
+                await checking[-1]
+    has_failed_check = any(result.status == "failed" for result in watching.now().checks)
+    return _has_current_nodes(health) and are_requests_well and not has_failed_check
 
 
 def _needs_no_block(health: Health) -> bool:
@@ -237,83 +231,71 @@ async def probe_once(watching: CheckedClusters, network: Network, *, is_quick: b
     except BevelError:
         return
     names = watching.names(network.name)
-    gateways = {step.cluster: step for step in plan.steps if isinstance(step, AddressStep)}
     reach = LiveReachability(network, RunOptions(kubeconfig=watching.kubeconfig, journal=False))
     rounds, start = CheckRounds((), platform(network.platform.type).checks().common), watching.checks.begin()
 
-    async def ask(step: CheckStep) -> None:
+    async def check_cluster(step: CheckStep) -> None:
         feed = watching.cluster_of(network.name, step.cluster)
         if feed is None or feed.client is None or not step.managed:
             return
         results: dict[tuple[str, str], CheckResult] = {}
-        began = watching.checks.begin()
+        began, gateway = watching.checks.begin(), find_gateway_step(plan, step.cluster)
         try:
             located_step = replace(step, endpoints=await locate_endpoints(step.endpoints, feed.client, plan))
             access = await _open_access(feed, step.cluster)
-            async for result in reach.check(
-                access, located_step, gateways.get(step.cluster), 0.0, settled=not is_quick
-            ):
+            async for result in reach.check(access, located_step, gateway, 0.0, settled=not is_quick):
                 results[result.id, result.target] = result
                 rounds.answered(result)
             rounds.endpoints[step.cluster] = located_step.endpoints
         except (ApiError, BevelError):
             pass  # the diagnosis reports clusters that cannot be used
         finally:  # a round that is cut short keeps its results
-            answers = tuple(results.values())
-            watching.checks.put(network.name, step.cluster, began, _rename_clusters(answers, names))
-        key = f"{network.name}/{step.cluster}"
-        ledger_figures = tuple(
-            replace(figures_of_node, cluster=names.get(figures_of_node.cluster, figures_of_node.cluster))
-            for figures_of_node in read_ledger_figures(network.name, step.endpoints, answers)
-        )
-        watching.ledgers[key] = _add_unchanged_time(ledger_figures, watching.ledgers.get(key, ()))
+            watching.checks.put(network.name, step.cluster, began, _rename_clusters(results.values(), names))
+        _store_figures(watching, network.name, step, results.values())
+
+    await asyncio.gather(*(check_cluster(step) for step in plan.steps if isinstance(step, CheckStep)))
+    if rounds.endpoints:
+        watching.checks.put(network.name, "", start, _rename_clusters(_sum_up(network.name, reach, rounds), names))
         watching.touch()
 
-    await asyncio.gather(*(ask(step) for step in plan.steps if isinstance(step, CheckStep)))
-    if not rounds.endpoints:
-        return
+
+def _sum_up(network: str, reach: LiveReachability, rounds: CheckRounds) -> list[CheckResult]:
+    """The comparisons between the clusters, and what all checks add up to."""
     compared = [result for cluster in sorted(rounds.endpoints) for result in reach.agreement(cluster, rounds)]
     for result in compared:
         rounds.add_result(result)
-    line = rounds.proof(min(rounds.endpoints), network.name)
-    if line is not None and line.status == "ok" and any(result.status == "failed" for result in rounds.results):
-        summary_text = f"{line.summary}; some nodes cannot be reached"
-        line = line.model_copy(update={"status": "warning", "summary": summary_text})
-    summary = (*compared, *([line] if line is not None else []))
-    watching.checks.put(network.name, "", start, _rename_clusters(summary, names))
-    watching.touch()
+    line = rounds.proof(min(rounds.endpoints), network)
+    if line is None:
+        return compared
+    if line.status == "ok" and any(result.status == "failed" for result in rounds.results):
+        line = line.model_copy(update={"status": "warning", "summary": f"{line.summary}; some nodes cannot be reached"})
+    return [*compared, line]
 
 
-def _rename_clusters(results: tuple[CheckResult, ...], names: Mapping[str, str]) -> tuple[CheckResult, ...]:
+def _rename_clusters(results: Iterable[CheckResult], names: Mapping[str, str]) -> tuple[CheckResult, ...]:
     """Return the results with the snapshot's names of the clusters."""
-    if all(old == new for old, new in names.items()):
-        return results
-    return tuple(
-        result.model_copy(
-            update={
-                "cluster": names.get(result.cluster, result.cluster),
-                "vantage": names.get(result.vantage, result.vantage),
-            }
-        )
-        for result in results
-    )
+
+    def rename(result: CheckResult) -> CheckResult:
+        cluster, vantage = (names.get(name, name) for name in (result.cluster, result.vantage))
+        return result.model_copy(update={"cluster": cluster, "vantage": vantage})
+
+    return tuple(map(rename, results))
 
 
-def _add_unchanged_time(
-    new_figures: tuple[LedgerFigures, ...], last_figures: tuple[LedgerFigures, ...], current_time: float | None = None
-) -> tuple[LedgerFigures, ...]:
-    """Return the figures with the number of seconds for which each height has been unchanged during the watch."""
-    moment = time.time() if current_time is None else current_time
-    last_by_node = {
-        (figures_of_node.cluster, figures_of_node.node): figures_of_node for figures_of_node in last_figures
-    }
-    result = []
-    for figures_of_node in new_figures:
-        old = last_by_node.get((figures_of_node.cluster, figures_of_node.node))
-        same = old is not None and old.height == figures_of_node.height and figures_of_node.height is not None
-        first = old.asked - old.since if same and old is not None else moment
-        result.append(replace(figures_of_node, asked=moment, since=moment - first))
-    return tuple(result)
+def _store_figures(watching: CheckedClusters, network: str, step: CheckStep, results: Iterable[CheckResult]) -> None:
+    """Store what the nodes of a cluster have reported, with the seconds for which each height has been unchanged."""
+    key, now = f"{network}/{step.cluster}", time.time()
+    cluster = watching.names(network).get(step.cluster, step.cluster)
+    earlier = {figures.node: figures for figures in watching.ledgers.get(key, ())}
+    current = []
+    for figures in read_ledger_figures(network, step.endpoints, results):
+        last = earlier.get(figures.node)
+        since = 0.0
+        if last is not None and figures.height is not None and last.height == figures.height:
+            since = last.since + now - last.asked
+        current.append(replace(figures, cluster=cluster, asked=now, since=since))
+    watching.ledgers[key] = tuple(current)
+    watching.touch()
 
 
 async def _open_access(feed: ClusterFeed, cluster: str) -> ConnectedCluster:

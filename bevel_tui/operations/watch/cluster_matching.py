@@ -58,20 +58,22 @@ def match_clusters(
     by_way = {cluster.way: cluster for cluster in clusters}
     if certain:
         return {name: by_way[way] for name, way in ways.items() if way in by_way}
-    result: dict[str, Seen] = {}
-    for name, way in ways.items():
-        same = [cluster for cluster in clusters if cluster.roles.get(network) == name]
-        if same:
-            result[name] = min(
-                same, key=lambda cluster: (cluster.access.state != "ok", cluster.limits, cluster.way != way)
-            )
-    identities = {cluster.access.uid for cluster in result.values()} - {""}
+    matches = _match_by_inventory(network, ways, clusters)
+    identities = {cluster.access.uid for cluster in matches.values()} - {""}
     for name, way in ways.items():
         recorded = by_way.get(way)
-        if name in result or recorded is None or network in recorded.roles or recorded.access.uid in identities:
-            continue
-        result[name] = recorded
-    return result
+        if recorded is not None and network not in recorded.roles and recorded.access.uid not in identities:
+            matches.setdefault(name, recorded)
+    return matches
+
+
+def _match_by_inventory(network: str, ways: Mapping[str, ContextChoice], clusters: Sequence[Seen]) -> dict[str, Seen]:
+    """Of several ways to one cluster, take the one that works and has the most rights."""
+    matches = {}
+    for name, way in ways.items():
+        if same := [cluster for cluster in clusters if cluster.roles.get(network) == name]:
+            matches[name] = min(same, key=lambda one: (one.access.state != "ok", one.limits, one.way != way))
+    return matches
 
 
 def snapshot_names(networks: Iterable[Mapping[str, Seen]], clusters: Sequence[Seen]) -> dict[ContextChoice, str]:

@@ -19,7 +19,11 @@ from bevel_tui.records.actions import Action
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.kubernetes.permit import Permit
-from bevel_tui.records.objects import Object, get_metadata, get_name, get_pod_spec, get_spec, ref_of
+from bevel_tui.records.objects import (
+    KubeObject,
+    Object,
+    Workload,
+)
 from bevel_tui.records.problem import Problem, ProblemError
 from bevel_tui.records.steps import ObjectRef
 
@@ -69,7 +73,7 @@ def _decide_rollback(action: Action, running: Running) -> RepairProposal:
     if target is None:
         raise ProblemError(Problem(f"Revision {action.revision} of release {action.name} no longer exists."))
     newest = running.get(action.cluster, ObjectRef("v1", "Secret", revisions[-1].secret, namespace.name))
-    _require_same_object(action, newest or {}, f"The newest revision of release {action.name}")
+    _require_same_object(action, newest, f"The newest revision of release {action.name}")
     deployed = next((each for each in reversed(revisions) if each.status == "deployed"), None)
     earlier, present, complete = apply_to_each(
         lambda each: running.answer(RevisionObjects(action.cluster, namespace.name, each.secret)),
@@ -83,11 +87,14 @@ def _decide_rollback(action: Action, running: Running) -> RepairProposal:
     judges = filter(None, (getattr(each.history(), "undoes_rules", None) for each in PLATFORMS.values()))
     if any(undoes_rules(complete, present, earlier, namespace.secrets) for undoes_rules in judges):
         effects.append(_describe_undoing(action.name, "start the node with other rules than its chain has"))
+    return RepairProposal(earlier, _issue_permit(effects), deployed.revision if deployed else None)
+
+
+def _issue_permit(effects: list[Effect]) -> Permit:
     try:
-        permit = loss_gate.issue_permit(effects)
+        return loss_gate.issue_permit(effects)
     except BevelError as error:
         raise ProblemError(Problem(" ".join((error.message, *error.details)), error.remedy)) from None
-    return RepairProposal(earlier, permit, deployed.revision if deployed else None)
 
 
 def _describe_undoing(release: str, outcome: str) -> Effect:
@@ -98,27 +105,24 @@ def _describe_undoing(release: str, outcome: str) -> Effect:
 def _describe_access(objects: Iterable[Object]) -> dict[ObjectRef, object]:
     """Return the routes, Services and policies, and the containers of each node, among which are its proxies and filters."""
     access: dict[ObjectRef, object] = {}
-    for obj in objects:
-        if obj["kind"] in _ACCESS_KINDS:
-            access[ref_of(obj)] = get_spec(obj)
-        elif obj["kind"] == "StatefulSet":
-            access[ref_of(obj)] = {container["name"] for container in get_pod_spec(obj).get("containers", ())}
+    for obj in map(Workload, objects):
+        if obj.kind in _ACCESS_KINDS:
+            access[obj.ref] = obj.spec.json
+        elif obj.kind == "StatefulSet":
+            access[obj.ref] = {container.name for container in obj.pod_spec.containers}
     return access
 
 
-def _require_same_object(action: Action, obj: Object, name: str) -> None:
-    if action.uid is not None and get_metadata(obj).get("uid") != action.uid:
+def _require_same_object(action: Action, obj: Object | None, name: str) -> None:
+    if action.uid is not None and KubeObject(obj).uid != action.uid:
         raise ProblemError(Problem(f"{name} has been replaced since you selected it. Nothing was changed."))
 
 
 def describe_helm_rollback(release: str, present: Iterable[Object], earlier: Iterable[Object]) -> Effect:
     """Return Helm's rollback of a release, whose only step is its name. The objects are those of the two revisions."""
-    kept_data = {ref_of(obj): obj.get("data") for obj in earlier if is_irreplaceable(obj)}
-    lost_objects = [
-        f"{obj['kind']} {get_name(obj)}"
-        for obj in present
-        if is_irreplaceable(obj) and (ref_of(obj) not in kept_data or kept_data[ref_of(obj)] != obj.get("data"))
-    ]
+    kept_data = {obj.ref: obj.data for obj in map(KubeObject, earlier) if is_irreplaceable(obj)}
+    irreplaceable = (obj for obj in map(KubeObject, present) if is_irreplaceable(obj))
+    lost_objects = [f"{obj.kind} {obj.name}" for obj in irreplaceable if kept_data.get(obj.ref) != obj.data]
     return Effect(action="roll-back", subject=f"release {release}", steps=(release,), users=tuple(lost_objects))
 
 

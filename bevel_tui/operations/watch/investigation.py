@@ -37,7 +37,13 @@ from bevel_tui.operations.watch.suspect_logs import (
 )
 from bevel_tui.operations.watch.watched_kinds import API_VERSION, reduce_object
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.objects import Object, get_labels, get_match_labels, get_name, get_namespace, get_spec
+from bevel_tui.records.objects import (
+    KubeEvent,
+    KubeObject,
+    Object,
+    Pod,
+    Workload,
+)
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 
@@ -48,18 +54,18 @@ class Evidence:
     objects: dict[str, tuple[Object, ...]] = field(default_factory=dict)
     logs: dict[str, tuple[str, ...]] = field(default_factory=dict)
 
-    def add_objects(self, objects: Mapping[str, tuple[Object, ...]]) -> None:
+    def add_objects(self, objects: Mapping[str, Sequence[Object]]) -> None:
         """Add objects, by kind."""
         for kind, several in objects.items():
             if several:
-                self.objects[kind] = (*self.objects.get(kind, ()), *several)
+                self.objects[kind] = (*self.objects.get(kind, ()), *(KubeObject(obj).json for obj in several))
 
     def merge_objects(self, objects: Mapping[str, tuple[Object, ...]]) -> dict[str, tuple[Object, ...]]:
         """Return the objects of a snapshot with those that only this evidence has."""
         merged = dict(objects)
         for kind, several in self.objects.items():
-            known_objects = {(get_namespace(obj), get_name(obj)) for obj in objects.get(kind, ())}
-            new_objects = tuple(obj for obj in several if (get_namespace(obj), get_name(obj)) not in known_objects)
+            known = {(obj.namespace, obj.name) for obj in map(KubeObject, objects.get(kind, ()))}
+            new_objects = (obj.json for obj in map(KubeObject, several) if (obj.namespace, obj.name) not in known)
             merged[kind] = (*merged.get(kind, ()), *new_objects)
         return merged
 
@@ -72,14 +78,12 @@ class Evidence:
 
 
 async def investigate(
-    client: KubeClient, snapshot: ClusterSnapshot, findings: Iterable[Finding], suspects: Iterable[Object]
+    client: KubeClient, snapshot: ClusterSnapshot, findings: tuple[Finding, ...], suspects: tuple[Pod, ...]
 ) -> Evidence:
     """Read the evidence for the findings of a cluster. `suspects` are running pods behind addresses or ledgers with a
     problem."""
-    findings = tuple(findings)
     reader = LogReader(client)
     evidence = Evidence(logs=await read_overdue_logs(reader, snapshot))
-    suspects = tuple(suspects)
     related = await read_related_objects(client, snapshot, findings, suspects)
     waits = (
         *find_waits(snapshot, findings),
@@ -91,7 +95,7 @@ async def investigate(
     )
     for objects in (related, programs, backends):
         evidence.add_objects(objects)
-    program_pods = evidence.objects.get("Pod", ())
+    program_pods = tuple(map(Pod, evidence.objects.get("Pod", ())))
     evidence.add_objects({"Event": await _read_events(client, snapshot, program_pods)})
     evidence.logs |= await read_program_logs(reader, program_pods, find_topics(waits, programs))
     evidence.logs |= await read_suspect_logs(reader, snapshot, suspects)
@@ -103,70 +107,77 @@ async def investigate(
 async def _read_programs(
     client: KubeClient, snapshot: ClusterSnapshot, waits: tuple[Wait, ...]
 ) -> dict[str, tuple[Object, ...]]:
-    """Return the workloads and pods of the programs for which objects wait, and an object of kind `ACTOR` for each program.
-
-    Without the right to list workloads in all namespaces, nothing is known about programs.
-    """
-    if not waits:
+    """Return the workloads and pods of the programs for which objects wait, and an object of kind `ACTOR` for each program."""
+    workloads = await _list_workloads(client, waits) if waits else None
+    if workloads is None:
         return {}
-    try:
-        lists = await asyncio.gather(*(client.list(API_VERSION[kind], kind) for kind in PROGRAMS))
-    except ApiError:
-        return {}
-    workloads = {
-        f"{kind}/{get_namespace(obj)}/{get_name(obj)}": obj
-        for kind, several in zip(PROGRAMS, lists, strict=True)
-        for obj in several
-    }
-    if any(wait.role == CONTROL_PLANE for wait in waits):
-        system_pods = await list_objects(client, "v1", "Pod", "kube-system")
-        workloads |= {f"Pod/kube-system/{get_name(pod)}": pod for pod in system_pods}
     waiting_keys: dict[Wait, set[str]] = {}
     for wait in waits:
         waiting_keys.setdefault(wait._replace(key="", subject=""), set()).add(wait.key)
-    chosen = {wait: choose_programs(workloads, wait) for wait in waiting_keys}
-    actors = tuple(build_actor(wait.role, wait.program, keys, chosen[wait]) for wait, keys in waiting_keys.items())
-    chosen_keys = dict.fromkeys(key for keys in chosen.values() for key in keys)
-    other_keys = {key for wait, keys in chosen.items() if wait.role not in NODE_AGENTS for key in keys}
-    candidates = await _list_pods(client, (get_namespace(workloads[key]) for key in chosen_keys))
-    pods = _select_pods(candidates, [workloads[key] for key in chosen_keys if key in other_keys])
-    agent_pods = _select_pods(candidates, [workloads[key] for key in chosen_keys if key not in other_keys])
-    pods += _select_agents(snapshot, waits, agent_pods)
-    objects: dict[str, tuple[Object, ...]] = {ACTOR: actors, "Pod": pods}
+    actors = []
+    chosen: dict[str, Workload] = {}
+    central_keys: set[str] = set()
+    for wait, keys in waiting_keys.items():
+        program_keys = choose_programs(workloads, wait)
+        actors.append(build_actor(wait.role, wait.program, keys, program_keys))
+        chosen |= {key: workloads[key] for key in program_keys}
+        if wait.role not in NODE_AGENTS:
+            central_keys.update(program_keys)
+    pods = await _read_program_pods(client, snapshot, waits, chosen, central_keys)
+    objects: dict[str, tuple[Object, ...]] = {ACTOR: tuple(actors), "Pod": pods}
     for kind in PROGRAMS:
-        objects[kind] = tuple(reduce_object(workloads[key]) for key in chosen_keys if key.startswith(f"{kind}/"))
+        objects[kind] = tuple(reduce_object(dict(chosen[key])) for key in chosen if key.startswith(f"{kind}/"))
     return objects
 
 
-def _select_agents(
-    snapshot: ClusterSnapshot, waits: tuple[Wait, ...], agent_pods: tuple[Object, ...]
-) -> tuple[Object, ...]:
+async def _list_workloads(client: KubeClient, waits: tuple[Wait, ...]) -> dict[str, Workload] | None:
+    """The candidates for programs by their keys. None without the right to list workloads in all namespaces."""
+    try:
+        lists = await asyncio.gather(*(client.list(API_VERSION[kind], kind) for kind in PROGRAMS))
+    except ApiError:
+        return None
+    by_kind = dict(zip(PROGRAMS, lists, strict=True))
+    if any(wait.role == CONTROL_PLANE for wait in waits):
+        by_kind["Pod"] = await list_objects(client, "v1", "Pod", "kube-system")
+    return {f"{kind}/{obj.namespace}/{obj.name}": obj for kind in by_kind for obj in map(Workload, by_kind[kind])}
+
+
+async def _read_program_pods(
+    client: KubeClient,
+    snapshot: ClusterSnapshot,
+    waits: tuple[Wait, ...],
+    programs: Mapping[str, Workload],
+    central_keys: set[str],
+) -> tuple[Pod, ...]:
+    """All pods of the central programs. The others are agents, which have a pod on each node."""
+    candidates = await _list_pods(client, (program.namespace for program in programs.values()))
+    central_pods = _select_pods(candidates, [programs[key] for key in central_keys])
+    agent_pods = _select_pods(candidates, [programs[key] for key in programs.keys() - central_keys])
+    return central_pods + _select_agents(snapshot, waits, agent_pods)
+
+
+def _select_agents(snapshot: ClusterSnapshot, waits: tuple[Wait, ...], agent_pods: tuple[Pod, ...]) -> tuple[Pod, ...]:
     """The pods of DaemonSets on the nodes of the pods that wait for them, if they are not ready or may log about a subject."""
-    has_subject_by_node: dict[str | None, bool] = {}
+    has_subject_by_node: dict[str, bool] = {}
     for wait in waits:
         if wait.role in NODE_AGENTS:
-            kind, place, pod_name = wait.key.split("/")
-            node = get_spec(snapshot.find(kind, place, pod_name) or {}).get("nodeName")
+            node = Pod(snapshot.find(*wait.key.split("/"))).pod_spec.node_name
             has_subject_by_node[node] = has_subject_by_node.get(node, False) or bool(wait.subject)
-    local_pods = (pod for pod in agent_pods if pod["spec"].get("nodeName") in has_subject_by_node)
-    return tuple(
-        pod for pod in local_pods if has_subject_by_node[pod["spec"].get("nodeName")] or not has_ready_containers(pod)
-    )
+    pods = (pod for pod in agent_pods if pod.pod_spec.node_name in has_subject_by_node)
+    return tuple(pod for pod in pods if has_subject_by_node[pod.pod_spec.node_name] or not has_ready_containers(pod))
 
 
-async def _list_pods(client: KubeClient, places: Iterable[str | None]) -> list[Object]:
+async def _list_pods(client: KubeClient, places: Iterable[str | None]) -> list[Pod]:
     """Return the pods in namespaces, with one request for each namespace."""
-    pods: list[Object] = []
-    for place in dict.fromkeys(places):
-        pods += map(reduce_object, await list_objects(client, "v1", "Pod", place))
-    return pods
+    lists = [await list_objects(client, "v1", "Pod", place) for place in dict.fromkeys(places)]
+    return [Pod(reduce_object(pod)) for pods in lists for pod in pods]
 
 
-def _select_pods(candidates: Iterable[Object], workloads: Sequence[Object]) -> tuple[Object, ...]:
+def _select_pods(candidates: Iterable[Pod], workloads: Sequence[Workload]) -> tuple[Pod, ...]:
     """The pods that workloads select, and the failed helper pods in their namespaces."""
     pods = []
     for pod in candidates:
-        neighbours = [workload for workload in workloads if get_namespace(workload) == get_namespace(pod)]
+        neighbours = [workload for workload in workloads if workload.namespace == pod.namespace]
         if any(is_failed_helper(pod) or is_pod_of(pod, workload) for workload in neighbours):
             pods.append(pod)
     return tuple(pods)
@@ -175,39 +186,38 @@ def _select_pods(candidates: Iterable[Object], workloads: Sequence[Object]) -> t
 async def _read_backends(
     client: KubeClient, snapshot: ClusterSnapshot, findings: tuple[Finding, ...]
 ) -> dict[str, tuple[Object, ...]]:
-    """Return the pods behind Services of other namespaces that findings blame or that failing clients name, for example those
-    of admission webhooks or of Vault. For a Service without pods, return its Deployments, which say why."""
-    keys = [key for finding in findings for key in finding.blames if key.startswith("Service/")]
-    for finding in findings:
-        if is_failing_client(finding) or is_failed_webhook_call(finding):
-            keys += (
-                f"Service/{get_namespace(each)}/{get_name(each)}" for each in list_named_services(snapshot, finding)
-            )
-    pods: list[Object] = []
+    """Return the pods behind suspect Services of other namespaces. For a Service without pods, return its Deployments, which say why."""
+    pods: list[Pod] = []
     deployments: list[Object] = []
-    for key in dict.fromkeys(keys):
-        _, place, service_name = key.split("/")
-        selector = get_spec(snapshot.find("Service", place, service_name) or {}).get("selector")
-        if not selector or snapshot.covers(place):
+    for place, name in _list_suspect_services(snapshot, findings):
+        service = snapshot.find("Service", place, name)
+        if service is None or not service.selector or snapshot.covers(place):
             continue
-        selected_pods = [pod for pod in await _list_pods(client, [place]) if selects(selector, get_labels(pod))]
+        selected_pods = [pod for pod in await _list_pods(client, [place]) if selects(service.selector, pod.labels)]
         pods += selected_pods
         if not selected_pods:
-            candidates = await list_objects(client, "apps/v1", "Deployment", place)
-            deployments += [reduce_object(each) for each in candidates if selects(selector, get_match_labels(each))]
+            candidates = map(Workload, map(reduce_object, await list_objects(client, "apps/v1", "Deployment", place)))
+            deployments += [workload for workload in candidates if selects(service.selector, workload.match_labels)]
     return {"Pod": tuple(pods), "Deployment": tuple(deployments)}
 
 
-async def _read_events(client: KubeClient, snapshot: ClusterSnapshot, pods: tuple[Object, ...]) -> tuple[Object, ...]:
+def _list_suspect_services(snapshot: ClusterSnapshot, findings: tuple[Finding, ...]) -> list[list[str]]:
+    """Namespace and name of the Services that findings blame or that failing clients name, such as those of webhooks or of Vault."""
+    keys = [key for finding in findings for key in finding.blames if key.startswith("Service/")]
+    for finding in findings:
+        if is_failing_client(finding) or is_failed_webhook_call(finding):
+            keys += (f"Service/{one.namespace}/{one.name}" for one in list_named_services(snapshot, finding))
+    return [key.split("/")[1:] for key in dict.fromkeys(keys)]
+
+
+async def _read_events(client: KubeClient, snapshot: ClusterSnapshot, pods: tuple[Pod, ...]) -> list[KubeEvent]:
     """Return the events about pods that are not ready, if the snapshot does not have those of their namespaces.
 
     Warnings are not enough: restarts after failed probes and the answers of autoscalers have the type Normal.
     """
-    unready_pods = {(get_namespace(pod), get_name(pod)) for pod in pods if not has_ready_containers(pod)}
-    pod_events: list[Object] = []
-    for place in dict.fromkeys(place for place, _ in unready_pods if place and not snapshot.covers(place)):
-        for event in await list_objects(client, "v1", "Event", place):
-            involved = event.get("involvedObject") or {}
-            if (place, involved.get("name")) in unready_pods:
-                pod_events.append(reduce_object(event))
-    return tuple(pod_events)
+    unready_pods = {(pod.namespace, pod.name) for pod in pods if not has_ready_containers(pod)}
+    pod_events = []
+    for place in dict.fromkeys(place for place, _ in unready_pods if not snapshot.covers(place)):
+        events = (KubeEvent(reduce_object(event)) for event in await list_objects(client, "v1", "Event", place))
+        pod_events += [event for event in events if (place, event.subject.name) in unready_pods]
+    return pod_events

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.diagnosis.causes.circumstances import NODE_MEMORY
@@ -19,9 +19,14 @@ from bevel_tui.diagnosis.rules.flux import (
     list_suspect_sources,
 )
 from bevel_tui.diagnosis.rules.load_balancers import METALLB_KINDS
-from bevel_tui.operations.watch.watched_kinds import reduce_object, reduce_related
+from bevel_tui.operations.watch.watched_kinds import is_definition_of, reduce_object, reduce_related
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.objects import Object, get_name, get_namespace, get_spec
+from bevel_tui.records.objects import (
+    KubeEvent,
+    KubeObject,
+    MutableObject,
+    Pod,
+)
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ObjectRef
 
@@ -57,28 +62,29 @@ class _Reader:
     def __init__(self, client: KubeClient, snapshot: ClusterSnapshot) -> None:
         self._client = client
         self._snapshot = snapshot
-        self._lists: dict[tuple[str, str | None], list[Object]] = {}
-        self.kept: dict[str, dict[tuple[str | None, str], Object]] = {}
+        self._lists: dict[tuple[str, str | None], list[KubeObject]] = {}
+        self.kept: dict[str, dict[tuple[str | None, str], KubeObject]] = {}
 
-    async def list(self, api_version: str, kind: str, place: str | None) -> Iterable[Object]:
+    async def list(self, api_version: str, kind: str, place: str | None) -> Iterable[KubeObject]:
         if (kind, place) not in self._lists:
             served_version = find_served_version(self._snapshot, api_version, kind)
             objects = await list_objects(self._client, served_version, kind, place)
-            self._lists[kind, place] = [*map(reduce_object if kind == "Event" else reduce_related, objects)]
+            reduce = reduce_object if kind == "Event" else reduce_related
+            self._lists[kind, place] = [KubeObject(reduce(obj)) for obj in objects]
         return self._lists[kind, place]
 
-    def keep(self, kind: str, objects: Iterable[Object]) -> None:
+    def keep(self, kind: str, objects: Iterable[KubeObject]) -> None:
         for obj in objects:
-            self.kept.setdefault(kind, {})[get_namespace(obj), get_name(obj)] = obj
+            self.kept.setdefault(kind, {})[obj.namespace, obj.name] = obj
 
     async def keep_named(self, ref: ObjectRef) -> None:
         objects = await self.list(ref.api_version, ref.kind, ref.namespace)
-        self.keep(ref.kind, (obj for obj in objects if get_name(obj) == ref.name))
+        self.keep(ref.kind, (obj for obj in objects if obj.name == ref.name))
 
 
 async def read_related_objects(
-    client: KubeClient, snapshot: ClusterSnapshot, findings: tuple[Finding, ...], suspects: tuple[Object, ...]
-) -> dict[str, tuple[Object, ...]]:
+    client: KubeClient, snapshot: ClusterSnapshot, findings: tuple[Finding, ...], suspects: tuple[Pod, ...]
+) -> dict[str, tuple[KubeObject, ...]]:
     """Return the objects by kind. `suspects` are the running pods behind addresses with a problem."""
     reader = _Reader(client, snapshot)
     for related, place in _list_related_kinds(findings, suspects):
@@ -93,7 +99,7 @@ async def read_related_objects(
     return {kind: tuple(objects.values()) for kind, objects in reader.kept.items()}
 
 
-async def list_objects(client: KubeClient, api_version: str, kind: str, place: str | None) -> list[dict[str, Any]]:
+async def list_objects(client: KubeClient, api_version: str, kind: str, place: str | None) -> list[MutableObject]:
     """Return the objects of a kind in a namespace. Empty if they cannot be read."""
     try:
         return list(await client.list(api_version, kind, place))
@@ -105,16 +111,15 @@ def find_served_version(snapshot: ClusterSnapshot, api_version: str, kind: str) 
     """This API version, or the last one that the cluster serves instead. An older operator only serves older versions."""
     group, _, version = api_version.partition("/")
     for definition in snapshot.of("CustomResourceDefinition"):
-        spec = get_spec(definition)
-        if (spec.get("group"), (spec.get("names") or {}).get("kind")) == (group, kind):
-            served_versions = [each["name"] for each in spec.get("versions") or () if each.get("served")]
+        if is_definition_of(definition, api_version, kind):
+            served_versions = [one.text("name") for one in definition.spec.parts("versions") if one.flag("served")]
             if served_versions and version not in served_versions:
                 return f"{group}/{served_versions[-1]}"
     return api_version
 
 
 def _list_related_kinds(
-    findings: tuple[Finding, ...], suspects: tuple[Object, ...]
+    findings: tuple[Finding, ...], suspects: tuple[Pod, ...]
 ) -> Iterator[tuple[RelatedKind, str | None]]:
     """Yield the kinds that belong to the findings, each with its namespace."""
     for related in RELATED:
@@ -125,7 +130,7 @@ def _list_related_kinds(
             if not related.namespaced:
                 places.add(None)
             elif finding.kind == "Host" and not finding.namespace:  # unlike the pods behind it
-                places.update(map(get_namespace, suspects))
+                places.update(pod.namespace for pod in suspects)
             else:
                 places.add(finding.namespace)
         yield from ((related, place) for place in sorted(places, key=str))
@@ -140,9 +145,9 @@ def _find_missing_objects(snapshot: ClusterSnapshot, findings: tuple[Finding, ..
 async def _read_warned_certificates(reader: _Reader, snapshot: ClusterSnapshot) -> None:
     """Keep the Certificates about which cert-manager warns. Their Secrets work until they expire, so nothing else shows this."""
     for event in snapshot.of("Event"):
-        subject = event.get("involvedObject") or {}
-        if (event.get("type"), subject.get("kind")) == ("Warning", "Certificate"):
-            await reader.keep_named(ObjectRef(_CERT_MANAGER, "Certificate", subject["name"], subject.get("namespace")))
+        subject = event.subject
+        if (event.type, subject.kind) == ("Warning", "Certificate"):
+            await reader.keep_named(ObjectRef(_CERT_MANAGER, "Certificate", subject.name, subject.get("namespace")))
 
 
 async def _read_advertisements(reader: _Reader, findings: tuple[Finding, ...]) -> None:
@@ -154,28 +159,33 @@ async def _read_advertisements(reader: _Reader, findings: tuple[Finding, ...]) -
 async def _read_node_events(reader: _Reader, snapshot: ClusterSnapshot, findings: tuple[Finding, ...]) -> None:
     """Keep the events about nodes with a problem, and those about the memory of nodes on which a container was killed."""
     failing_nodes = {finding.name for finding in findings if finding.kind == "Node"}
-    pods = (snapshot.find("Pod", finding.namespace, finding.name) for finding in findings if finding.kind == "Pod")
-    killing_nodes = {pod["spec"].get("nodeName") for pod in pods if pod is not None and has_killed_container(pod)}
-    for event in await _list_cluster_events(reader, "Node") if failing_nodes or killing_nodes else ():
-        node_name = event["involvedObject"].get("name")
-        if node_name in failing_nodes or (node_name in killing_nodes and event.get("reason") in NODE_MEMORY):
+    killing_nodes = _list_killing_nodes(snapshot, findings)
+    if not failing_nodes and not killing_nodes:
+        return
+    for event in await _list_cluster_events(reader, "Node"):
+        if event.subject.name in failing_nodes or (event.subject.name in killing_nodes and event.reason in NODE_MEMORY):
             reader.keep("Event", [event])
 
 
-async def _read_packet_losses(reader: _Reader, findings: tuple[Finding, ...], suspects: tuple[Object, ...]) -> None:
+def _list_killing_nodes(snapshot: ClusterSnapshot, findings: tuple[Finding, ...]) -> set[str]:
+    pods = (snapshot.find("Pod", finding.namespace, finding.name) for finding in findings if finding.kind == "Pod")
+    return {pod.pod_spec.node_name for pod in pods if pod is not None and has_killed_container(pod)}
+
+
+async def _read_packet_losses(reader: _Reader, findings: tuple[Finding, ...], suspects: tuple[Pod, ...]) -> None:
     """Keep the warnings that the nodes of the suspects drop packets, if an address does not answer."""
     if not any(map(is_unreached_address, findings)):
         return
-    nodes = {pod["spec"].get("nodeName") for pod in suspects}
+    nodes = {pod.pod_spec.node_name for pod in suspects}
     for event in await _list_cluster_events(reader, "Node"):
-        if event["involvedObject"].get("name") in nodes and str(event.get("reason")).startswith(_PACKET_LOSSES):
+        if event.subject.name in nodes and event.reason.startswith(_PACKET_LOSSES):
             reader.keep("Event", [event])
 
 
-async def _list_cluster_events(reader: _Reader, kind: str) -> list[Object]:
+async def _list_cluster_events(reader: _Reader, kind: str) -> list[KubeEvent]:
     """Return the events about a kind without namespaces. They are in the namespace default."""
     events = await reader.list("v1", "Event", "default")
-    return [event for event in events if (event.get("involvedObject") or {}).get("kind") == kind]
+    return [event for event in map(KubeEvent, events) if event.subject.kind == kind]
 
 
 async def _read_secret_definitions(reader: _Reader, missing_keys: set[str]) -> None:
@@ -188,7 +198,7 @@ async def _read_secret_definitions(reader: _Reader, missing_keys: set[str]) -> N
                     await _read_store(reader, definition)
 
 
-async def _read_store(reader: _Reader, definition: Object) -> None:
+async def _read_store(reader: _Reader, definition: KubeObject) -> None:
     """Keep the store of an ExternalSecret. Only its events have the error of its provider."""
     ref = find_store(definition)
     if ref is None:

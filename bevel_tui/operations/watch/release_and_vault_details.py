@@ -8,19 +8,24 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections import Counter
-from collections.abc import Collection, Iterable, Mapping
-from typing import Any
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from itertools import chain
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.secret_certificates import take_certificates
 from bevel_tui.operations.watch.container_logs import AT_ONCE
 from bevel_tui.operations.watch.watched_kinds import HELM_RELEASE
+from bevel_tui.plan.running.release_records import SECRET_PREFIX, decode
 from bevel_tui.records.labels import read_stored_revisions
-from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, Object, get_annotations, get_name, get_namespace, get_spec
-from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, ReleaseState, VaultHealth
+from bevel_tui.records.objects import (
+    WITHOUT_HELM_RECORDS,
+    KubeObject,
+    MutableObject,
+    Object,
+    Pod,
+)
+from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, ReleaseState, VaultHealth, VaultState
 from bevel_tui.records.steps import ObjectRef
-
-_PREFIX = "sh.helm.release.v1."
 
 
 def read_releases(
@@ -32,51 +37,43 @@ def read_releases(
     HelmRelease. Then a release is known by its objects, and has revision 0. `words` are the descriptions by
     ``namespace/name`` of the record. `label` is the label with the name of the network.
     """
-    best: dict[tuple[str, str], ReleaseState] = {}
-    for secret in (*objects.get("Secret", ()), *objects.get("ConfigMap", ())):
-        meta = secret["metadata"]
-        labels = meta.get("labels") or {}
-        if not str(meta["name"]).startswith(_PREFIX) or labels.get("owner") != "helm" or "name" not in labels:
-            continue
-        revision = int(labels.get("version") or 0)
-        key = (str(meta.get("namespace")), str(labels["name"]))
-        if key in best and best[key].revision >= revision:
-            continue
-        stamp = str(labels.get("modifiedAt") or labels.get("createdAt") or "")
-        best[key] = ReleaseState(
-            *key,
-            revision=revision,
-            status=str(labels.get("status") or "unknown"),
-            modified=float(stamp) if stamp.isdigit() else None,
-            network=labels.get(label),
-            description=words.get(f"{key[0]}/{meta['name']}", ""),
-            revisions=read_stored_revisions(labels),
-        )
-    for obj in (obj for several in objects.values() for obj in several):
-        release, place = get_annotations(obj).get(HELM_RELEASE), obj["metadata"].get("namespace")
-        if release and place:
-            key = (str(place), str(release))
-            best.setdefault(key, ReleaseState(*key, revision=0, status="deployed"))
-    return tuple(best[key] for key in sorted(best))
+    newest: dict[tuple[str, str], ReleaseState] = {}
+    for release in list_revisions((*objects.get("Secret", ()), *objects.get("ConfigMap", ())), words, label):
+        key = (release.namespace, release.name)
+        if key not in newest or newest[key].revision < release.revision:
+            newest[key] = release
+    for obj in map(KubeObject, chain(*objects.values())):
+        if HELM_RELEASE in obj.annotations and obj.namespace:
+            key = (obj.namespace, obj.annotations[HELM_RELEASE])
+            newest.setdefault(key, ReleaseState(*key, revision=0, status="deployed"))
+    return tuple(newest[key] for key in sorted(newest))
 
 
-async def release_record(client: KubeClient, where: str, record: str) -> Object | None:
-    """Return the object with one revision of a release, or None. Raises ApiError."""
-    for kind in ("Secret", "ConfigMap"):
-        if record_object := await client.get(ObjectRef("v1", kind, record, where)):
-            return record_object
-    return None
+def list_revisions(objects: Iterable[Object], words: Mapping[str, str], label: str) -> Iterator[ReleaseState]:
+    """Yield a revision for each of Helm's records among the objects. The parameters are those of `read_releases`."""
+    for record in map(KubeObject, objects):
+        labels = record.labels
+        if record.name.startswith(SECRET_PREFIX) and labels.get("owner") == "helm" and "name" in labels:
+            stamp = str(labels.get("modifiedAt") or labels.get("createdAt"))
+            yield ReleaseState(
+                str(record.namespace),
+                labels["name"],
+                revision=int(labels.get("version") or 0),
+                status=labels.get("status") or "unknown",
+                modified=float(stamp) if stamp.isdigit() else None,
+                network=labels.get(label),
+                description=words.get(f"{record.namespace}/{record.name}", ""),
+                revisions=read_stored_revisions(labels),
+            )
 
 
-async def read_helm_description(client: KubeClient, where: str, record: str) -> str:
+async def read_helm_description(client: KubeClient, namespace: str, record: str) -> str:
     """Return Helm's description of one revision ("Release "x" failed: ..."). The values in the record are discarded."""
-    from bevel_tui.plan.running.release_records import decode
-
-    try:
-        record_object = await release_record(client, where, record)
-        return decode(record_object).description if record_object else ""
-    except (ApiError, ValueError):
-        return ""
+    with contextlib.suppress(ApiError, ValueError):
+        for kind in ("Secret", "ConfigMap"):
+            if stored := await client.get(ObjectRef("v1", kind, record, namespace)):
+                return decode(stored).description
+    return ""
 
 
 def find_certificate_secrets(snapshot: ClusterSnapshot) -> dict[str, tuple[str, str]]:
@@ -84,20 +81,15 @@ def find_certificate_secrets(snapshot: ClusterSnapshot) -> dict[str, tuple[str, 
 
     These are the Secrets that routes refer to and, if the namespaces of networks are known, all Secrets in them.
     """
-    route_secrets = {
-        (str(route["metadata"].get("namespace")), str(entry["secretName"]))
-        for route in snapshot.of("Ingress")
-        for entry in get_spec(route).get("tls") or ()
-        if entry.get("secretName")
-    }
-    for route in snapshot.of("Host"):
-        if secret := (get_spec(route).get("tlsSecret") or {}).get("name"):
-            route_secrets.add((str(route["metadata"].get("namespace")), str(secret)))
+    route_secrets = {(route.namespace, route.spec.text("tlsSecret", "name")) for route in snapshot.of("Host")}
+    for route in snapshot.of("Ingress"):
+        route_secrets.update((route.namespace, entry.text("secretName")) for entry in route.spec.parts("tls"))
     certificate_secrets = {}
     for secret in snapshot.of("Secret"):
-        place = (str(get_namespace(secret)), get_name(secret))
-        if place in route_secrets or (place[0] in snapshot.namespaces and not place[1].startswith(_PREFIX)):
-            certificate_secrets[f"{place[0]}/{place[1]}@{secret['metadata'].get('resourceVersion')}"] = place
+        place = (str(secret.namespace), secret.name)
+        is_of_network = secret.namespace in snapshot.namespaces and not secret.name.startswith(SECRET_PREFIX)
+        if is_of_network or place in route_secrets:
+            certificate_secrets[f"{secret.namespace}/{secret.name}@{secret.resource_version}"] = place
     return certificate_secrets
 
 
@@ -111,14 +103,15 @@ async def read_certificates(
     certificates: dict[tuple[str, str], tuple[CertificateFacts, ...]] = {}
     limit = asyncio.Semaphore(AT_ONCE)
 
-    def take_all(secrets: Iterable[dict[str, Any]]) -> dict[tuple[str, str], tuple[CertificateFacts, ...]]:
-        return {(str(get_namespace(secret)), get_name(secret)): take_certificates(secret) for secret in secrets}
+    def take_all(secrets: Iterable[MutableObject]) -> dict[str, tuple[CertificateFacts, ...]]:
+        return {secret["metadata"]["name"]: take_certificates(secret) for secret in secrets}
 
     async def read_namespace(namespace: str) -> None:
         with contextlib.suppress(ApiError):  # then each Secret is read alone
             async with limit:
                 secrets = await client.list("v1", "Secret", namespace, fields=WITHOUT_HELM_RECORDS)
-            certificates.update(await asyncio.to_thread(take_all, secrets))
+            for name, facts in (await asyncio.to_thread(take_all, secrets)).items():
+                certificates[namespace, name] = facts
 
     async def read_secret(namespace: str, name: str) -> None:
         try:
@@ -136,21 +129,18 @@ async def read_certificates(
     return certificates
 
 
-def list_vault_addresses(pods: tuple[Object, ...]) -> dict[str, set[str]]:
+def list_vault_addresses(pods: Iterable[Pod]) -> dict[str, set[str]]:
     """Return the addresses of Vaults in the environment of pods: address -> namespaces."""
     addresses: dict[str, set[str]] = {}
     for pod in pods:
-        spec = get_spec(pod)
-        for container in (*(spec.get("initContainers") or ()), *(spec.get("containers") or ())):
-            for variable in container.get("env") or ():
-                value = str(variable.get("value") or "")
-                if value.startswith(("http://", "https://")):
-                    addresses.setdefault(value.rstrip("/"), set()).add(str(get_namespace(pod)))
+        for value in (variable.text("value") for one in pod.pod_spec.all_containers for variable in one.env):
+            if value.startswith(("http://", "https://")):
+                addresses.setdefault(value.rstrip("/"), set()).add(str(pod.namespace))
     return addresses
 
 
 #: meaning of the status codes of /v1/sys/health [Vault: api-docs, system/health]
-_HEALTH: dict[int, Any] = {
+_HEALTH: dict[int, VaultState] = {
     200: "ok",
     429: "standby",
     472: "standby",

@@ -2,20 +2,23 @@
 
 from __future__ import annotations
 
-from typing import Any
+from collections.abc import Iterator
+from dataclasses import dataclass
 
 from bevel_tui.clusters.kube.job_copies import CONTROLLER_LABELS
 from bevel_tui.diagnosis.finding import bevel_tui_command
 from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.diagnosis.relations.node_losses import judge_restart
 from bevel_tui.network.stop_rule import make_sentence
+from bevel_tui.operations.watch.release_and_vault_details import list_revisions
 from bevel_tui.plan.decide.steps.manual_changes import describe_overwritten, restarts_pods
 from bevel_tui.plan.running.release_records import SECRET_PREFIX
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.actions import Action
 from bevel_tui.records.argocd import application_of
-from bevel_tui.records.objects import Object, get_labels, get_metadata, get_spec, has_ready_condition
-from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState, Snapshot
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState, Snapshot, object_key
 from bevel_tui.records.text.shell import helm, kubectl, quoted
 
 #: jq filter that removes the controller's labels and the selector, which the API server only accepts if it created it itself
@@ -24,6 +27,10 @@ _JQ_FILTER = (
 )
 #: kinds of objects that reachability checks concern
 _CHECKED = {"Host", "Domain", "Ledger"}
+_UNFINISHED = (
+    " That undoes the unfinished change, also if it restricts access, and restarts the pods that have it. "
+    "The next deployment tries the change again."
+)
 
 
 def offer_actions(
@@ -36,49 +43,116 @@ def offer_actions(
     cluster_snapshot = snapshot.cluster(cluster)
     if cluster_snapshot is None:
         return ()
-    tools = _Tools(cluster_snapshot.context or cluster, kubeconfig, cluster_snapshot.kubeconfig or kubeconfig)
-    base = f"{tools.kubectl} -n {quoted(str(namespace))}"
-    actions: list[Action] = []
-    if kind in _CHECKED:
-        networks = [n.name for n in snapshot.networks if cluster in n.clusters]
-        actions += [
-            rerun_checks_action(network, cluster, cluster_snapshot.context or cluster, tools) for network in networks
-        ]
-    obj = cluster_snapshot.find(kind, namespace, name)
-    common: dict[str, Any] = {
-        "cluster": cluster,
-        "context": cluster_snapshot.context or cluster,
-        "kubeconfig": cluster_snapshot.kubeconfig or None,
-        "namespace": namespace,
-    }
-    if kind == "Pod" and obj is not None:
-        actions.append(
-            Action(
-                kind="restart-pod",
-                title=f"Restart pod {name}?",
-                effect="bevel-tui deletes the pod, and its controller creates a new one. Data in memory is lost.",
-                command=f"{base} delete pod {quoted(name)}",
-                name=name,
-                uid=_uid_of(obj),
-                **common,
-            )
-        )
-    job = name if kind == "Job" else _job_of(obj)
-    live = cluster_snapshot.find("Job", namespace, job) if job else None
-    if job and live is not None and not application_of(live):  # Argo CD would notice another Job as a difference
-        actions.append(
-            Action(
-                kind="rerun-job",
-                title=f"Run Job {job} again?",
-                effect="bevel-tui deletes the Job and its pods, and then recreates the Job.",
-                command=f"{base} get job {quoted(job)} -o json | jq '{_JQ_FILTER}' | {base} replace --force -f -",
-                name=job,
-                uid=_uid_of(live),
-                **common,
-            )
-        )
-    actions += _release_actions(snapshot, cluster_snapshot, kind, namespace, name, common, tools)
+    selected = _SelectedObject(snapshot, cluster_snapshot, kind, namespace, name, kubeconfig)
+    actions = (*selected.offer_checks(), *selected.offer_restarts(), *selected.offer_release_actions())
     return tuple(_apply_stop_rule(snapshot, action) for action in actions)
+
+
+@dataclass(frozen=True, slots=True)
+class _SelectedObject:
+    """An object for which the user wants a repair. `kubeconfig` is that of all clusters without their own."""
+
+    snapshot: Snapshot
+    cluster: ClusterSnapshot
+    kind: str
+    namespace: str | None
+    name: str
+    kubeconfig: str | None
+
+    @property
+    def context(self) -> str:
+        return self.cluster.context or self.cluster.cluster
+
+    def _make_action(self, **fields: object) -> Action:
+        place = {"cluster": self.cluster.cluster, "context": self.context, "namespace": self.namespace}
+        return Action.model_validate({**place, "kubeconfig": self.cluster.kubeconfig or None, **fields})
+
+    def offer_checks(self) -> Iterator[Action]:
+        """They change nothing, but must be confirmed as well."""
+        for network in self.snapshot.networks:
+            if self.kind in _CHECKED and self.cluster.cluster in network.clusters:
+                yield Action(
+                    kind="rerun-checks",
+                    title=f"Run the checks for network {network.name} again?",
+                    effect="bevel-tui tests names, gateways and nodes again without making changes.",
+                    command=_write_own_command("check", network.name, self.kubeconfig),
+                    cluster=self.cluster.cluster,
+                    context=self.context,
+                    name=network.name,
+                    network=network.name,
+                )
+
+    def offer_restarts(self) -> Iterator[Action]:
+        tool = kubectl(self.context, kubeconfig=self.cluster.kubeconfig or self.kubeconfig)
+        base = f"{tool} -n {quoted(str(self.namespace))}"
+        obj = self.cluster.find(self.kind, self.namespace, self.name)
+        if obj is None:
+            return
+        if self.kind == "Pod":
+            yield self._make_action(
+                kind="restart-pod",
+                title=f"Restart pod {self.name}?",
+                effect="bevel-tui deletes the pod, and its controller creates a new one. Data in memory is lost.",
+                command=f"{base} delete pod {quoted(self.name)}",
+                name=self.name,
+                uid=obj.uid or None,
+            )
+        job = obj if self.kind == "Job" else _find_owning_job(self.cluster, obj)
+        if job is not None and not application_of(job):  # Argo CD would notice another Job as a difference
+            yield self._make_action(
+                kind="rerun-job",
+                title=f"Run Job {job.name} again?",
+                effect="bevel-tui deletes the Job and its pods, and then recreates the Job.",
+                command=f"{base} get job {quoted(job.name)} -o json | jq '{_JQ_FILTER}' | {base} replace --force -f -",
+                name=job.name,
+                uid=job.uid or None,
+            )
+
+    def offer_release_actions(self) -> Iterator[Action]:
+        name = _find_release(self.snapshot, self.cluster, self.kind, self.namespace, self.name)
+        release = next((r for r in self.cluster.releases if (r.namespace, r.name) == (self.namespace, name)), None)
+        if release is None:
+            return
+        network = release.network or next((network.name for network in self.snapshot.networks), None)
+        if network is not None:
+            yield self._make_action(
+                kind="retry-release",
+                title=f"Reinstall release {release.name}?",
+                effect=_describe_deployment(self.snapshot, network),
+                command=_write_own_command("deploy", network, self.kubeconfig),
+                name=release.name,
+                network=network,
+            )
+        # A complete revision is what the preset says. Only a deployment judges another one, so there is no rollback of it.
+        if release.status != "deployed" and (revision := _find_last_complete(self.cluster, release)):
+            title = f"Roll release {release.name} back to revision {revision}?"
+            yield self._reapply(release, revision, _UNFINISHED, kind="rollback", title=title, network=network)
+        elif release.status == "deployed" and release.revision and self._is_changed():
+            title = f"Undo the manual changes to release {release.name}?"
+            losses = _describe_overwritten(self.cluster, release)
+            yield self._reapply(release, release.revision, losses, kind="put-back", title=title, network=network)
+
+    def _reapply(self, release: ReleaseState, revision: int, losses: str, **fields: object) -> Action:
+        """Helm 3 has no --force-conflicts, and overwrites the changes of others."""
+        tool = helm(self.context, kubeconfig=self.cluster.kubeconfig or self.kubeconfig)
+        rollback = f"{tool} -n {quoted(release.namespace)} rollback {quoted(release.name)} {revision}"
+        record = self.cluster.find("Secret", self.namespace, f"{SECRET_PREFIX}{release.name}.v{release.revision}")
+        return self._make_action(
+            effect=f"Helm reapplies the objects from revision {revision}.{losses}",
+            command=f"{rollback} --force-conflicts || {rollback}",
+            name=release.name,
+            revision=revision,
+            uid=KubeObject(record).uid or None,
+            **fields,
+        )
+
+    def _is_changed(self) -> bool:
+        """Whether somebody changed the object, or stopped its workload."""
+        place = (self.kind, self.namespace, self.name)
+        if any((change.kind, change.namespace, change.name) == place for change in self.cluster.changed):
+            return True
+        obj = self.cluster.find(*place) if self.kind in {"StatefulSet", "Deployment"} else None
+        return obj is not None and obj.spec.get("replicas") == 0
 
 
 def _apply_stop_rule(snapshot: Snapshot, action: Action) -> Action:
@@ -95,16 +169,16 @@ def _apply_stop_rule(snapshot: Snapshot, action: Action) -> Action:
     )
 
 
-def _locate_node(snapshot: Snapshot, action: Action) -> dict[str, Any]:
+def _locate_node(snapshot: Snapshot, action: Action) -> dict[str, object]:
     """The fields by which the rule is applied again when the action runs. Empty if it restarts nothing that is ready."""
     cluster, release = snapshot.cluster(action.cluster), action.name
     network = next((n for n in snapshot.networks if action.namespace in n.namespaces.get(action.cluster, ())), None)
     if cluster is None or network is None:
         return {}
     if action.kind == "restart-pod":
-        if not has_ready_condition(cluster.find("Pod", action.namespace, action.name) or {}):
+        if not KubeObject(cluster.find("Pod", action.namespace, action.name)).is_ready:
             return {}
-        release = _release_of(snapshot, cluster, "Pod", action.namespace, action.name) or ""
+        release = _find_release(snapshot, cluster, "Pod", action.namespace, action.name)
     seen = [each for each in snapshot.clusters if each.cluster in network.clusters]
     return {
         "node": release_id(action.cluster, str(action.namespace), release),
@@ -113,37 +187,9 @@ def _locate_node(snapshot: Snapshot, action: Action) -> dict[str, Any]:
     }
 
 
-class _Tools:
-    """Start of kubectl and helm commands for one context.
-
-    `kubeconfig` is the one of all clusters, which bevel-tui's commands need, and `of_cluster` that of this context.
-    """
-
-    def __init__(self, context: str, kubeconfig: str | None, of_cluster: str | None) -> None:
-        self._file = f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else ""
-        self.kubectl = kubectl(context, kubeconfig=of_cluster)
-        self.helm = helm(context, kubeconfig=of_cluster)
-
-    def ours(self, words: str, network: str) -> str:
-        """Return a bevel-tui command that uses the preset in a network's clusters."""
-        return bevel_tui_command(network, words) + self._file
-
-
-def rerun_checks_action(network: str, cluster: str, context: str, tools: _Tools) -> Action:
-    """Return the action that repeats a network's reachability checks.
-
-    It changes nothing, but must be confirmed as well.
-    """
-    return Action(
-        kind="rerun-checks",
-        title=f"Run the checks for network {network} again?",
-        effect="bevel-tui tests names, gateways and nodes again without making changes.",
-        command=tools.ours("check", network),
-        cluster=cluster,
-        context=context,
-        name=network,
-        network=network,
-    )
+def _write_own_command(words: str, network: str, kubeconfig: str | None) -> str:
+    command = bevel_tui_command(network, words)
+    return f"{command} --kubeconfig {quoted(kubeconfig)}" if kubeconfig else command
 
 
 def offer_deployment(snapshot: Snapshot, cluster: str, namespace: str | None, kubeconfig: str | None) -> list[Action]:
@@ -155,7 +201,7 @@ def offer_deployment(snapshot: Snapshot, cluster: str, namespace: str | None, ku
             kind="retry-release",
             title=f"Deploy network {network.name} again?",
             effect=_describe_deployment(snapshot, network.name),
-            command=_Tools(network.clusters[cluster], kubeconfig, kubeconfig).ours("deploy", network.name),
+            command=_write_own_command("deploy", network.name, kubeconfig),
             cluster=cluster,
             context=network.clusters[cluster],
             name=network.name,
@@ -176,58 +222,6 @@ def _describe_deployment(snapshot: Snapshot, network: str) -> str:
     return text
 
 
-def _release_actions(
-    snapshot: Snapshot,
-    cluster_snapshot: ClusterSnapshot,
-    kind: str,
-    namespace: str | None,
-    name: str,
-    common: dict[str, Any],
-    tools: _Tools,
-) -> list[Action]:
-    release = name if kind == "Release" else _release_of(snapshot, cluster_snapshot, kind, namespace, name)
-    release_state = next((r for r in cluster_snapshot.releases if (r.namespace, r.name) == (namespace, release)), None)
-    if release_state is None:
-        return []
-    actions = []
-    network = release_state.network or next((n.name for n in snapshot.networks), None)
-    if network is not None:
-        actions.append(
-            Action(
-                kind="retry-release",
-                title=f"Reinstall release {release_state.name}?",
-                effect=_describe_deployment(snapshot, network),
-                command=tools.ours("deploy", network),
-                name=release_state.name,
-                network=network,
-                **common,
-            )
-        )
-    # A complete revision is what the preset says. Only a deployment judges another one, so there is no rollback of it.
-    if release_state.status != "deployed":
-        revision = _last_good(cluster_snapshot, release_state)
-        fields = {
-            "kind": "rollback",
-            "title": f"Roll release {release} back to revision {revision}?",
-            "effect": f"Helm reapplies the objects from revision {revision}. That undoes the unfinished change, also if it "
-            "restricts access, and restarts the pods that have it. The next deployment tries the change again.",
-        }
-    else:
-        revision = release_state.revision if _is_changed(cluster_snapshot, kind, namespace, name) else 0
-        fields = {
-            "kind": "put-back",
-            "title": f"Undo the manual changes to release {release}?",
-            "effect": f"Helm reapplies the objects from revision {revision}."
-            + _describe_overwritten(cluster_snapshot, release_state),
-        }
-    if revision:
-        newest = cluster_snapshot.find("Secret", namespace, f"{SECRET_PREFIX}{release}.v{release_state.revision}")
-        command = _rollback_command(tools.helm, str(namespace), release_state.name, revision)
-        place = {**common, **fields, "name": release_state.name, "network": network}
-        actions.append(Action(command=command, revision=revision, uid=_uid_of(newest or {}), **place))
-    return actions
-
-
 def _describe_overwritten(cluster_snapshot: ClusterSnapshot, release: ReleaseState) -> str:
     """Helm applies the whole release, so the changes of all its objects are lost."""
     own = [one for one in cluster_snapshot.changed if (one.namespace, one.release) == (release.namespace, release.name)]
@@ -238,65 +232,31 @@ def _describe_overwritten(cluster_snapshot: ClusterSnapshot, release: ReleaseSta
     return "".join(f" {sentence}" for sentence in sentences)
 
 
-def _rollback_command(helm_command: str, namespace: str, release: str, revision: int) -> str:
-    """Helm 3 has no --force-conflicts, and overwrites the changes of others."""
-    rollback = f"{helm_command} -n {quoted(namespace)} rollback {quoted(release)} {revision}"
-    return f"{rollback} --force-conflicts || {rollback}"
-
-
-def _is_changed(cluster_snapshot: ClusterSnapshot, kind: str, namespace: str | None, name: str) -> bool:
-    """Whether somebody changed an object, or stopped its workload."""
-    if any(
-        (changed_object.kind, changed_object.namespace, changed_object.name) == (kind, namespace, name)
-        for changed_object in cluster_snapshot.changed
-    ):
-        return True
-    obj = cluster_snapshot.find(kind, namespace, name) if kind in {"StatefulSet", "Deployment"} else None
-    return obj is not None and get_spec(obj).get("replicas") == 0
-
-
-def _last_good(cluster_snapshot: ClusterSnapshot, release: ReleaseState) -> int:
+def _find_last_complete(cluster: ClusterSnapshot, release: ReleaseState) -> int:
     """Return the newest earlier revision that was installed completely. 0 without one.
 
     Helm marks a complete revision as superseded when the next one begins; a failed one stays failed.
     """
-    revisions = [0]
-    for secret in cluster_snapshot.of("Secret"):
-        meta = secret["metadata"]
-        labels = meta.get("labels") or {}
-        if (
-            str(meta.get("name")).startswith(SECRET_PREFIX)
-            and (meta.get("namespace"), labels.get("name")) == (release.namespace, release.name)
-            and labels.get("status") in {"superseded", "deployed"}
-            and int(labels.get("version") or 0) < release.revision
-        ):
-            revisions.append(int(labels["version"]))
-    return max(revisions)
+    revisions = list_revisions(cluster.of("Secret"), {}, "")
+    own = (one for one in revisions if (one.namespace, one.name) == (release.namespace, release.name))
+    complete = (one.revision for one in own if one.status in {"superseded", "deployed"})
+    return max((revision for revision in complete if revision < release.revision), default=0)
 
 
-def _uid_of(obj: Object) -> str | None:
-    return get_metadata(obj).get("uid")
+def _find_owning_job(cluster: ClusterSnapshot, obj: KubeObject) -> KubeObject | None:
+    return next((cluster.find("Job", obj.namespace, owner.name) for owner in obj.owners if owner.kind == "Job"), None)
 
 
-def _job_of(pod: Object | None) -> str | None:
-    for owner in get_metadata(pod or {}).get("ownerReferences") or ():
-        if owner.get("kind") == "Job":
-            return str(owner.get("name"))
-    return None
-
-
-def _release_of(
-    snapshot: Snapshot, cluster_snapshot: ClusterSnapshot, kind: str, namespace: str | None, name: str
-) -> str | None:
-    """Return the release that rendered an object or its workload."""
-    from bevel_tui.diagnosis.object_fields import workload_of
-
-    obj = cluster_snapshot.find(kind, namespace, name)
-    workload_kind, workload_name = workload_of(cluster_snapshot, obj, kind) if obj is not None else (kind, name)
-    key = f"{workload_kind}/{namespace or ''}/{workload_name}"
+def _find_release(snapshot: Snapshot, cluster: ClusterSnapshot, kind: str, namespace: str | None, name: str) -> str:
+    """Return the release that rendered an object or its workload. Empty if there is none."""
+    if kind == "Release":
+        return name
+    obj = cluster.find(kind, namespace, name)
+    workload_kind, workload_name = workload_of(cluster, obj, kind) if obj is not None else (kind, name)
+    key = object_key(workload_kind, namespace, workload_name)
     for network in snapshot.networks:
         for step in network.steps:
-            if step.release and step.cluster == cluster_snapshot.cluster and key in step.renders:
+            if step.release and step.cluster == cluster.cluster and key in step.renders:
                 return step.release
-    labels = get_labels(obj or {})
-    return labels.get("app.kubernetes.io/instance") or labels.get("release")
+    labels = KubeObject(obj).labels
+    return labels.get("app.kubernetes.io/instance") or labels.get("release", "")

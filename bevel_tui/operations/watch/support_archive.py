@@ -17,7 +17,6 @@ import tarfile
 from collections.abc import Iterator
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Any
 
 import bevel_tui
 from bevel_tui.network.load import parse_stored
@@ -71,7 +70,7 @@ def _render_files(snapshot: Snapshot, diagnosis: Diagnosis, redaction: Redaction
             yield f"{name}/plan.txt", redaction.text(f"{name}/plan.txt", plan)
 
 
-def _to_json(value: Any) -> str:
+def _to_json(value: object) -> str:
     return json.dumps(value, indent=1, ensure_ascii=False) + "\n"
 
 
@@ -83,14 +82,9 @@ def _safe_name(name: str) -> str:
 def _list_events(cluster: ClusterSnapshot) -> str:
     rows = []
     for event in cluster.of("Event"):
-        involved_object = event.get("involvedObject") or {}
-        when = event.get("lastTimestamp") or event.get("eventTime") or ""
-        object_name = (
-            f"{involved_object.get('namespace') or '-'} {involved_object.get('kind')}/{involved_object.get('name')}"
-        )
-        rows.append(
-            f"{when} {event.get('type')} {event.get('reason')} x{event.get('count') or 1} {object_name}: {event.get('message')}"
-        )
+        when = event.text("lastTimestamp") or event.text("eventTime")
+        subject = f"{event.subject.namespace or '-'} {event.subject.kind}/{event.subject.name}"
+        rows.append(f"{when} {event.type} {event.reason} x{event.count} {subject}: {event.message}")
     return "\n".join(sorted(rows)) + "\n"
 
 
@@ -111,7 +105,7 @@ def _describe_plan(document: str) -> str:
         return ""
 
 
-def _collect_versions(snapshot: Snapshot) -> dict[str, Any]:
+def _collect_versions(snapshot: Snapshot) -> dict[str, object]:
     from importlib.metadata import PackageNotFoundError, version
 
     packages = {}

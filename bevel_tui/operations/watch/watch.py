@@ -14,14 +14,13 @@ from collections.abc import AsyncGenerator, Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cache, partial
 from itertools import chain, starmap
-from typing import Any
 
 from bevel_tui.clusters.connect_clusters import simulation_of
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube import logins
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.deduplicating_client import is_remembering
 from bevel_tui.clusters.kube.guarded_client import GuardedClient
-from bevel_tui.clusters.kube.remembering_client import is_remembering
 from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.clusters.nodes.node_answers import NodeAnswers
 from bevel_tui.clusters.remembered_answers import forget_answers, remember_answers
@@ -46,9 +45,10 @@ from bevel_tui.plan.decide.proposal import Planner, remember_plans
 from bevel_tui.plan.network_facts import build_network_facts, rename_clusters
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME
-from bevel_tui.records.objects import get_mutable
+from bevel_tui.records.objects import MutableObject, get_mutable
 from bevel_tui.records.snapshot import LedgerFigures, ListedVoters, NetworkFacts, Snapshot
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.tasks import gather_outcomes, run_tasks, stop_tasks
 
 #: seconds within which changes are combined; between two snapshots without a change; maximum age of a cluster's
 #: snapshot
@@ -111,7 +111,7 @@ class Watching:
         #: built on demand, because the recorded state that arrives a moment later changes the plan
         self._facts: dict[str, Callable[[], NetworkFacts]] = {}
         self._texts: dict[str, str] = {}
-        self._shown_facts: dict[str, tuple[NetworkFacts, dict[str, str], dict[str, str], NetworkFacts]] = {}
+        self._shown_facts: dict[str, tuple[object, NetworkFacts]] = {}
         self._inventories: dict[str, str] = {}
         #: the recorded state of each network
         self._founding: dict[str, dict[str, str]] = {}
@@ -138,6 +138,10 @@ class Watching:
                     self._add_feed(listed.name, self.wanted.kubeconfig)
                 for hidden in merged.hidden:  # another file of $KUBECONFIG has the same names, as those of k3s do
                     self._add_feed(hidden.name, str(hidden.file))
+        self._start_probers()
+        return self
+
+    def _start_probers(self) -> None:
         if not self._is_single:
             forget_answers(ends_reading=True)
             self._probers.append(asyncio.create_task(self._compare_for_ever()))
@@ -146,14 +150,11 @@ class Watching:
 
             self._probers.append(asyncio.create_task(probe_for_ever(self, self.wanted.probe)))
             self._probers.append(asyncio.create_task(ask_nodes_for_ever(self)))
-        return self
 
     async def __aexit__(self, *_: object) -> None:
         # the checks end first: they use the clients that the clusters' tasks close
-        for tasks in (self._probers, list(self._tasks.values())):
-            for task in tasks:
-                task.cancel()
-            await asyncio.gather(*tasks, return_exceptions=True)
+        await stop_tasks(*self._probers)
+        await stop_tasks(*self._tasks.values())
 
     @property
     def kubeconfig(self) -> str | None:
@@ -228,15 +229,7 @@ class Watching:
         networks = (replace(one, voters=self.voters[one.name]) if one.name in self.voters else one for one in recorded)
         snapshot = Snapshot(time.time(), clusters, tuple(networks))
         for network in snapshot.networks:
-            if at_work(snapshot, network.name):
-                self.checks.at_work(network.name)
-                self.nodes.pop(network.name, None)  # they would be outdated when the run ends
-                self.voters.pop(network.name, None)
-            elif is_stopped(snapshot, network):  # perhaps since its last checks
-                self.checks.forget(network.name)
-                self.ledgers = {
-                    key: some for key, some in self.ledgers.items() if not key.startswith(f"{network.name}/")
-                }
+            self._forget_outdated_answers(snapshot, network)
         snapshot = replace(
             snapshot,
             checks=self.checks.all(snapshot),
@@ -246,17 +239,23 @@ class Watching:
         metrics = tuple(figures for nodes in self.nodes.values() for figures in nodes.figures)
         return replace(snapshot, ledgers=_add_metrics(snapshot, metrics))
 
+    def _forget_outdated_answers(self, snapshot: Snapshot, network: NetworkFacts) -> None:
+        if at_work(snapshot, network.name):
+            self.checks.at_work(network.name)
+            self.nodes.pop(network.name, None)  # they would be outdated when the run ends
+            self.voters.pop(network.name, None)
+        elif is_stopped(snapshot, network):  # perhaps since its last checks
+            self.checks.forget(network.name)
+            self.ledgers = {key: some for key, some in self.ledgers.items() if not key.startswith(f"{network.name}/")}
+
     async def probe(self, network: str | None = None) -> None:
         """Run the reachability checks of a network (None: of all networks) once."""
         from bevel_tui.operations.watch.checks import ask_nodes_once, probe_once
 
         await self.settled(PATIENCE)  # the recorded state of a network decides which addresses are checked
-        probed_networks = [
-            known_network for known_network in self.running_networks() if network in {None, known_network.name}
-        ]
+        selected = [running for running in self.running_networks() if network in {None, running.name}]
         await asyncio.gather(
-            *(probe_once(self, known_network) for known_network in probed_networks),
-            *(ask_nodes_once(self, known_network.name) for known_network in probed_networks),
+            *(probe_once(self, one) for one in selected), *(ask_nodes_once(self, one.name) for one in selected)
         )
 
     async def investigate(self, within: float) -> None:
@@ -297,7 +296,7 @@ class Watching:
         comparison = self._comparisons.setdefault(feed.way, ClusterComparison())
         feed.show_changes(await comparison.update(access, cluster, {*cluster.namespaces, *further_namespaces}))
 
-    async def object(self, cluster: str, kind: str, namespace: str | None, name: str) -> dict[str, Any] | None:
+    async def object(self, cluster: str, kind: str, namespace: str | None, name: str) -> MutableObject | None:
         """Return the complete current object, without the values of a Secret; None if it does not exist.
 
         Raises BevelError(CLUSTER_UNREACHABLE) if the object cannot be read.
@@ -346,7 +345,7 @@ class Watching:
         except ApiError as error:
             raise BevelError(Code.CLUSTER_UNREACHABLE, f"The log for {pod} cannot be read: {error.message}") from None
 
-    async def read_pod_metrics(self, cluster: str, namespace: str) -> list[dict[str, Any]]:
+    async def read_pod_metrics(self, cluster: str, namespace: str) -> list[MutableObject]:
         """Return the PodMetrics of a namespace. The list is empty without a metrics API, or without the right to read it."""
         try:
             return list(await self._find_client(cluster).list("metrics.k8s.io/v1beta1", "PodMetrics", namespace))
@@ -392,30 +391,34 @@ class Watching:
                     self._renew_facts(name)
         unknown = {name: data for name, data in founding.items() if name not in self._facts and name not in inventories}
         for name, document in (list_stopped_presets(unknown) | inventories).items():
-            preset_network = self._documents.get(name) if name in self._preset_names else None
-            if self._inventories.get(name) == document:
-                continue
-            self._inventories[name] = document
-            try:
-                network = parse_stored(document, source=f"the inventory of network {name}")
-            except BevelError:  # written by a newer version; the network's objects can still be shown
-                if preset_network is None:
-                    self._facts[name] = cache(partial(NetworkFacts, name, document=document))
-                    self._changed.set()
-                continue
-            if preset_network is not None:
-                deployed = use_access_of(preset_network, network)
-                if deployed == preset_network:
-                    self._followed.add(name)
-                current = deployed if name in self._followed else use_recorded_domains(preset_network, (network,))
-                if current != preset_network:
-                    self._add_network(current, dump(current))
-            elif not self.wanted.namespaces:
-                self._add_network(network, document)
-            elif ours := organizations_in(network, self.wanted.namespaces, strict=False):
-                visible_network = seen_by(network, ours)
-                self._add_network(visible_network, dump(visible_network))
+            if self._inventories.get(name) != document:
+                self._inventories[name] = document
+                self._add_inventory(name, document)
         self._update_feeds()
+
+    def _add_inventory(self, name: str, document: str) -> None:
+        try:
+            network = parse_stored(document, source=f"the inventory of network {name}")
+        except BevelError:  # written by a newer version; the network's objects can still be shown
+            if name not in self._preset_names:
+                self._facts[name] = cache(partial(NetworkFacts, name, document=document))
+                self._changed.set()
+            return
+        if name in self._preset_names:
+            self._update_preset(self._documents[name], network)
+        elif not self.wanted.namespaces:
+            self._add_network(network, document)
+        elif ours := organizations_in(network, self.wanted.namespaces, strict=False):
+            visible_network = seen_by(network, ours)
+            self._add_network(visible_network, dump(visible_network))
+
+    def _update_preset(self, preset: Network, stored: Network) -> None:
+        deployed = use_access_of(preset, stored)
+        if deployed == preset:
+            self._followed.add(preset.name)
+        current = deployed if preset.name in self._followed else use_recorded_domains(preset, (stored,))
+        if current != preset:
+            self._add_network(current, dump(current))
 
     def _add_network(self, network: Network, document: str) -> None:
         from bevel_tui.clusters.kube.contexts import read
@@ -451,18 +454,11 @@ class Watching:
 
     def _with_own_contexts(self, network: Network) -> Network:
         """Return a network from an inventory, which another person may have written, with the contexts of this user."""
-        feeds = self._match_feeds(network)
-        clusters = tuple(
-            cluster.model_copy(
-                update={
-                    "context": feeds[cluster.name].context,
-                    "kubeconfig": feeds[cluster.name].own_kubeconfig or None,
-                }
-            )
-            if cluster.name in feeds
-            else cluster
-            for cluster in network.clusters
-        )
+        ways = {
+            name: {"context": feed.context, "kubeconfig": feed.own_kubeconfig or None}
+            for name, feed in self._match_feeds(network).items()
+        }
+        clusters = tuple(cluster.model_copy(update=ways.get(cluster.name)) for cluster in network.clusters)
         return network if clusters == network.clusters else network.model_copy(update={"clusters": clusters})
 
     def _list_shown_feeds(self) -> tuple[ClusterFeed, ...]:
@@ -477,33 +473,21 @@ class Watching:
         names = snapshot_names(roles.values(), tuple(self.feeds.values()))
         for feed in self.feeds.values():
             feed.name = names[feed.way]
-            places = {
-                place
-                for network, clusters in roles.items()
-                for cluster, home in clusters.items()
-                if home is feed
-                for place in self._facts[network]().namespaces.get(cluster, ())
-                if not self.wanted.namespaces
-                or place in self.wanted.namespaces
-                or place not in _organization_namespaces(self._facts[network]())
-            }
-            feed.keep(frozenset(places) or self.wanted.namespaces or None)
+            namespaces: set[str] = set()
+            for network, feeds in roles.items():
+                for cluster in (name for name in feeds if feeds[name] is feed):
+                    namespaces |= _select_namespaces(self._facts[network](), cluster, self.wanted.namespaces)
+            feed.keep(frozenset(namespaces) or self.wanted.namespaces or None)
 
     def names(self, network: str) -> dict[str, str]:
         """Return the names of a network's clusters in the snapshot, by their names in the network."""
         known_network = self._documents.get(network)
         if known_network is None:
             return {}
-        clusters = self._match_feeds(known_network)
         used_names = {feed.name for feed in self.feeds.values()}
-        return {
-            cluster.name: clusters[cluster.name].name
-            if cluster.name in clusters
-            else f"{cluster.name} of {network}"
-            if cluster.name in used_names
-            else cluster.name
-            for cluster in known_network.clusters
-        }
+        own_names = (cluster.name for cluster in known_network.clusters)
+        names = {name: f"{name} of {network}" if name in used_names else name for name in own_names}
+        return names | {name: feed.name for name, feed in self._match_feeds(known_network).items()}
 
     def describe(self, network: str) -> NetworkFacts:
         """Return the recorded facts of a network, with the names and contexts of the snapshot's clusters.
@@ -512,20 +496,11 @@ class Watching:
         """
         original, names = self._facts[network](), self.names(network)
         known_network = self._documents.get(network)
-        contexts = (
-            {cluster: feed.context for cluster, feed in self._match_feeds(known_network).items()}
-            if known_network
-            else {}
-        )
-        last_facts = self._shown_facts.get(network)
-        if last_facts is None or last_facts[:3] != (original, names, contexts):
-            last_facts = self._shown_facts[network] = (
-                original,
-                names,
-                contexts,
-                rename_clusters(original, names, contexts),
-            )
-        return last_facts[3]
+        feeds = self._match_feeds(known_network) if known_network else {}
+        sources = (original, names, {cluster: feed.context for cluster, feed in feeds.items()})
+        if network not in self._shown_facts or self._shown_facts[network][0] != sources:
+            self._shown_facts[network] = (sources, rename_clusters(*sources))
+        return self._shown_facts[network][1]
 
 
 async def _ask_first_questions(client: KubeClient) -> None:
@@ -537,12 +512,17 @@ async def _ask_first_questions(client: KubeClient) -> None:
 
     kinds = [(each.api_version, each.kind, each.place) for each in KINDS if not each.metadata_only]
     lists = starmap(ask, [("v1", "ConfigMap", HOME), *kinds, (KUSTOMIZE_API, "Kustomization", None)])
-    await asyncio.gather(simulation_of(client), *lists, return_exceptions=True)
+    await gather_outcomes([simulation_of(client), *lists])
 
 
-def _organization_namespaces(facts: NetworkFacts) -> frozenset[str | None]:
-    """Return the namespaces of organizations. All others belong to gateways."""
-    return frozenset(step.namespace for step in facts.steps if step.organization and step.kind == "namespace")
+def _select_namespaces(facts: NetworkFacts, cluster: str, wanted: frozenset[str]) -> set[str]:
+    """Return a network's namespaces in a cluster. If only some are `wanted`, those of other organizations are left out."""
+    namespaces = set(facts.namespaces.get(cluster, ()))
+    if not wanted:
+        return namespaces
+    return namespaces - (
+        {step.namespace for step in facts.steps if step.organization and step.kind == "namespace"} - wanted
+    )
 
 
 def _add_metrics(snapshot: Snapshot, metrics: tuple[LedgerFigures, ...]) -> tuple[LedgerFigures, ...]:
@@ -577,10 +557,6 @@ def _is_different(last: Snapshot, current: Snapshot) -> bool:
     )
 
 
-def _describe_namespaces(namespaces: frozenset[str]) -> str:
-    return f" with an organization in namespace {', '.join(sorted(namespaces))}" if namespaces else ""
-
-
 async def take_snapshot(
     wanted: WatchScope, *, within: float = 15.0, probe: bool = False, show: Callable[[Snapshot], None] | None = None
 ) -> Snapshot:
@@ -595,7 +571,7 @@ async def take_snapshot(
 async def _read_once(
     wanted: WatchScope, within: float, probe: bool, show: Callable[[Snapshot], None] | None
 ) -> Snapshot:
-    async with Watching(wanted, is_single=True) as watching, _show_meanwhile(watching, show):
+    async with Watching(wanted, is_single=True) as watching, run_tasks(_show_meanwhile(watching, show)):
         await watching.settled(within)
         from bevel_tui.operations.watch.checks import examine_once
         from bevel_tui.operations.watch.network_verdict import read_verdict
@@ -618,19 +594,10 @@ async def _read_once(
     return snapshot
 
 
-@contextlib.asynccontextmanager
-async def _show_meanwhile(watching: Watching, show: Callable[[Snapshot], None] | None) -> AsyncGenerator[None, None]:
-    async def follow(show: Callable[[Snapshot], None]) -> None:
+async def _show_meanwhile(watching: Watching, show: Callable[[Snapshot], None] | None) -> None:
+    if show is not None:
         async for snapshot in watching.snapshots(patience=0.5):
             show(snapshot)
-
-    tasks = [asyncio.create_task(follow(show))] if show else []
-    try:
-        yield
-    finally:
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
 
 
 async def complete_snapshot(watching: Watching) -> Snapshot:
@@ -644,29 +611,30 @@ async def complete_snapshot(watching: Watching) -> Snapshot:
 def nothing_found(watching: Watching) -> BevelError:
     """Return the error for a kubeconfig without networks, with a line for each context."""
     lines = tuple(f"{feed.context}: {feed.access.message or feed.silent}" for feed in watching.feeds.values())
-    silent = [feed.context for feed in watching.feeds.values() if feed.access.state != "ok"]
-    start_remedy = next((local.start_remedy for local in map(find_by_context, silent) if local), None)
-    if any(feed.access.state == "login" for feed in watching.feeds.values()):
-        start_remedy = logins.FINISH_LOGIN
-    if len(silent) == len(watching.feeds):
-        return BevelError(
-            Code.CLUSTER_UNREACHABLE,
-            "None of the clusters in the kubeconfig can be used.",
-            details=lines,
-            remedy=start_remedy,
-        )
-    newer = [facts.name for facts in watching.now().networks if not facts.platform]
-    if newer:
+    unusable = [feed for feed in watching.feeds.values() if feed.access.state != "ok"]
+    remedy = _advise_on_access(unusable)
+    if len(unusable) == len(watching.feeds):
+        message = "None of the clusters in the kubeconfig can be used."
+        return BevelError(Code.CLUSTER_UNREACHABLE, message, details=lines, remedy=remedy)
+    if newer := [facts.name for facts in watching.now().networks if not facts.platform]:
         return BevelError(
             Code.USAGE,
             f"Network {', '.join(newer)} was deployed with a newer version of bevel-tui. This version cannot read its inventory.",
             remedy="Update bevel-tui, or specify contexts (--context) to view all objects in those clusters.",
         )
+    namespaces = ", ".join(sorted(watching.wanted.namespaces))
+    restriction = f" with an organization in namespace {namespaces}" if namespaces else ""
     return BevelError(
         Code.USAGE,
-        f"No network was found in any kubeconfig context{_describe_namespaces(watching.wanted.namespaces)}.",
-        remedy=start_remedy
+        f"No network was found in any kubeconfig context{restriction}.",
+        remedy=remedy
         or "Specify a preset (--preset) or contexts (--context). Only networks deployed with bevel-tui are found automatically. "
         "For a network deployed with Bevel's playbooks, Flux or Helm, run: bevel-tui adopt -o my-network.yaml",
         details=lines,
     )
+
+
+def _advise_on_access(unusable: list[ClusterFeed]) -> str | None:
+    if any(feed.access.state == "login" for feed in unusable):
+        return logins.FINISH_LOGIN
+    return next((local.start_remedy for feed in unusable if (local := find_by_context(feed.context))), None)

@@ -11,28 +11,31 @@ import time
 from collections.abc import AsyncIterator, Awaitable, Callable
 from typing import TypeVar
 
+from bevel_tui.clusters.connect_clusters import simulation_of
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.logins import time_limit
 from bevel_tui.clusters.state.inventory import NETWORK_KEY
 from bevel_tui.clusters.state.recorded_state import group_records
-from bevel_tui.diagnosis.object_fields import containers
 from bevel_tui.diagnosis.relations.awaited_controllers import PROGRAMS, has_stopped_serving
 from bevel_tui.diagnosis.rules.dependencies import ROUTES
 from bevel_tui.diagnosis.suspects import Suspects
 from bevel_tui.operations.watch import container_logs, release_and_vault_details
-from bevel_tui.operations.watch.api_access import (
-    describe_failed_access,
-    describe_unusable_access,
-    measure_access,
-    wait_until_woken,
-)
+from bevel_tui.operations.watch.api_access import describe_unusable_access, measure_access
 from bevel_tui.operations.watch.cluster_matching import ContextChoice
 from bevel_tui.operations.watch.investigation import Evidence, investigate
-from bevel_tui.operations.watch.watched_kinds import KINDS, WatchedKind, reduce_object, reduce_to_identity
+from bevel_tui.operations.watch.watched_kinds import (
+    KINDS,
+    WatchedKind,
+    is_definition_of,
+    reduce_object,
+    reduce_to_identity,
+)
+from bevel_tui.plan.running.release_records import SECRET_PREFIX
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import HOME, NETWORK
-from bevel_tui.records.objects import Object, get_spec, get_status
+from bevel_tui.records.objects import KubeObject, MutableObject, Object, Pod, Workload
 from bevel_tui.records.snapshot import Access, CertificateFacts, ChangedObject, ClusterSnapshot, VaultHealth
+from bevel_tui.tasks import run_tasks
 
 #: seconds between two attempts to connect: minimum and maximum
 _FIRST, _LONGEST = 2.0, 30.0
@@ -115,18 +118,18 @@ class ClusterFeed:
 
         It is the same object as before if nothing has changed for less than `aged` seconds.
         """
-        cluster_time = time.time() + (self.access.skew if self.access.skew and abs(self.access.skew) > 2 else 0.0)
-        last_snapshot = self._snapshot
-        if (
-            last_snapshot is not None
-            and last_snapshot.cluster == self.name
-            and abs(cluster_time - last_snapshot.now) < aged
-        ):
-            return last_snapshot
+        skew = self.access.skew or 0.0
+        cluster_time = time.time() + (skew if abs(skew) > 2 else 0.0)
+        last = self._snapshot
+        if last is None or last.cluster != self.name or abs(cluster_time - last.now) >= aged:
+            last = self._snapshot = self._build_snapshot(cluster_time)
+        return last
+
+    def _build_snapshot(self, cluster_time: float) -> ClusterSnapshot:
         for kind, objects in self._objects.items():
             if kind not in self._tuples:
                 self._tuples[kind] = tuple(objects.values())
-        self._snapshot = ClusterSnapshot(
+        return ClusterSnapshot(
             self.name,
             cluster_time,
             self._evidence.merge_objects(self._tuples),
@@ -143,21 +146,15 @@ class ClusterFeed:
             self._changes,
             self.own_kubeconfig,
         )
-        return self._snapshot
 
     def _log_lines(self) -> dict[str, tuple[str, ...]]:
         """Return the last log lines by container: of running components, and of failed containers that are not ready."""
         pods = self._objects.get("Pod", {})
         lines_by_container = dict(self._running.lines)
         for key, lines in self._logs.lines.items():
-            pod_namespace, pod_name, container = key.split("/")
-            pod = pods.get((pod_namespace, pod_name))
-            ready = (
-                any(container_name == container and entry.get("ready") for container_name, entry in containers(pod))
-                if pod
-                else False
-            )
-            if not ready:
+            namespace, pod_name, container = key.split("/")
+            statuses = Pod(pods.get((namespace, pod_name))).all_statuses
+            if not any(status.name == container and status.is_ready for status in statuses):
                 lines_by_container[key] = lines
         return lines_by_container
 
@@ -184,7 +181,7 @@ class ClusterFeed:
     async def details_read(self, within: float) -> None:
         """Wait until logs and other details of the current objects are read, at most `within` seconds."""
         if self.client is not None:
-            await wait_until_woken(within, self._details_done)
+            await _wait_until_woken(within, self._details_done)
 
     def show_changes(self, changes: tuple[ChangedObject, ...]) -> None:
         """Put the objects that differ from their releases into the snapshot."""
@@ -220,7 +217,7 @@ class ClusterFeed:
             except BevelError as error:
                 self.access = describe_unusable_access(error)
             except ApiError as error:
-                self.access = describe_failed_access(error, self.client.server if self.client else "")
+                self.access = Access(error.state, error.message, self.client.server if self.client else "")
             except TimeoutError:
                 self.access = Access("unreachable", f"no response within {_PATIENCE:.0f} s")
             except Exception as error:  # show the error, because a cluster that is not read would have no findings
@@ -243,19 +240,14 @@ class ClusterFeed:
             self._broken.clear()
             self._refilter.clear()
             self._refused.clear()
-            tasks = [asyncio.create_task(self._watch_kinds(client)), asyncio.create_task(self._read_details(client))]
+            parts = [self._watch_kinds(client), self._read_details(client), self._broken.wait(), self._refilter.wait()]
             if self._follows_changes:
-                tasks.append(asyncio.create_task(self._recheck_access(client)))
-            waits = [asyncio.create_task(self._broken.wait()), asyncio.create_task(self._refilter.wait())]
-            try:
-                await asyncio.wait([*tasks, *waits], return_when=asyncio.FIRST_COMPLETED)
-            finally:
-                for task in (*tasks, *waits):
-                    task.cancel()
-                ended = await asyncio.gather(*tasks, return_exceptions=True)
-            for error in ended:
-                if isinstance(error, Exception):
-                    raise error
+                parts.append(self._recheck_access(client))
+            async with run_tasks(*parts) as tasks:
+                await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+            for task in tasks:
+                if not task.cancelled():
+                    task.result()  # raises its error
             if self._broken.is_set():
                 raise ApiError(0, "Unreachable", f"{client.server} is no longer responding")
 
@@ -276,8 +268,6 @@ class ClusterFeed:
             {name: history.inventory[NETWORK_KEY] for name, history in histories.items() if history.inventory},
             {name: dict(history.founding) for name, history in histories.items() if history.founding},
         )
-        from bevel_tui.clusters.connect_clusters import simulation_of
-
         simulation = await simulation_of(client)
         self.simulated = simulation is not None
         self.external_dns = simulation is not None and simulation.external_dns
@@ -297,18 +287,15 @@ class ClusterFeed:
         try:
             await self._watch_objects(client, watched, watched.place, synced)
         except ApiError as error:
-            if error.status == 0:
-                self._broken.set()
+            if error.status in {0, 401}:
+                self._broken.set()  # the next connection tells why
             elif error.status == 403 and watched.namespaced and not watched.place and self.namespaces:
                 await self._watch_each_namespace(client, watched, synced)
             elif error.status == 404:
                 await self._until_defined(watched, synced)
-            elif error.status == 401:
-                self._broken.set()  # the next connection tells why
             else:
                 self._refused[watched] = (watched.place, error.message)
-                self._objects.pop(watched.kind, None)
-                self._tuples.pop(watched.kind, None)
+                self._forget_kind(watched.kind)
         finally:
             synced.set()
             self._report_change()
@@ -337,39 +324,37 @@ class ClusterFeed:
             if refusals:
                 self._refused[watched] = next(iter(refusals.items()))
             if len(refusals) == len(places):
-                self._objects.pop(watched.kind, None)
-                self._tuples.pop(watched.kind, None)
+                self._forget_kind(watched.kind)
             synced.set()
             self._report_change()
 
+    def _forget_kind(self, kind: str) -> None:
+        self._objects.pop(kind, None)
+        self._tuples.pop(kind, None)
+
     async def _until_defined(self, watched: WatchedKind, synced: asyncio.Event) -> None:
         """Wait until the definition of an unknown kind exists, then start all watches again."""
-        self._objects.pop(watched.kind, None)
-        self._tuples.pop(watched.kind, None)
+        self._forget_kind(watched.kind)
         synced.set()
-        group = watched.api_version.partition("/")[0]
-        while True:
-            for definition in self._objects.get("CustomResourceDefinition", {}).values():
-                spec = get_spec(definition)
-                established = any(
-                    c.get("type") == "Established" and c.get("status") == "True"
-                    for c in get_status(definition).get("conditions") or ()
-                )
-                if spec.get("group") == group and (spec.get("names") or {}).get("kind") == watched.kind and established:
-                    self._refilter.set()
-                    return
+        while not any(
+            is_definition_of(definition, watched.api_version, watched.kind)
+            and definition.condition("Established").is_true
+            for definition in map(KubeObject, self._objects.get("CustomResourceDefinition", {}).values())
+        ):
             await self._defined.wait()
+        self._refilter.set()
 
     async def _watch_objects(
         self, client: KubeClient, watched: WatchedKind, place: str | None, synced: asyncio.Event
     ) -> None:
         objects = self._objects.setdefault(watched.kind, {})
-        fresh: set[tuple[str, str]] = set()
+        #: at the end of the list, these were deleted while the watch was interrupted
+        missing = {key for key in objects if place in {None, key[0]}}
         stream = client.watch(watched.api_version, watched.kind, place, metadata_only=watched.metadata_only)
         async for change, obj in _limit_first_item(stream, self._list_limit):
             if change == "SYNCED":
-                for key in [key for key in objects if key not in fresh and place in {None, key[0]}]:
-                    del objects[key]  # deleted while the watch was interrupted
+                while missing:
+                    objects.pop(missing.pop(), None)
                 self._tuples.pop(watched.kind, None)
                 synced.set()
                 self._report_change()
@@ -377,43 +362,35 @@ class ClusterFeed:
                     await asyncio.Future()  # the stream only opens its watch when it is read further
                 continue
             obj["kind"] = watched.kind
-            meta = obj["metadata"]
-            key = (str(meta.get("namespace") or ""), str(meta["name"]))
-            fresh.add(key)
-            if watched.kind == "ConfigMap" and key[0] == HOME and synced.is_set():
+            key = (obj["metadata"].get("namespace", ""), obj["metadata"]["name"])
+            missing.discard(key)
+            if synced.is_set() and (watched.kind, key[0]) == ("ConfigMap", HOME):
                 await self._inventories(client)
-            if change == "DELETED":
-                objects.pop(key, None)
-            elif self._is_relevant(watched.kind, key[0], obj):
-                objects[key] = reduce_object(obj)
-            else:
-                reduce_to_identity(obj)
-                if objects.pop(key, None) is None:
-                    continue
-            if synced.is_set():
-                self._tuples.pop(watched.kind, None)
-                if watched.kind in {"Pod", "Secret", "Ingress", "Host"}:
-                    self._details.set()
-                elif watched.kind == "CustomResourceDefinition":
-                    old_event, self._defined = self._defined, asyncio.Event()
-                    old_event.set()
-                self._report_change()
+            if self._store_object(objects, key, obj, is_deleted=change == "DELETED") and synced.is_set():
+                self._report_changed_kind(watched.kind)
 
-    def _is_relevant(self, kind: str, place: str, obj: Object) -> bool:
-        if not place or self.namespaces is None or place in self.namespaces or kind == "Lease":
+    def _store_object(
+        self, objects: dict[tuple[str, str], Object], key: tuple[str, str], obj: MutableObject, *, is_deleted: bool
+    ) -> bool:
+        """Return whether the snapshot changes."""
+        if not is_deleted and self._is_relevant(KubeObject(obj)):
+            objects[key] = reduce_object(obj)
             return True
-        if place == HOME and kind == "ConfigMap":  # the records of networks
-            return True
-        if place == _SYSTEM:  # the cluster's DNS and other services that all pods depend on
-            return kind in {"Deployment", "DaemonSet", "Service", "EndpointSlice"} or (
-                kind == "Pod" and _is_unready(obj)
-            )
-        if kind in PROGRAMS:  # programs that create DNS records or serve routes for all namespaces
-            meta = obj["metadata"]
-            app_name = (meta.get("labels") or {}).get("app.kubernetes.io/name")
-            return bool({meta["name"], app_name} & _FOR_ALL) or has_stopped_serving(obj)
-        # admission and conversion webhooks may run in any namespace, and routes there may use the same host names
-        return kind in {"EndpointSlice", "Service", *ROUTES}
+        reduce_to_identity(obj)
+        return objects.pop(key, None) is not None
+
+    def _report_changed_kind(self, kind: str) -> None:
+        self._tuples.pop(kind, None)
+        if kind in {"Pod", "Secret", "Ingress", "Host"}:
+            self._details.set()
+        elif kind == "CustomResourceDefinition":
+            old_event, self._defined = self._defined, asyncio.Event()
+            old_event.set()
+        self._report_change()
+
+    def _is_relevant(self, obj: KubeObject) -> bool:
+        namespace = obj.namespace
+        return namespace is None or self.namespaces is None or namespace in self.namespaces or _affects_others(obj)
 
     # ------------------------------------------------------------ details
 
@@ -440,7 +417,7 @@ class ClusterFeed:
             self._details.clear()
             snapshot = self.snapshot(aged=60.0)
             pods = snapshot.of("Pod")
-            updated = await self._logs.read(client, self._logs.wanted(pods))
+            updated = await self._logs.read(client, pods)
             updated |= await self._running.read(client, pods)
             updated |= await self._read_helm_errors(client, snapshot)
             updated |= await self._read_certificates(client, snapshot)
@@ -451,18 +428,16 @@ class ClusterFeed:
                 self._report_change()
             self._details_done.set()
             await asyncio.sleep(0.2)
-            await wait_until_woken(_SURVEY, self._details)
+            await _wait_until_woken(_SURVEY, self._details)
 
     async def _read_helm_errors(self, client: KubeClient, snapshot: ClusterSnapshot) -> bool:
         updated = False
         for release in snapshot.releases:
-            secret = f"sh.helm.release.v1.{release.name}.v{release.revision}"
-            key = f"{release.namespace}/{secret}"
-            if release.status in {"deployed", "superseded"} or key in self._words:
-                continue
-            if release.status == "failed":
+            record = f"{SECRET_PREFIX}{release.name}.v{release.revision}"
+            key = f"{release.namespace}/{record}"
+            if release.status == "failed" and key not in self._words:
                 self._words[key] = await release_and_vault_details.read_helm_description(
-                    client, release.namespace, secret
+                    client, release.namespace, record
                 )
                 updated = True
         return updated
@@ -497,11 +472,21 @@ async def _limit_first_item(stream: AsyncIterator[T], limit: asyncio.Semaphore) 
         yield item
 
 
-def _is_unready(pod: Object) -> bool:
-    """Whether a pod is unexpectedly not ready. Of the cluster's own pods, only these can explain a problem."""
-    status = get_status(pod)
-    ready = any(
-        condition.get("type") == "Ready" and condition.get("status") == "True"
-        for condition in status.get("conditions") or ()
-    )
-    return not ready and status.get("phase") != "Succeeded"
+def _affects_others(obj: KubeObject) -> bool:
+    """Whether an object outside the namespaces of the networks can matter to them."""
+    if obj.kind == "Lease" or (obj.kind, obj.namespace) == ("ConfigMap", HOME):  # the records of networks
+        return True
+    if obj.namespace == _SYSTEM:  # the cluster's DNS and other services that all pods depend on
+        is_failing_pod = obj.kind == "Pod" and not obj.is_ready and obj.phase != "Succeeded"
+        return is_failing_pod or obj.kind in {"Deployment", "DaemonSet", "Service", "EndpointSlice"}
+    if obj.kind in PROGRAMS:  # programs that create DNS records or serve routes for all namespaces
+        names = {obj.name, obj.labels.get("app.kubernetes.io/name")}
+        return bool(names & _FOR_ALL) or has_stopped_serving(Workload(obj))
+    # admission and conversion webhooks may run in any namespace, and routes there may use the same host names
+    return obj.kind in {"EndpointSlice", "Service", *ROUTES}
+
+
+async def _wait_until_woken(seconds: float, wake: asyncio.Event) -> None:
+    with contextlib.suppress(TimeoutError):
+        async with asyncio.timeout(seconds):
+            await wake.wait()

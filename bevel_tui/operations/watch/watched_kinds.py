@@ -196,6 +196,11 @@ def reduce_to_identity(obj: MutableObject) -> MutableObject:
     return obj
 
 
+def is_definition_of(definition: KubeObject, api_version: str, kind: str) -> bool:
+    """Whether a CustomResourceDefinition defines a kind, in any version."""
+    return (definition.spec.text("group"), definition.spec.text("names", "kind")) == (api_version.partition("/")[0], kind)
+
+
 def _keep_fields(tree: MutableObject, fields: tuple[str, ...]) -> None:
     """Keep only these fields, in place. The new dictionary shares its keys with other objects and has no spare capacity."""
     kept_fields = {field: tree[field] for field in fields if field in tree}

@@ -12,7 +12,7 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.operations.deploy.install.changed_workloads import take_back, take_back_revision
 from bevel_tui.plan.decide.steps.manual_changes import list_namespace_changes
 from bevel_tui.records.masking.redaction import MASK
-from bevel_tui.records.objects import ref_of
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from tests.operations.deploy.views import apply_rule
@@ -55,6 +55,11 @@ apiVersion: v1
 kind: Secret
 metadata: {name: node}
 stringData: {word: first-one}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: node, labels: {backup: daily}}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1024Mi}}}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -99,7 +104,9 @@ class Release:
             await self.client.apply(obj, manager="helm")
 
     def find(self, kind, name="node"):
-        return ref_of(self.mark(next(obj for obj in OBJECTS if (obj["kind"], obj["metadata"]["name"]) == (kind, name))))
+        return KubeObject(
+            self.mark(next(o for o in map(KubeObject, OBJECTS) if (o.kind, o.name) == (kind, name)).json)
+        ).ref
 
     async def edit(self, kind, operation, path, value=None, *, by="kubectl-edit", name="node"):
         self.client.manager = by
@@ -133,6 +140,7 @@ EDITS = [
     (("ConfigMap", "add", "/data/TIMEOUT", "60"), "data.TIMEOUT (added)", "", "60"),
     (("ConfigMap", "replace", "/data/30303", "node:1"), "data.30303", "node:30303", "node:1"),
     (("Secret", "replace", "/data/word", "b3RoZXItb25l"), "data.word", MASK, MASK),
+    (("PersistentVolumeClaim", "replace", "/metadata/labels/backup", "never"), "labels.backup", "daily", "never"),
     (("NetworkPolicy", "replace", "/spec/ingress/0/ports/0/port", 80), "ingress[0].ports", "7051", "80"),
 ]  # fmt: skip
 
