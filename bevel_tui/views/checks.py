@@ -47,11 +47,6 @@ def choose_ledger_state(line: CheckResult) -> str:
     return {"no": "failed", "unknown": "unknown"}.get(answer or "", line.status)
 
 
-def is_leader(result: CheckResult) -> bool:
-    """Whether the orderer that has answered leads a channel. The fact has ``channel:is leader/active/size`` for each one."""
-    return ":1/" in result.facts.get("consenters", "")
-
-
 def ledgers(results: Iterable[CheckResult]) -> tuple[CheckResult, ...]:
     """Like `ledger`, but one for each network. The target of a result is the network's name."""
     return tuple({result.target: result for result in results if result.id == "ledger-works"}.values())

@@ -6,13 +6,14 @@ results by their ids and targets. A problem that belongs to no name gets a row o
 
 from __future__ import annotations
 
-import re
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import takewhile
 
+from bevel_tui.platforms.fabric.health.node_figures import read_facts
 from bevel_tui.records.checks import HOST_FACT, CheckResult, split_target
-from bevel_tui.views.checks import CELL, about, is_leader, place
+from bevel_tui.records.snapshot import LedgerFigures
+from bevel_tui.views.checks import CELL, about, place
 
 HERE = "here"
 #: states of a cell besides those of a check: its result has not arrived; it does not apply to the name
@@ -22,6 +23,7 @@ STAGES = ("DNS", "TCP", "TLS", "Route")
 GATEWAY_ONLY = "only the gateway was tested"
 _WORST_FIRST = ("failed", "warning", PENDING, "ok", "skipped")
 _DNS = ("dns-resolves", "dns-address")
+_STAGE_CHECKS = (_DNS, ("tcp-connect",), ("tls-handshake",), ("route-object", "route-backend", "route-certificate", "route-address"))  # fmt: skip
 #: the checks whose target creates a row
 _NAMING = (*_DNS, "tls-handshake", "protocol")
 #: the answer in a few words, by the code of a check, or by the stage and the word of a pod
@@ -112,14 +114,17 @@ def list_rows_by_origin(
     rows_by_origin: dict[str, list[HostRow]] = {}
     for origin, results in by_origin.items():
         if origin == HERE:
-            rows = _list_local_rows(results, is_running)
-            begun = {row.key for row in rows}
-            rows += [HostRow(*key, PENDING, "", ("skipped",) * len(STAGES)) for key in awaited if key not in begun]
+            rows = _add_awaited_rows(_list_local_rows(results, is_running), awaited)
         else:
             local_rows = {row.key: row for row in rows_by_origin.get(HERE, ())}
             rows = [_complete_pod_row(row, local_rows.get(row.key), results) for row in _list_pod_rows(results)]
         rows_by_origin[origin] = _sort_rows([*rows, *_list_other_problems(results, rows)])
     return rows_by_origin
+
+
+def _add_awaited_rows(rows: Sequence[HostRow], awaited: Collection[tuple[str, str]]) -> list[HostRow]:
+    begun = {row.key for row in rows}
+    return [*rows, *(HostRow(*key, PENDING, "", ("skipped",) * len(STAGES)) for key in awaited if key not in begun)]
 
 
 def _sort_rows(rows: Sequence[HostRow]) -> list[HostRow]:
@@ -149,56 +154,74 @@ def _list_local_rows(checks: Sequence[CheckResult], is_running: bool) -> list[Ho
     by_host: dict[tuple[str, str], list[CheckResult]] = {}
     for check in checks:
         by_host.setdefault((check.cluster, split_target(check.target.partition(" (")[0])[0]), []).append(check)
-    shared = [check for check in checks if check.status == "failed" and check.category in ("gateway", "dns")]
-    shared = [check for check in shared if check.id not in _DNS]
     rows = []
     for (cluster, host), own in by_host.items():
-        if not any(check.id in _NAMING for check in own):
-            continue
-        addresses = tuple(dict.fromkeys(a for check in own for a in check.facts.get("addresses", "").split()))
-        ports = {split_target(check.target)[1] for check in own}
-        links = {f"{address}:{port}" for address in addresses for port in ports}
-        links.update(check.facts["backend"] for check in own if "backend" in check.facts)
-        linked = [
-            check
-            for name in {split_target(link)[0] for link in links} - {host}
-            for check in by_host.get((cluster, name), ())
-            if check.target in links
-        ]
-        if any(check.status == "skipped" for check in own):
-            linked += [c for c in shared if c.cluster == cluster and split_target(c.target)[1] in (None, *ports)]
-        results = tuple(sorted({id(check): check for check in (*own, *linked)}.values(), key=place))
-        rows.append(_build_local_row(cluster, host, addresses, results, is_running))
+        if any(check.id in _NAMING for check in own):
+            related = (*own, *_list_link_checks(own, cluster, by_host), *_list_shared_failures(own, cluster, checks))
+            results = tuple(sorted({id(check): check for check in related}.values(), key=place))
+            rows.append(_build_local_row(cluster, host, _list_addresses(own), results, is_running))
     return rows
+
+
+def _list_addresses(checks: Sequence[CheckResult]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(address for check in checks for address in check.facts.get("addresses", "").split()))
+
+
+def _list_link_checks(
+    own: Sequence[CheckResult], cluster: str, by_host: Mapping[tuple[str, str], Sequence[CheckResult]]
+) -> list[CheckResult]:
+    """The checks of the addresses and of the Service to which a name leads."""
+    ports = {split_target(check.target)[1] for check in own}
+    links = {f"{address}:{port}" for address in _list_addresses(own) for port in ports}
+    links.update(check.facts["backend"] for check in own if "backend" in check.facts)
+    return [
+        check for link in links for check in by_host.get((cluster, split_target(link)[0]), ()) if check.target == link
+    ]
+
+
+def _list_shared_failures(own: Sequence[CheckResult], cluster: str, checks: Sequence[CheckResult]) -> list[CheckResult]:
+    """The failures of the gateway or the zone because of which the checks of a name were skipped."""
+    if all(check.status != "skipped" for check in own):
+        return []
+    ports = {None, *(split_target(check.target)[1] for check in own)}
+    failures = (check for check in checks if (check.cluster, check.status) == (cluster, "failed"))
+    shared = (check for check in failures if check.category in ("gateway", "dns") and check.id not in _DNS)
+    return [check for check in shared if split_target(check.target)[1] in ports]
 
 
 def _build_local_row(
     cluster: str, host: str, addresses: tuple[str, ...], checks: tuple[CheckResult, ...], is_running: bool
 ) -> HostRow:
-    answers = [check for check in checks if check.id == "protocol"]
-    missing = PENDING if is_running and not answers else UNUSED
-
-    def judge_stage(*ids: str) -> str:
-        return find_worst_state((check.status for check in checks if check.id in ids), missing)
-
-    dns, tcp, tls = judge_stage(*_DNS), judge_stage("tcp-connect"), judge_stage("tls-handshake")
-    route = judge_stage("route-object", "route-backend", "route-certificate", "route-address")
-    route = PENDING if route == "ok" and PENDING in (dns, tcp, tls) else route  # the columns fill from left to right
+    stages = _judge_stages(checks, is_running)
     # that a name is open to strangers is no fault of the way to it, so the problem has a row of its own
     checks = tuple(check for check in checks if check.category != "exposure")
-    problem = _find_problem(checks)
     passed = [check for check in checks if check.id in ("tls-handshake", "protocol") and check.status == "ok"]
-    state: str
-    if problem is not None:
-        state, answer = problem.status, _SHORT_ANSWERS.get(problem.code or "", problem.summary)
-    elif passed:
-        state, answer = "ok", _shorten_answer(passed[-1], checks)
-    elif answers:
-        state, answer = "skipped", answers[0].summary
-    else:
-        state, answer = (PENDING, "") if is_running else ("skipped", "not checked")
-    seconds = sum(passed[-1].phases.values()) or None if passed and state != "failed" else None
-    return HostRow(cluster, host, state, answer, (dns, tcp, tls, route), addresses, seconds, checks)
+    state, answer = _summarize_checks(checks, passed, is_running)
+    seconds = sum(passed[-1].phases.values()) if passed and state != "failed" else None
+    return HostRow(cluster, host, state, answer, stages, addresses, seconds or None, checks)
+
+
+def _judge_stages(checks: Sequence[CheckResult], is_running: bool) -> tuple[str, ...]:
+    missing = PENDING if is_running and all(check.id != "protocol" for check in checks) else UNUSED
+    dns, tcp, tls, route = (
+        find_worst_state((check.status for check in checks if check.id in ids), missing) for ids in _STAGE_CHECKS
+    )
+    if route == "ok" and PENDING in (dns, tcp, tls):  # the columns fill from left to right
+        route = PENDING
+    return dns, tcp, tls, route
+
+
+def _summarize_checks(
+    checks: Sequence[CheckResult], passed: Sequence[CheckResult], is_running: bool
+) -> tuple[str, str]:
+    """The state of a row, and its answer."""
+    if problem := _find_problem(checks):
+        return problem.status, _SHORT_ANSWERS.get(problem.code or "", problem.summary)
+    if passed:
+        return "ok", _shorten_answer(passed[-1], checks)
+    if skipped := next((check for check in checks if check.id == "protocol"), None):
+        return "skipped", skipped.summary
+    return (PENDING, "") if is_running else ("skipped", "not checked")
 
 
 def _find_problem(checks: Iterable[CheckResult]) -> CheckResult | None:
@@ -215,15 +238,19 @@ def _shorten_answer(answer: CheckResult, checks: Sequence[CheckResult]) -> str:
         # nodes are asked when they have started, so their heights in one deployment cannot be compared
         is_growing = any(check.id == "ledger-grows" and check.status == "ok" for check in checks)
         return "new blocks arrive" if is_growing else f"healthy, block {facts['block']}"
-    if "consenters" in facts:
-        return "healthy, leader" if is_leader(answer) else "healthy, follower"
-    if heights := re.findall(r":(\d+)", facts.get("last-heights", "")):
-        return f"healthy, block {max(0, max(map(int, heights)) - 1)}"  # the first block is block 0
+    if channels := read_facts(facts):
+        return f"healthy, {_describe_channels(channels)}"
     if answer.target.startswith("tcp://"):
         return f"port {split_target(answer.target)[1]} is open"
     if answer.target.startswith(("ws://", "wss://")):
         return "accepts WebSocket"
     return "responds over HTTP" if answer.target.startswith("http://") else "responds over TLS"
+
+
+def _describe_channels(channels: Sequence[LedgerFigures]) -> str:
+    if channels[0].voters is not None:
+        return "leader" if any(figures.is_leader for figures in channels) else "follower"
+    return f"block {max(0, *(figures.height or 0 for figures in channels))}"
 
 
 # ---------------------------------------------------------------- from a pod
@@ -277,17 +304,18 @@ def fold_rows(rows: Sequence[HostRow], *, keep: Collection[str] = (), most_alike
         groups.setdefault(likeness if row.host and row.cluster not in keep else (row.key,), []).append(row)
     folded = []
     for group in groups.values():
-        first = group[0]
-        if len(group) <= (most_alike if is_bad(first.state) else 2):
-            folded += group
-            continue
-        stages = tuple(find_worst_state(column, UNUSED) for column in zip(*(row.stages for row in group), strict=True))
-        slowest = max((row.seconds for row in group if row.seconds), default=None)
-        answer = "all passed" if first.state == "ok" else first.answer
-        domain = find_domain(first.cluster, group)
-        host = f"*.{domain}" if domain else first.host
-        folded.append(replace(first, host=host, stages=stages, seconds=slowest, answer=answer, size=len(group)))
+        most = most_alike if is_bad(group[0].state) else 2
+        folded += group if len(group) <= most else [_merge_rows(group)]
     return folded
+
+
+def _merge_rows(rows: Sequence[HostRow]) -> HostRow:
+    first, domain = rows[0], find_domain(rows[0].cluster, rows)
+    stages = tuple(find_worst_state(column, UNUSED) for column in zip(*(row.stages for row in rows), strict=True))
+    slowest = max((row.seconds for row in rows if row.seconds), default=None)
+    answer = "all passed" if first.state == "ok" else first.answer
+    host = f"*.{domain}" if domain else first.host
+    return replace(first, host=host, stages=stages, seconds=slowest, answer=answer, size=len(rows))
 
 
 def find_domain(cluster: str, rows: Sequence[HostRow]) -> str:
