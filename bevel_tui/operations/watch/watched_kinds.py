@@ -198,7 +198,7 @@ def reduce_to_identity(obj: MutableObject) -> MutableObject:
 
 def is_definition_of(definition: KubeObject, api_version: str, kind: str) -> bool:
     """Whether a CustomResourceDefinition defines a kind, in any version."""
-    return (definition.spec.text("group"), definition.spec.text("names", "kind")) == (api_version.partition("/")[0], kind)
+    return definition.spec.text("names", "kind") == kind and api_version.startswith(f"{definition.spec.text('group')}/")
 
 
 def _keep_fields(tree: MutableObject, fields: tuple[str, ...]) -> None:

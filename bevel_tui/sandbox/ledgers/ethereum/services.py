@@ -3,9 +3,13 @@
 from __future__ import annotations
 
 import json
+from collections import Counter
+from collections.abc import Mapping
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, answer
+from bevel_tui.records.objects import JsonView, Pod
+from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, SimulatedNode, answer
 from bevel_tui.sandbox.ledgers.ethereum.managers import known_keys, manager_in
 from bevel_tui.sandbox.workloads.shared_state import HttpAnswer, PlatformServices
 
@@ -16,6 +20,24 @@ _JSON = "application/json"
 #: seconds for `eth_getLogs`, which reads every block of its range
 _LOG_SEARCH = 5.0
 _NO_JSON = {"jsonrpc": "2.0", "id": None, "error": {"code": -32700, "message": "Parse error"}}
+_SEND = "eth_sendRawTransaction"
+#: Besu's names for the errors of a transaction, by their message [RpcErrorType.java]
+_ERROR_TYPES = {
+    "Transaction pool not enabled": "TX_POOL_DISABLED",
+    "Sender account not authorized to send transactions": "TX_SENDER_NOT_AUTHORIZED",
+    "Nonce too low": "NONCE_TOO_LOW",
+    "Wrong chainId": "WRONG_CHAIN_ID",
+    "Upfront cost exceeds account balance": "TRANSACTION_UPFRONT_COST_EXCEEDS_BALANCE",
+}
+#: Besu disables its pool while it lacks more blocks [Synchronizer.DEFAULT_IN_SYNC_TOLERANCE]
+_IN_SYNC_TOLERANCE = 5
+
+
+@dataclass(slots=True)
+class SentRequests:
+    """The transactions that clients have sent, by the uid of the pod and the type of the error. A success has none."""
+
+    counts: Counter[tuple[str, str]] = field(default_factory=Counter)
 
 
 def _answer_rpc(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
@@ -26,8 +48,42 @@ def _answer_rpc(world: World, component: Component, method: str, path: str, body
         request = json.loads(body)
     except ValueError:
         return HttpAnswer(400, json.dumps(_NO_JSON).encode(), _JSON)
+    if isinstance(request, dict) and request.get("method") == _SEND:
+        return HttpAnswer(200, json.dumps(_take_transaction(world, component, request)).encode(), _JSON)
     seconds = _LOG_SEARCH if isinstance(request, dict) and request.get("method") == "eth_getLogs" else 0.0
     return HttpAnswer(200, json.dumps(answer(world.ledger(Ledger), component, request)).encode(), _JSON, seconds)
+
+
+def _take_transaction(world: World, component: Component, request: Mapping[str, object]) -> Mapping[str, object]:
+    ledger = world.ledger(Ledger)
+    node = ledger.node(component.site, dict(component.pod))
+    if refusal := _find_refusal(ledger, node) if node else "":
+        reply = {"jsonrpc": "2.0", "id": request.get("id"), "error": {"code": -32000, "message": refusal}}
+    else:
+        reply = answer(ledger, component, request)
+    message = JsonView(reply).text("error", "message")
+    error_type = _ERROR_TYPES.get(message, "INVALID_PARAMS") if message else ""
+    world.ledger(SentRequests).counts[Pod(component.pod).uid, error_type] += 1
+    return reply
+
+
+def _find_refusal(ledger: Ledger, node: SimulatedNode) -> str:
+    """Why a Besu node takes no transaction at all. The simulated allowlist of accounts is empty."""
+    if b"permissions-accounts-config-file-enabled=true" in node.config:
+        return "Sender account not authorized to send transactions"
+    front = max(map(ledger.block_number, ledger.peers(node)), default=0)
+    is_behind = front - ledger.block_number(node) > _IN_SYNC_TOLERANCE
+    return "Transaction pool not enabled" if node.config and is_behind else ""
+
+
+def _write_request_counts(world: World, component: Component) -> list[str]:
+    uid = Pod(component.pod).uid
+    counts = {error_type: count for (pod, error_type), count in world.ledger(SentRequests).counts.items() if pod == uid}
+    lines = [f'besu_rpc_request_time_count{{methodName="{_SEND}"}} {sum(counts.values())}\n'] if counts else []
+    for error_type in sorted(counts.keys() - {""}):
+        labels = f'errorType="{error_type}",rpcMethod="{_SEND}"'
+        lines.append(f"besu_rpc_errors_count_total{{{labels}}} {counts[error_type]}.0\n")
+    return lines
 
 
 def _answer_tessera(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
@@ -79,6 +135,8 @@ def answer_metrics(world: World, component: Component, method: str, path: str, b
     if names is None or facts is None or is_besu != (path == "/metrics"):
         return HttpAnswer(404, b"404 page not found\n")
     lines = [f"# TYPE {name} gauge\n{name} {facts[fact]}\n" for name, fact in names.items()]
+    if is_besu:
+        lines += _write_request_counts(world, component)
     return HttpAnswer(200, "".join(lines).encode())
 
 
