@@ -22,6 +22,7 @@ REAL = Path(__file__).parent / "real"
         ("fabric-blocked-port", {"supplychain", "carrier"}, "NET-ANSWER"),
         ("fabric-broadcast-timeout", {"carrier"}, "CHANGED"),
         ("fabric-wrong-package-id", {"supplychain", "carrier"}, "CHANGED"),
+        ("fabric-dead-resolver-after-restart", {"carrier"}, "POD-RESOLVE"),
         ("besu-deleted-routes", {"carrier"}, "HELM-GONE"),
         ("besu-wrong-tls-secret", {"carrier"}, "SHARED"),
         ("besu-blocked-port", {"carrier"}, "NET-ANSWER"),
@@ -82,10 +83,14 @@ def test_a_halt_names_the_voters_outside_the_preset():
     assert stranger in diagnose(snapshot).roots[0].cause
 
 
-def test_refusals_in_all_organizations_are_not_green():
-    snapshot = load(REAL / "fabric-approved-wrong-package.json.gz")
+@pytest.mark.parametrize(
+    ("name", "namespace"),
+    [("fabric-approved-wrong-package", "carrier-net"), ("fabric-lost-package", "supplychain-net")],
+)
+def test_refusals_everywhere_lead_to_the_peer_without_chaincode(name, namespace):
+    snapshot = load(REAL / f"{name}.json.gz")
     assert judge_health(snapshot, snapshot.networks[0]).answer == "no"
-    assert {root.code for root in diagnose(snapshot).roots} == {"LEDGER-REQUESTS"}
+    assert [(root.code, root.namespace) for root in diagnose(snapshot).roots] == [("LEDGER-REQUESTS", namespace)]
 
 
 def test_a_pause_of_the_clients_hides_no_frequent_failures():

@@ -13,10 +13,11 @@ from itertools import permutations, product
 from typing import NamedTuple
 
 from bevel_tui.diagnosis.health.model import BrokenLink, Direction, Partners
+from bevel_tui.diagnosis.messages.failed_connections import find_stage
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
 from bevel_tui.platforms.common.block_lag import LATENESS, count_gap
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
-from bevel_tui.records.snapshot import LedgerFigures, Snapshot
+from bevel_tui.records.snapshot import LedgerFigures, ProgramAnswer, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
 #: how far the pools of connected nodes may differ, because transactions are on their way: a factor, and a number on top of it
@@ -132,12 +133,19 @@ def find_unreached(snapshot: Snapshot, states: Sequence[NodeState], obstructed: 
     }
     outcomes: dict[Partners, set[str]] = {}
     for state in states:
-        if state.state != "ready" or state.settled > snapshot.taken:
-            continue
-        for answer in state.relayed:
+        for answer in _list_telling_answers(snapshot, state):
             if (answer.partner, state.node.role) not in excused:
                 outcomes.setdefault((answer.organization, answer.partner), set()).add(answer.state)
     return frozenset(partners for partners in outcomes if outcomes[partners] == {"silent"})
+
+
+def _list_telling_answers(snapshot: Snapshot, state: NodeState) -> Sequence[ProgramAnswer]:
+    """A node that has just started may not be connected yet. But no start explains a failed lookup or handshake."""
+    if state.state != "ready":
+        return ()
+    if state.settled <= snapshot.taken:
+        return state.relayed
+    return [one for one in state.relayed if one.state == "answers" or find_stage(one.detail) in {"name", "TLS"}]
 
 
 def find_unreached_clusters(states: Sequence[NodeState], unreached: frozenset[Partners]) -> frozenset[Direction]:

@@ -6,7 +6,7 @@ raises a doubt at most, unless somebody has changed a node on that link, or the 
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from bevel_tui.diagnosis.health.model import BrokenLink
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
@@ -40,7 +40,8 @@ def find_request_link(
     """The link with the best evidence against it. A node that leaves requests waiting for `timeout` seconds is in doubt."""
     all_counts = sorted(state.requests, key=lambda counts: list(_STEPS).index(counts.step))
     counted = (_judge_counts(snapshot, state, states, counts, timeout) for counts in all_counts)
-    links = [*_find_silent_contracts(snapshot, state, states), *filter(None, counted)]
+    contracts = (*_find_silent_contracts(snapshot, state, states), *_find_bypassed_contracts(state, states))
+    links = [*contracts, *filter(None, counted)]
     # a node that is down explains a silent chaincode, and any delay
     links = [one for one in links if (one.link, one.is_doubt) == ("requests", False) or not _has_down_end(one)]
     return min(links, key=lambda link: link.is_doubt, default=None)
@@ -122,6 +123,24 @@ def _find_silent_contracts(snapshot: Snapshot, state: NodeState, states: Sequenc
             reason = f"{state.node} gets no answer from chaincode {answer.contract}"
             servers = _list_far_ends(state, states, {"chaincode"}, answer.contract, is_local=True)
             yield BrokenLink("chaincode", state, reason, (answer.channel,), answer.contract, servers, answer.detail)
+
+
+def _find_bypassed_contracts(state: NodeState, states: Sequence[NodeState]) -> Iterator[BrokenLink]:
+    """A peer first calls its own chaincode. If it sends the requests of its clients to another organization's, it has none."""
+    is_refusing = any(one.step == "endorsement" and one.failed_at == one.asked for one in state.requests)
+    if not is_refusing or not _is_refused_everywhere("endorsement", states):
+        return
+    own_called = _list_called_contracts(one for one in states if one.node.organization == state.node.organization)
+    for channel, contract in sorted(_list_called_contracts(states) - own_called):
+        if servers := _list_far_ends(state, states, {"chaincode"}, contract, is_local=True):
+            reason = f"{state.node} does not run chaincode {contract}"
+            evidence = "it refuses its clients without calling the chaincode, which other organizations do call"
+            yield BrokenLink("chaincode", state, reason, (channel,), contract, servers, evidence)
+
+
+def _list_called_contracts(states: Iterable[NodeState]) -> set[tuple[str, str]]:
+    all_counts = (counts for state in states for counts in state.requests if counts.contract)
+    return {(one.channel, one.contract) for one in all_counts if one.is_passing or one.recent_failed}
 
 
 def _list_far_ends(

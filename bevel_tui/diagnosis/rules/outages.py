@@ -14,7 +14,7 @@ from bevel_tui.diagnosis.health.partitions import describe_cuts, describe_unreac
 from bevel_tui.diagnosis.health.requests import CHECK_CHAINCODE
 from bevel_tui.diagnosis.health.services import describe_stuck_pools
 from bevel_tui.diagnosis.logs.access_logs import LOST_BACKEND
-from bevel_tui.diagnosis.logs.log_lines import extract_message, is_complaint
+from bevel_tui.diagnosis.logs.log_lines import extract_message, find_age, is_complaint
 from bevel_tui.diagnosis.messages.failed_connections import find_stage
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.object_fields import quote
@@ -48,8 +48,10 @@ _STEP_REMEDIES = {
     "endorsement": (f"Read the error that a client gets. If its requests are right: {CHECK_CHAINCODE} This command asks each chaincode:", "check"),
     "ordering": ("Read the orderers' logs, and check the channel's state and policies. This command sends a transaction:", "check --transaction"),
 }  # fmt: skip
-#: by step: the function under whose name a peer logs its errors [hyperledger/fabric: internal/pkg/gateway, core/endorser]
-_METHODS = {"ordering": "Submit", "chaincode": "simulateProposal"}
+#: by step: the logger of a peer that writes its errors [hyperledger/fabric: internal/pkg/gateway, core/endorser]
+_LOGGERS = {"endorsement": "[gateway]", "ordering": "[gateway] Submit", "chaincode": "[endorser]"}
+#: seconds after which a log line says nothing about the requests that fail now
+_PRESENT = 60.0
 _LONG_ID = re.compile(r" \w{1,20}=[0-9a-f]{32,}")
 #: by the stage at which a request to another organization has failed: the code, the cause and the remedy
 _STAGES = {
@@ -193,9 +195,13 @@ def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, brok
 
 def _find_request_error(snapshot: Snapshot, broken: BrokenLink) -> str:
     """The node's newest complaint about the requests of the broken step. The counters only have the name of the error."""
-    method = _METHODS.get(broken.step)
-    lines = [line for line in _list_complaints(snapshot, broken.state) if method and f"{method} ->" in line]
-    return quote(_LONG_ID.sub("", extract_message(lines[-1]))) if lines else ""
+    cluster, logger = snapshot.cluster(broken.state.cluster), _LOGGERS.get(broken.step)
+    if cluster is None or logger is None:
+        return ""
+    for line in reversed(_list_complaints(snapshot, broken.state)):
+        if logger in line and (find_age(line, cluster.now) or 0.0) <= _PRESENT:
+            return quote(_LONG_ID.sub("", extract_message(line)))
+    return ""
 
 
 def _list_complaints(snapshot: Snapshot, state: NodeState) -> list[str]:
