@@ -11,7 +11,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, ClassVar
@@ -19,26 +19,25 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from textual import constants
 from textual.app import App, SystemCommand
 from textual.binding import Binding, BindingType
-from textual.css.query import NoMatches
 from textual.driver import Driver
-from textual.filter import LineFilter
+from textual.filter import ANSIToTruecolor, LineFilter
 from textual.screen import Screen
-from textual.widget import MountError
-from textual.worker import WorkerFailed
 
 from bevel_tui.key_bindings import DEFAULTS, complete_keymap
 from bevel_tui.records.errors import ExitCode
 from bevel_tui.ui import login_room, signals
 from bevel_tui.ui.chosen_theme import read_theme, save_theme
-from bevel_tui.ui.control_characters import ControlCharacterFilter
 from bevel_tui.ui.key_order import OrderedKeys
+from bevel_tui.ui.line_filters import ControlCharacterFilter, FailureMarker
 from bevel_tui.ui.palette import Commands, PaletteCommand
+from bevel_tui.ui.textual_internals import TerminalDriver
 from bevel_tui.ui.themes import THEMES, named_colours, reduce_colours
 
 if TYPE_CHECKING:
     from rich.terminal_theme import TerminalTheme
 
     from bevel_tui.ui.deployment.session import Deployment, Session
+    from bevel_tui.ui.widgets.dialog import Dialog
     from bevel_tui.ui.wizard.session import Setup
 
 #: the styles that the start screen does not need. Parsing them takes about 10 ms
@@ -47,7 +46,7 @@ _OTHER_STYLES = ("styles.tcss", "wizard/wizard.tcss", "dashboard/dashboard.tcss"
 _LONGEST_STOP = 2.0
 
 
-class BevelApp(OrderedKeys[int]):
+class BevelApp(OrderedKeys):
     """The bevel-tui application. `first` is the screen that it opens with.
 
     `theme` is one of `themes.THEMES` or of Textual's themes; `keymap` maps ids of bindings to keys. `clock` returns
@@ -57,7 +56,6 @@ class BevelApp(OrderedKeys[int]):
     TITLE = "bevel-tui"
     CSS_PATH = "first_frame.tcss"
     COMMANDS: ClassVar = {Commands}
-    ENABLE_COMMAND_PALETTE = True
     ESCAPE_TO_MINIMIZE = False
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("q", "quit", "Quit", id="leave", tooltip="Quit"),
@@ -72,40 +70,22 @@ class BevelApp(OrderedKeys[int]):
 
     def get_driver_class(self) -> type[Driver]:
         """Our driver, unless the environment names another one, as `textual serve` does."""
-        if constants.DRIVER is not None:
-            return super().get_driver_class()
-        from bevel_tui.ui.terminal_driver import TerminalDriver
-
-        return TerminalDriver
+        return TerminalDriver if constants.DRIVER is None else super().get_driver_class()
 
     async def run_async(self, **options: Any) -> int | None:
         """Run until the user leaves. After a crash, the exit code says that the program has failed."""
         code = await super().run_async(**options)
         return int(ExitCode.FAILED) if self.return_code else code
 
-    def _handle_exception(self, error: Exception) -> None:
-        """A callback that was due when the application began to exit may find its widgets gone. That is no crash."""
-        cause = error.error if isinstance(error, WorkerFailed) else error
-        if not (self._exit and isinstance(cause, MountError | NoMatches)):
-            super()._handle_exception(error)
-
-    def _fatal_error(self) -> None:
-        """End with a traceback. Textual's own one shows local variables, which may hold a passphrase."""
-        from rich.traceback import Traceback
-
-        self.panic(Traceback())
-
     def get_line_filters(self) -> Sequence[LineFilter]:
-        """Textual's filters, then the filter that removes control characters."""
-        other_filters = tuple(super().get_line_filters())
-        if self._filtered_for != (other_filters, self.theme):
-            self._filtered_for = (other_filters, self.theme)
-            if self.no_color:
-                from bevel_tui.ui.no_colour import FailureMarker
-
-                *first_filters, to_grey = other_filters
-                other_filters = (*first_filters, FailureMarker(self.current_theme), to_grey)
-            self._harmless = ControlCharacterFilter(other_filters)
+        """Textual's filters with the named colours of our theme, then the filter that removes control characters."""
+        filters = list(super().get_line_filters())
+        if self._filtered_for != (filters, self.theme, self._has_few_colours):
+            self._filtered_for = (filters, self.theme, self._has_few_colours)
+            filters = [ANSIToTruecolor(self.ansi_theme) if isinstance(f, ANSIToTruecolor) else f for f in filters]
+            if self.no_color:  # Textual's last filter turns colours into grey
+                filters.insert(-1, FailureMarker(self.current_theme))
+            self._harmless = ControlCharacterFilter(filters)
         return [self._harmless]
 
     @property
@@ -115,13 +95,12 @@ class BevelApp(OrderedKeys[int]):
 
     def __init__(
         self,
-        first: Screen[Any],
+        first: Screen[None],
         *,
         theme: str | None = None,
         keymap: Mapping[str, str] | None = None,
         clock: Callable[[], float] = time.time,
     ) -> None:
-        self._harmless = ControlCharacterFilter(())
         self._has_few_colours = False
         super().__init__()
         self.clock = clock
@@ -130,11 +109,11 @@ class BevelApp(OrderedKeys[int]):
         self._first = first
         self._has_all_styles = False
         self._complaints: list[str] = []
-        self._quit_dialog: Screen[Any] | None = None
+        self._quit_dialog: Dialog | None = None
         #: whether the user has confirmed quitting, and the application only waits for its runs
         self._is_quitting = False
-        self._deaf: Callable[[], None] = lambda: None
-        self._withdraw_room: Callable[[], None] = lambda: None
+        #: the handlers of signals, and the offer to logins
+        self._listeners = ExitStack()
         for own_theme in THEMES:
             self.register_theme(own_theme)
         self._theme_setting = theme
@@ -159,7 +138,6 @@ class BevelApp(OrderedKeys[int]):
         self.set_reactive(App.theme, theme_name)
         self.set_class(True, f"-theme-{theme_name}", update=False)
         self.stylesheet.set_variables(self.get_css_variables())
-        self._refresh_truecolor_filter(self.ansi_theme)
 
     def action_change_theme(self) -> None:
         """Offer the themes, ours first."""
@@ -180,9 +158,8 @@ class BevelApp(OrderedKeys[int]):
         for own_theme in THEMES:
             self.register_theme(reduce_colours(own_theme))
         self.refresh_css(animate=False)
-        self._refresh_truecolor_filter(self.ansi_theme)
 
-    def get_default_screen(self) -> Screen[Any]:
+    def get_default_screen(self) -> Screen[None]:
         """Use the first screen as the bottom of the stack, without an empty screen below it."""
         return self._first
 
@@ -205,8 +182,8 @@ class BevelApp(OrderedKeys[int]):
     def on_mount(self) -> None:
         if self.console.color_system == "standard" and not self.is_headless:
             self.use_few_colours()
-        self._deaf = signals.listen(self._end)
-        self._withdraw_room = login_room.offer_room(self)
+        self._listeners.callback(signals.listen(self._end))
+        self._listeners.enter_context(login_room.offer_room(self))
         for complaint in self._complaints:
             self.notify(complaint, severity="warning")
 
@@ -214,7 +191,7 @@ class BevelApp(OrderedKeys[int]):
         """Show a message. It may quote what the user has typed, so brackets are no markup."""
         super().notify(message, **{**options, "markup": False})
 
-    def get_system_commands(self, screen: Screen[Any]) -> Iterable[SystemCommand]:
+    def get_system_commands(self, screen: Screen[None]) -> Iterable[SystemCommand]:
         """The palette's commands that work on every screen."""
         yield SystemCommand("Theme", "Choose the colours. The choice is kept", self.action_change_theme)
         yield SystemCommand("Screenshot", "Save a screenshot (SVG) in the current folder", self.save_picture)
@@ -242,7 +219,7 @@ class BevelApp(OrderedKeys[int]):
             self.screen.set_focus(fields[-1])
         self.call_later(self.simulate_key, key)  # a key that the dialog itself has sent would not bubble past it
 
-    def return_to(self, screen: Screen[Any]) -> None:
+    def return_to(self, screen: Screen[None]) -> None:
         """Close the screens above this one."""
         while self.screen is not screen:
             self.pop_screen()
@@ -277,15 +254,14 @@ class BevelApp(OrderedKeys[int]):
             network, options = deployed
             preset_option = f"--preset {quoted(deployment.preset)}{deployment.flags}" if deployment.preset else ""
             simulated = bool(session.view.simulated)
-            self.push_screen(
-                LedgerScreen(
-                    network,
-                    kubeconfig=options.kubeconfig,
-                    simulated=simulated,
-                    preset_option=preset_option,
-                    is_sending=True,
-                )
+            screen = LedgerScreen(
+                network,
+                kubeconfig=options.kubeconfig,
+                simulated=simulated,
+                preset_option=preset_option,
+                is_sending=True,
             )
+            self.push_screen(screen)
 
     def begin(self, deployment: Deployment) -> Session:
         """Start a run that outlives its screen."""
@@ -303,8 +279,7 @@ class BevelApp(OrderedKeys[int]):
 
     async def on_unmount(self) -> None:
         """End every run and every simulated cluster."""
-        self._deaf()
-        self._withdraw_room()
+        self._listeners.close()
         for session in self.sessions:
             await session.close()
 
@@ -338,8 +313,7 @@ class BevelApp(OrderedKeys[int]):
             self.pop_screen()
         running = [session for session in self.sessions if session.running]
         for session in running:
-            session.control.stop()
-            session.control.stop()
+            session.stop_now()
         self._is_quitting = True
         if running:
             self.notify(f"Stopping the {_name_runs(running)} now.", severity="warning")
@@ -369,51 +343,39 @@ class BevelApp(OrderedKeys[int]):
         self.exit(last.exit_code if last is not None else 0)
 
     def _ask_about_answers(self, lost: list[str]) -> None:
-        from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
+        from bevel_tui.ui.widgets.dialog import DialogButton, offer_answers
         from bevel_tui.ui.wizard.saving import PresetSaver
 
         setups: list[Setup | None] = [getattr(screen, "setup", None) for screen in self.screen_stack]
         setup = next((each for each in setups if each and each.dirty and each.draft.judge().network), None)
-
-        def answered(answer: str | None) -> None:
-            if answer == "save" and setup is not None:
-                PresetSaver(self, setup, self._exit_with_run_code).save()
-            elif answer == "leave":
-                self._exit_with_run_code()
-
-        answers = [DialogButton("back", "Back", "b"), DialogButton("leave", "Quit", "q", danger=True)]
+        first = DialogButton("b", "Back")
         if setup is not None:
-            answers[0] = DialogButton("save", "Save and quit", "s")
-        self._quit_dialog = Dialog("Quit?", "\n".join(lost), answers)
-        self.push_screen(self._quit_dialog, answered)
+            first = DialogButton("s", "Save and quit", PresetSaver(self, setup, self._exit_with_run_code).save)
+        leave = DialogButton("q", "Quit", self._exit_with_run_code, danger=True)
+        self._quit_dialog = offer_answers(self, "Quit?", "\n".join(lost), first, leave)
 
     def _ask_about_runs(self, running: list[Session]) -> None:
-        from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
-
-        def answered(answer: str | None) -> None:
-            if answer == "now":
-                self._quit_now()
-            elif answer == "stop":
-                for session in running:
-                    session.control.stop()
-                self._is_quitting = True
-                self.notify("bevel-tui quits when the running steps have finished. To quit now, press Ctrl+C.")
-                self.run_worker(self._exit_after(running), name="leaving")
+        from bevel_tui.ui.widgets.dialog import DialogButton, offer_answers
 
         consequence = "Everything in the clusters is kept. The next run resumes from this point."
         if all(session.deployment is not None and session.deployment.rehearsal for session in running):
             consequence = "The simulated clusters stop when you quit, and keep nothing."
-        self._quit_dialog = Dialog(
+        self._quit_dialog = offer_answers(
+            self,
             "Quit?",
             f"Quitting ends the {_name_runs(running)}.\n\n{consequence}",
-            (
-                DialogButton("stay", "Keep watching", "k"),
-                DialogButton("stop", "Finish the running steps, then quit", "f"),
-                DialogButton("now", "Stop now and quit (or press Ctrl+C)", "n", danger=True),
-            ),
+            DialogButton("k", "Keep watching"),
+            DialogButton("f", "Finish the running steps, then quit", partial(self._quit_after_steps, running)),
+            DialogButton("n", "Stop now and quit (or press Ctrl+C)", self._quit_now, danger=True),
             until=partial(_wait_for_runs, running),
         )
-        self.push_screen(self._quit_dialog, answered)
+
+    def _quit_after_steps(self, running: list[Session]) -> None:
+        for session in running:
+            session.control.stop()
+        self._is_quitting = True
+        self.notify("bevel-tui quits when the running steps have finished. To quit now, press Ctrl+C.")
+        self.run_worker(self._exit_after(running), name="leaving")
 
     async def _exit_after(self, running: list[Session]) -> None:
         await _wait_for_runs(running)
@@ -429,7 +391,7 @@ async def _wait_for_runs(sessions: list[Session]) -> None:
         await session.ended()
 
 
-def _list_losses(screen: Screen[Any]) -> Iterable[str]:
+def _list_losses(screen: Screen[None]) -> Iterable[str]:
     """The losses that quitting would cause, one sentence each."""
     for ask in (getattr(screen, "unsaved", None), getattr(screen, "ends", None)):
         sentence = ask() if ask is not None else None

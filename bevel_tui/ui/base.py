@@ -5,62 +5,56 @@
         BINDINGS = [Binding("ctrl+n", "next", "Next", id="wizard.next")]
 
         def body(self) -> ComposeResult:
-            yield helped(OptionList(...), "One sentence.\\n\\nThe whole story.")
+            yield with_help(OptionList(...), "One sentence.\\n\\nThe whole story.")
 
-        def commands(self) -> Iterable[Command]:
-            yield Command("Use Besu", "...", self.use_besu)
+        def commands(self) -> Iterable[PaletteCommand]:
+            yield PaletteCommand("Use Besu", "...", self.use_besu)
 
 The `id` of a Binding is its name in the keymap. A screen sets `self.header.network`, `.crumbs` and `.simulated`.
+Textual calls the handler of an event in each class, the subclass first, so a handler never calls that of its base.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import ClassVar
+from dataclasses import replace
+from typing import TYPE_CHECKING, ClassVar, cast
 
-from textual import events
+from textual import events, on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.command import CommandPalette
 from textual.containers import Vertical
-from textual.geometry import Size
-from textual.screen import Screen
 from textual.widget import Widget
 from textual.widgets import Input
 
 from bevel_tui.ui.help import Hint, help_of
 from bevel_tui.ui.palette import PaletteCommand, PlaceProvider
+from bevel_tui.ui.textual_internals import SteadyScreen
 from bevel_tui.ui.widgets.footer import KeyFooter
 from bevel_tui.ui.widgets.header import Header
 
+if TYPE_CHECKING:
+    from bevel_tui.ui.deployment.session import RunHost
 
-class BaseScreen(Screen[None]):
+FILTER = Binding("slash", "open_filter", "Filter", id="filter", tooltip="Filter the list, or search the text")
+
+
+class BaseScreen(SteadyScreen):
     """A screen with header, help line and key footer. Subclasses give `heading` and `body`."""
 
     heading: str = ""
     #: False if `first_frame.tcss` has all rules for this screen. The application then loads the others later
     NEEDS_ALL_STYLES: ClassVar[bool] = True
     #: style classes by size: -narrow below 100 columns, -wide from 160 columns, -low below 30 lines
-    HORIZONTAL_BREAKPOINTS = [  # noqa: RUF012 - as Textual declares it
-        (0, "-narrow"),
-        (100, "-medium"),
-        (160, "-wide"),
-    ]
+    HORIZONTAL_BREAKPOINTS = [(0, "-narrow"), (100, "-medium"), (160, "-wide")]  # noqa: RUF012 - as Textual declares it
     VERTICAL_BREAKPOINTS = [(0, "-low"), (30, "-tall")]  # noqa: RUF012
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape", "back", "Back", id="back", tooltip="Go back"),
         Binding("question_mark,f1", "help", "Help", id="help", tooltip="Show this help"),
-        Binding(
-            "slash", "open_filter", "Filter", show=False, id="filter", tooltip="Filter the list, or search the text"
-        ),
+        replace(FILTER, show=False),
         Binding("colon", "go", "Go to", show=False, id="go", tooltip="Go to any object, cluster or page"),
-        Binding(
-            "ctrl+o",
-            "jump",
-            "Jump",
-            id="jump",
-            tooltip="Jump to a field by a letter",
-        ),
+        Binding("ctrl+o", "jump", "Jump", id="jump", tooltip="Jump to a field by a letter"),
     ]
 
     _resumed = False
@@ -96,16 +90,17 @@ class BaseScreen(Screen[None]):
         """The first line."""
         return self.query_one(Header)
 
-    def _on_screen_resume(self, event: events.ScreenResume) -> None:
-        """Skip Textual's first restyle: the styles were applied when the widgets were mounted."""
+    @property
+    def host(self) -> RunHost:
+        """The application, as the owner of the runs."""
+        return cast("RunHost", self.app)
+
+    @on(events.ScreenResume)
+    def _skip_first_restyle(self, event: events.ScreenResume) -> None:
+        """The styles were applied when the widgets were mounted."""
         if not self._resumed:
             self._resumed = True
             event.refresh_styles = False
-
-    def _screen_resized(self, size: Size) -> None:
-        """Ignore a resize to the size that the screen already has. Textual sends one after the first layout."""
-        if size != self._compositor.size:
-            super()._screen_resized(size)
 
     def on_mount(self) -> None:
         self.header.heading = self.heading
@@ -164,7 +159,6 @@ class BaseScreen(Screen[None]):
         return super().check_action(action, parameters)
 
     def action_help(self) -> None:
-        """Show help for the focused widget."""
         from bevel_tui.ui.help_screen import HelpScreen, group_keys
 
         self.app.push_screen(HelpScreen(self.heading, help_of(self.focused), group_keys(self)))
@@ -172,13 +166,9 @@ class BaseScreen(Screen[None]):
     def action_jump(self) -> None:
         """Show a letter on every widget that can take the focus."""
         from bevel_tui.ui.jump_mode import JumpScreen
+        from bevel_tui.ui.widgets.dialog import show_dialog
 
         if len(self.focus_chain) < 2:
             self.notify("This screen has only one field.")
             return
-
-        def chosen(widget: Widget | None) -> None:
-            if widget is not None:
-                self.set_focus(widget)
-
-        self.app.push_screen(JumpScreen(self.focus_chain), chosen)
+        show_dialog(self.app, JumpScreen(self.focus_chain), self.set_focus)

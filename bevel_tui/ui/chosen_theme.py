@@ -11,6 +11,8 @@ from contextlib import suppress
 from pathlib import Path
 
 from bevel_tui import locations
+from bevel_tui.records.text.bounded_parsers import load_json
+from bevel_tui.records.text.text_files import MIB, read_text
 
 
 def _locate_record() -> Path:
@@ -20,7 +22,7 @@ def _locate_record() -> Path:
 def read_theme(setting: str | None) -> str | None:
     """The theme of the palette. None if the user has chosen none since `setting` was set."""
     with suppress(OSError, ValueError, KeyError, TypeError):
-        record = json.loads(_locate_record().read_text(encoding="utf-8"))
+        record = load_json(read_text(_locate_record(), MIB))
         if record["replaces"] == setting:
             return str(record["theme"])
     return None

@@ -6,6 +6,7 @@ Enter leads back to the list, whose filter stays; Esc removes the filter. A widg
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import ClassVar, Protocol, runtime_checkable
 
 from textual.app import ComposeResult
@@ -40,12 +41,11 @@ class FilterLine(Horizontal):
     FilterLine Input:focus { border: none; }
     """
 
+    @dataclass
     class Unmatched(Message):
         """The user has pressed Enter on a pattern that no row of a table matches."""
 
-        def __init__(self, pattern: str) -> None:
-            super().__init__()
-            self.pattern = pattern
+        pattern: str
 
     def __init__(self, subject: Widget) -> None:
         super().__init__(id="filter-line")
@@ -60,7 +60,6 @@ class FilterLine(Horizontal):
         self.query_one(Input).focus()
 
     def on_input_changed(self, event: Input.Changed) -> None:
-        """Filter while the user types."""
         event.stop()
         self.apply()
 

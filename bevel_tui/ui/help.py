@@ -1,6 +1,6 @@
 """Help texts. Each belongs to a widget, and appears in the line above the keys and under F1.
 
-    yield helped(Input(id="domain"), "Names below this domain lead to the cluster's gateway.\\n\\nIt must ...")
+    yield with_help(Input(id="domain"), "Names below this domain lead to the cluster's gateway.\\n\\nIt must ...")
 
 The line shows the first paragraph, F1 shows all.
 """
@@ -24,13 +24,8 @@ def with_help(widget: W, text: str) -> W:
 
 def help_of(widget: Widget | None) -> str:
     """The help of the widget, or of the closest parent that has one; empty if there is none."""
-    if widget is None:
-        return ""
-    for node in widget.ancestors_with_self:
-        text = getattr(node, "help_text", None)
-        if text:
-            return str(text)
-    return ""
+    nodes = widget.ancestors_with_self if widget is not None else ()
+    return next((str(text) for node in nodes if (text := getattr(node, "help_text", None))), "")
 
 
 class Hint(Static):

@@ -4,8 +4,8 @@ focused widget. The id of a binding decides its group, so a new key needs no ent
 
 from __future__ import annotations
 
-from itertools import zip_longest
-from typing import Any, ClassVar, NamedTuple
+from itertools import chain, zip_longest
+from typing import ClassVar, NamedTuple
 
 from rich.cells import cell_len
 from textual.app import ComposeResult
@@ -16,10 +16,10 @@ from textual.screen import ModalScreen, Screen
 from textual.widgets import Static
 
 from bevel_tui.key_bindings import NO_KEY
-from bevel_tui.ui.themes import content_spans
+from bevel_tui.ui.themes import join_lines
 from bevel_tui.ui.widgets.key_links import link_keys
 from bevel_tui.views.state_labels import Line
-from bevel_tui.views.text_width import Canvas, wrap
+from bevel_tui.views.text_width import Canvas, measure, wrap
 
 #: cells of the dialog with one column and with two, and those that its border, padding and scrollbar take
 _NARROW, _WIDE, _FRAME = 76, 128, 8
@@ -55,7 +55,7 @@ class KeyRow(NamedTuple):
     name: str
 
 
-def group_keys(screen: Screen[Any]) -> dict[str, list[KeyRow]]:
+def group_keys(screen: Screen[None]) -> dict[str, list[KeyRow]]:
     """The keys that work on a screen now, by the titles of their groups."""
     by_action: dict[str, list[Binding]] = {}
     for active in screen.active_bindings.values():
@@ -71,6 +71,17 @@ def group_keys(screen: Screen[Any]) -> dict[str, list[KeyRow]]:
         title = _TITLES.get(name) or _TITLES.get(name.partition(".")[0], "")
         groups[title].append(KeyRow(keys, first.tooltip or first.description, names))
     return {title: rows for title, rows in groups.items() if rows}
+
+
+def _set_side_by_side(blocks: list[list[Line]], canvas: Canvas) -> list[Line]:
+    """Two columns of about the same height. Each block ends with an empty line."""
+    left: list[Line] = []
+    right: list[Line] = []
+    for block in blocks:
+        is_left_full = left and 2 * len(left) + len(block) > sum(map(len, blocks))
+        (right if right or is_left_full else left).extend(block)
+    pairs = zip_longest(left[:-1], right[:-1], fillvalue=())
+    return [(*one, (" " * (canvas.width + 4 - measure(one)) if other else "", ""), *other) for one, other in pairs]
 
 
 class HelpScreen(ModalScreen[None]):
@@ -111,16 +122,7 @@ class HelpScreen(ModalScreen[None]):
         canvas = Canvas(width // 2 - 2 if has_two_columns else width)
         blocks = [self._draw_group(title, rows, canvas) for title, rows in self._groups.items()]
         blocks.append([(("Signs", "bold"),), *_SIGNS, ()])
-        left: list[Line] = []
-        right: list[Line] = []
-        for block in blocks:
-            is_left_full = has_two_columns and left and 2 * len(left) + len(block) > sum(map(len, blocks))
-            (right if right or is_left_full else left).extend(block)
-        lines = [
-            (*one, (" " * (canvas.width + 4 - sum(cell_len(text) for text, _ in one)) if other else "", ""), *other)
-            for one, other in zip_longest(left[:-1], right[:-1], fillvalue=())
-        ]
-        return Content("\n").join(Content.assemble(*content_spans(line)) for line in lines)
+        return join_lines(_set_side_by_side(blocks, canvas) if has_two_columns else [*chain(*blocks)][:-1])
 
     def _draw_group(self, title: str, rows: list[KeyRow], canvas: Canvas) -> list[Line]:
         width = max(cell_len(row.keys) for group in self._groups.values() for row in group)
@@ -136,5 +138,4 @@ class HelpScreen(ModalScreen[None]):
         self.query_one("#help-keys", Static).update(self._draw_keys())
 
     def action_scroll(self, lines: int) -> None:
-        """Scroll by lines."""
         self.query_one("#help").scroll_relative(y=lines, animate=False)

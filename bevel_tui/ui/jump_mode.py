@@ -8,7 +8,6 @@ from typing import ClassVar
 from textual import events
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.geometry import Offset
 from textual.screen import ModalScreen
 from textual.widget import Widget
 from textual.widgets import Static
@@ -31,11 +30,9 @@ class JumpScreen(ModalScreen[Widget | None]):
 
     def __init__(self, targets: Iterable[Widget]) -> None:
         super().__init__()
-        placed = [(widget, widget.region) for widget in targets]
-        visible_widgets = [(widget, region) for widget, region in placed if region.area]
-        names = make_labels(len(visible_widgets))
-        self._targets = {name: widget for name, (widget, _) in zip(names, visible_widgets, strict=True)}
-        self._places = {name: Offset(r.x, r.y) for name, (_, r) in zip(names, visible_widgets, strict=True)}
+        visible = [widget for widget in targets if widget.region.area]
+        self._targets = dict(zip(make_labels(len(visible)), visible, strict=True))
+        self._places = {name: widget.region.offset for name, widget in self._targets.items()}
         self._typed = ""
 
     def compose(self) -> ComposeResult:

@@ -8,16 +8,15 @@ from __future__ import annotations
 
 import asyncio
 from collections import deque
-from typing import ClassVar, TypeVar
+from typing import ClassVar
 
 from textual import events
-from textual.app import App
 from textual.binding import Binding, BindingType
 from textual.message import Message
 from textual.widget import Widget
 from textual.widgets import Input
 
-T = TypeVar("T")
+from bevel_tui.ui.textual_internals import GuardedApp
 
 #: seconds until we test whether the widget still exists. A removed widget reports nothing
 PATIENCE = 0.5
@@ -35,7 +34,7 @@ class KeyHandled(Message):
         self.number, self.rounds = number, rounds
 
 
-class OrderedKeys(App[T]):
+class OrderedKeys(GuardedApp):
     """An application that handles one key after the other. Outside text fields, j and k stand for Down and Up."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -61,17 +60,18 @@ class OrderedKeys(App[T]):
         elif self._handling:
             self._keys.append(event)
         else:
-            if isinstance(event, events.Key) and event.key == "ctrl+j" and event.key not in self.active_bindings:
-                # Until the application starts, the terminal turns Enter into a line feed, which is Ctrl+J.
-                event = events.Key("enter", "\r")
-            text = isinstance(event, events.Paste) or event.is_printable
-            moves = not (text and isinstance(self.focused, Input))  # typing into a field does not move the focus
-            await super().on_event(event)
-            if moves and self.is_running:
-                self._number += 1
-                self._handling = self._number
-                self._start_timer(self._number, _EXTENSIONS)
-                self._follow(self._number, _ROUNDS)
+            await self._handle_input(event)
+
+    async def _handle_input(self, event: events.Key | events.Paste) -> None:
+        if isinstance(event, events.Key) and event.key == "ctrl+j" and event.key not in self.active_bindings:
+            # Until the application starts, the terminal turns Enter into a line feed, which is Ctrl+J.
+            event = events.Key("enter", "\r")
+        is_typed = (isinstance(event, events.Paste) or event.is_printable) and isinstance(self.focused, Input)
+        await super().on_event(event)
+        if self.is_running and not is_typed:  # typing into a field does not move the focus
+            self._handling = self._number = self._number + 1
+            self._start_timer(self._number, _EXTENSIONS)
+            self._follow(self._number, _ROUNDS)
 
     async def action_act_like(self, key: str) -> None:
         """Run the action of another key at once. A simulated key would wait behind those that the user has typed since."""
@@ -79,9 +79,9 @@ class OrderedKeys(App[T]):
             await self.run_action(active.binding.action, active.node)
 
     def _follow(self, number: int, rounds: int) -> None:
-        self._asked = self._target
+        self._asked = self.focused or self.screen
         if not self._asked.post_message(KeyHandled(number, rounds)):
-            self._next(number)
+            self.call_later(self._release, number)
 
     def _start_timer(self, number: int, extensions: int) -> None:
         self._later = asyncio.get_running_loop().call_later(PATIENCE, self._handle_timeout, number, extensions)
@@ -92,16 +92,11 @@ class OrderedKeys(App[T]):
         if extensions and self._asked is not None and self._is_there(self._asked):
             self._start_timer(number, extensions - 1)
         else:
-            self._next(number)
+            self.call_later(self._release, number)
 
     def _is_there(self, widget: Widget) -> bool:
-        """Whether a widget still exists, so that it can report."""
         is_on_screen = any(screen is widget or screen in widget.ancestors for screen in self.screen_stack)
         return is_on_screen and widget.is_running
-
-    @property
-    def _target(self) -> Widget:
-        return self.focused or self.screen
 
     def on_key_handled(self, message: KeyHandled) -> None:
         """Continue with the next key, after callbacks that may move the focus."""
@@ -110,9 +105,6 @@ class OrderedKeys(App[T]):
             self.call_later(self._follow, message.number, message.rounds - 1)
         else:
             self.call_later(self._release, message.number)
-
-    def _next(self, number: int) -> None:
-        self.call_later(self._release, number)
 
     async def _release(self, number: int) -> None:
         if number != self._handling:

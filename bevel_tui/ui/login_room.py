@@ -8,7 +8,6 @@ import signal
 import sys
 from collections.abc import Callable, Iterator
 from functools import partial
-from typing import Any
 
 from textual.app import App
 
@@ -19,26 +18,23 @@ from bevel_tui.records.errors import BevelError
 _HEADING = "\nThe kubeconfig's credential plugin needs you to log in. Look below, or in your browser. Ctrl+C returns to bevel-tui.\n\n"
 
 
-def offer_room(app: App[Any]) -> Callable[[], None]:
-    """Let logins ask this application for the terminal. The returned function ends that."""
-    make_room = None if app.is_headless or app.is_web else partial(_make_room, app)
-    use = contextlib.ExitStack()
-    use.enter_context(use_terminal(TerminalUser(make_room)))
-    return use.close
+def offer_room(app: App[int]) -> contextlib.AbstractContextManager[object]:
+    """While the context is open, logins can ask this application for the terminal."""
+    return use_terminal(TerminalUser(None if app.is_headless or app.is_web else partial(_make_room, app)))
 
 
-async def log_in_again(app: App[Any]) -> None:
+async def log_in_again(app: App[int]) -> None:
     """Begin the unfinished logins again, and tell the result."""
     try:
         count = await repeat_unfinished_logins()
     except BevelError as error:
-        app.notify(" ".join((error.message, *error.details)), severity="error", timeout=10, markup=False)
+        app.notify(" ".join((error.message, *error.details)), severity="error", timeout=10)
         return
     app.notify("You are logged in." if count else "No login is unfinished.")
 
 
 @contextlib.contextmanager
-def _make_room(app: App[Any], give_up: Callable[[], None]) -> Iterator[None]:
+def _make_room(app: App[int], give_up: Callable[[], None]) -> Iterator[None]:
     loop = asyncio.get_running_loop()
     former_handler = signal.signal(signal.SIGINT, lambda *_: loop.call_soon_threadsafe(give_up))
     try:

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from itertools import islice
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from textual.command import DiscoveryHit, Hit, Hits, Provider
 from textual.content import Content
@@ -18,7 +18,7 @@ class PaletteCommand(NamedTuple):
 
     title: str
     help: str
-    run: Callable[[], Awaitable[Any] | Any]
+    run: Callable[[], object]
 
 
 class Commands(Provider):
@@ -27,21 +27,12 @@ class Commands(Provider):
     One provider keeps the order. Textual sorts several providers by their speed.
     """
 
-    def _unique_commands(self) -> Iterator[PaletteCommand]:
-        titles: set[str] = set()
-        for command in (*self._screen_commands(), *self._key_commands(), *self._app_commands()):
-            if command.title not in titles:
-                titles.add(command.title)
-                yield command
-
-    def _screen_commands(self) -> Iterator[PaletteCommand]:
-        offered = getattr(self.screen, "commands", None)
-        if offered is not None:
-            yield from offered()
-
-    def _app_commands(self) -> Iterator[PaletteCommand]:
-        for title, help_text, run, _ in self.app.get_system_commands(self.screen):
-            yield PaletteCommand(title, help_text, run)
+    def _unique_commands(self) -> Iterable[PaletteCommand]:
+        of_app = (PaletteCommand(*command[:3]) for command in self.app.get_system_commands(self.screen))
+        by_title: dict[str, PaletteCommand] = {}
+        for command in (*getattr(self.screen, "commands", tuple)(), *self._key_commands(), *of_app):
+            by_title.setdefault(command.title, command)
+        return by_title.values()
 
     def _key_commands(self) -> Iterator[PaletteCommand]:
         listed_actions = {"app.command_palette", "command_palette"}

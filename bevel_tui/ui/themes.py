@@ -8,14 +8,16 @@ Users can also choose Textual's themes, in the palette or as `theme` in the sett
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import replace
 from functools import cache
 
 from rich.terminal_theme import TerminalTheme
 from textual.color import Color
+from textual.content import Content
 from textual.theme import Theme
 
-from bevel_tui.views.state_labels import Line, Span
+from bevel_tui.views.state_labels import Line
 
 DARK = Theme(
     name="dark",
@@ -178,6 +180,6 @@ def named_colours(name: str, has_few: bool = False) -> TerminalTheme | None:
     return TerminalTheme(ground, text, eight, eight)
 
 
-def content_spans(line: Line | list[Span | str]) -> list[str | tuple[str, str]]:
-    """A line in the form that `textual.content.Content.assemble` takes. Text from clusters must be `clean` already."""
-    return [piece if isinstance(piece, str) else (piece[0], theme_style(piece[1])) for piece in line]
+def join_lines(lines: Iterable[Line]) -> Content:
+    """Lines in the colours of the theme. Text from clusters must be `clean` already."""
+    return Content("\n").join(Content.assemble(*((text, theme_style(kind)) for text, kind in line)) for line in lines)

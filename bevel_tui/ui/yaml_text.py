@@ -12,10 +12,10 @@ def yaml_content(text: str) -> Content:
     """YAML text with styles for keys and comments."""
     lines = []
     for line in text.splitlines():
-        body, mark, comment = (line, "", "") if " # " not in line and not line.startswith("#") else _split_comment(line)
-        key, colon, value = body.partition(":")
-        parts = ((key, "bold"), colon, value) if colon else (body,)
-        lines.append(Content.assemble(*parts, (mark + comment, "$text-muted")))
+        end = line.index("# ") if " # " in line else len(line)
+        end = 0 if line.startswith("#") else end
+        key, colon, value = line[:end].partition(":")
+        lines.append(Content.assemble((key, "bold" if colon else ""), colon, value, (line[end:], "$text-muted")))
     return Content("\n").join(lines)
 
 
@@ -27,7 +27,3 @@ def yaml_lines(text: str, canvas: Canvas) -> list[Line]:
         spans = ((key, "bold"), colon + value) if colon else (line,)
         lines += wrap(canvas, *spans, hang=len(line) - len(line.lstrip()) + 4)
     return lines
-
-
-def _split_comment(line: str) -> tuple[str, str, str]:
-    return ("", "", line) if line.startswith("#") else line.partition("# ")

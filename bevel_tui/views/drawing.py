@@ -6,15 +6,16 @@ one layout. It takes the most detailed form that fits the canvas. Signs repeat t
 
 from __future__ import annotations
 
+import math
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import IntEnum
 from typing import NamedTuple
 
 from rich.cells import cell_len
 
-from bevel_tui.views.state_labels import Line, Span, glyph, plural, style
+from bevel_tui.views.state_labels import Line, Span, draw_sign, glyph, plural, style
 from bevel_tui.views.text_width import Canvas, measure
 
 #: the state of a part of a network that is not deployed yet, and about which nothing is known
@@ -35,6 +36,7 @@ _NOTES_FROM = 24
 _TOPIC_BOX = 36
 #: cells between clusters that are drawn as words
 _GAP = 2
+_EDGES = {"failed": "bold red", "warning": "yellow", "unknown": "yellow", "running": "cyan"}
 
 
 class DrawnNode(NamedTuple):
@@ -85,6 +87,16 @@ class ClusterBox:
     domain: str = ""
     phases: tuple[Phase, ...] = ()
 
+    @property
+    def nodes(self) -> list[DrawnNode]:
+        """Those of all its organizations."""
+        return [node for organization in self.organizations for node in organization.nodes]
+
+    @property
+    def owners(self) -> str:
+        """The names of its organizations."""
+        return ", ".join(organization.name for organization in self.organizations)
+
 
 @dataclass(frozen=True, slots=True)
 class Drawing:
@@ -128,8 +140,8 @@ class _Detail(IntEnum):
     TOTALS = 3
 
 
-#: a line inside a box, and the part that it belongs to. None in place of the line is a rule across the box
-_Inner = tuple[Line | None, DrawingPart | None]
+#: a line inside a box, and the part that it belongs to
+_Inner = tuple[Line, DrawingPart | None]
 
 
 def find_worst(states: Iterable[str], default: str = PLANNED) -> str:
@@ -189,141 +201,140 @@ def _measure_arrows(drawing: Drawing, width: int) -> int:
 
 def _draw_table(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> RenderedDrawing:
     """A row for each cluster and a column for each topic. If rows are left out, the most urgent ones stay."""
-
-    def sign(state: str) -> str:
-        return glyph(state, unicode=canvas.unicode)
-
     clusters = list(drawing.clusters)
     if len(clusters) >= canvas.height:
         clusters.sort(key=lambda cluster: _WORST_FIRST.index(find_worst([cluster.state])))
         clusters = clusters[: max(1, canvas.height - 2)]
-    cells = [
-        {p.title: (f"{sign(p.state)} {p.short_note}".rstrip(), style(p.state)) for p in c.phases} for c in clusters
-    ]
+    cells = [_list_cells(cluster, canvas) for cluster in clusters]
     widths = {title: max(len(title), *(len(row.get(title, ("",))[0]) for row in cells)) for title in drawing.topics}
     name_width = min(20, max(cell_len(cluster.name) for cluster in clusters))
     gap = " " * max(1, min(4, (canvas.width - name_width - 2 - sum(widths.values())) // len(widths)))
-    titles = "".join(gap + title.ljust(width) for title, width in widths.items())
-    has_names = canvas.width - name_width - 2 - len(titles) >= 18
-    picture = RenderedDrawing(
-        [canvas.fit((" " * (name_width + 2) + titles + (f"{gap}Organizations" if has_names else ""), "dim"))], {}
-    )
+    titles = " " * (name_width + 2) + "".join(gap + title.ljust(width) for title, width in widths.items())
+    has_names = canvas.width - len(titles) >= 18
+    lines, places = [canvas.fit((f"{titles}{gap}Organizations" if has_names else titles, "dim"))], {}
     for cluster, row in zip(clusters, cells, strict=True):
-        is_selected = selected is not None and selected.cluster == cluster.name
-        spans = [(f"{sign(cluster.state)} ", style(cluster.state))]
-        spans.append((canvas.column(cluster.name, name_width), "match" if is_selected else "bold"))
+        spans = [canvas.sign(cluster.state), (canvas.column(cluster.name, name_width), _style_name(cluster, selected))]
         for title, width in widths.items():
             text, kind = row.get(title, ("n/a", "dim"))
             spans.append((gap + text.ljust(width), kind))
-        spans += [(gap + ", ".join(box.name for box in cluster.organizations), "dim")] if has_names else []
-        picture.places[DrawingPart(cluster.name)] = (
-            range(len(picture.lines), len(picture.lines) + 1),
-            range(canvas.width),
-        )
-        picture.lines.append(canvas.fit(*spans))
+        if has_names:
+            spans.append((gap + cluster.owners, "dim"))
+        places[DrawingPart(cluster.name)] = (range(len(lines), len(lines) + 1), range(canvas.width))
+        lines.append(canvas.fit(*spans))
     if hidden := len(drawing.clusters) - len(clusters):
-        picture.lines.append(canvas.fit((f"  and {plural(hidden, 'more cluster')}", "dim")))
-    picture.lines.extend(_name_broken_links(drawing, canvas) or [()])
-    del picture.lines[canvas.height :]
-    return picture
+        lines.append(canvas.fit((f"  and {plural(hidden, 'more cluster')}", "dim")))
+    lines += _name_broken_links(drawing, canvas) or [()]
+    return RenderedDrawing(lines[: canvas.height], places)
+
+
+def _list_cells(cluster: ClusterBox, canvas: Canvas) -> dict[str, Span]:
+    return {p.title: ((canvas.sign(p.state)[0] + p.short_note).rstrip(), style(p.state)) for p in cluster.phases}
+
+
+def _style_name(cluster: ClusterBox, selected: DrawingPart | None) -> str:
+    return "match" if selected is not None and selected.cluster == cluster.name else "bold"
 
 
 def _draw_boxes(drawing: Drawing, width: int, detail: _Detail, selected: DrawingPart | None) -> RenderedDrawing:
-    clusters = drawing.clusters
-    arrows = _measure_arrows(drawing, width)
-    gap = arrows or 1
-    row_count = -(-len(clusters) // max(1, (width + gap) // (_NARROWEST + gap)))
-    per_row = -(-len(clusters) // row_count)
+    columns, picture = _place_boxes(drawing, width), RenderedDrawing([], {})
+    inner, gap = Canvas(len(columns[0]) - 4), columns[1].start - columns[0].stop if columns[1:] else 0
+    for start in range(0, len(drawing.clusters), len(columns)):
+        row = drawing.clusters[start : start + len(columns)]
+        contents = [_list_content(drawing, cluster, inner, detail, selected) for cluster in row]
+        height, boxes = max(map(len, contents)) + 2, []
+        lines = range(len(picture.lines), len(picture.lines) + height)
+        for cluster, content, place in zip(row, contents, columns, strict=False):
+            _locate_parts(picture, cluster, content, lines, place)
+            # the box stands in for an organization that it does not show
+            is_marked = selected == DrawingPart(cluster.name) or selected not in picture.places
+            name_style = _style_name(cluster, selected if is_marked else None)
+            boxes.append(_frame_box(cluster, content, Canvas(len(place), height), name_style))
+        between = _draw_arrows(drawing, Canvas(gap, height), _measure_arrows(drawing, width))
+        picture.lines.extend(_join_boxes(boxes, between, columns[0].start))
+    return picture
+
+
+def _place_boxes(drawing: Drawing, width: int) -> list[range]:
+    """The columns of each box of a full row."""
+    gap, count = _measure_arrows(drawing, width) or 1, len(drawing.clusters)
+    row_count = math.ceil(count / max(1, (width + gap) // (_NARROWEST + gap)))
+    per_row = math.ceil(count / row_count)
     box_width = min(width if drawing.fills_width else _WIDEST, (width - gap * (per_row - 1)) // per_row)
     if drawing.topics and per_row > 1:  # the last box ends where the frames below it end
         gap = (width - per_row * box_width) // (per_row - 1)
     left = max(0, (width - per_row * box_width - gap * (per_row - 1)) // 2)
-    rows = [clusters[start : start + per_row] for start in range(0, len(clusters), per_row)]
-
-    picture = RenderedDrawing([], {})
-    for row in rows:
-        inner = Canvas(box_width - 4)
-        contents = [
-            _list_phases(cluster, drawing.topics, inner)
-            if drawing.topics
-            else _list_content(cluster, inner, detail, selected)
-            for cluster in row
-        ]
-        height, top = max(map(len, contents)) + 2, len(picture.lines)
-        boxes = []
-        for index, (cluster, content) in enumerate(zip(row, contents, strict=True)):
-            start = left + index * (box_width + gap)
-            columns = range(start, start + box_width)
-            picture.places[DrawingPart(cluster.name)] = (range(top, top + height), columns)
-            for line, (_, part) in enumerate(content, start=top + 1):
-                if part is not None:
-                    first_line = picture.places[part][0].start if part in picture.places else line
-                    picture.places[part] = (range(first_line, line + 1), columns)
-            is_selected = selected is not None and selected.cluster == cluster.name and selected not in picture.places
-            is_marked = is_selected or selected == DrawingPart(cluster.name)
-            boxes.append(_frame_box(cluster, content, Canvas(box_width, height), is_marked))
-        between = (
-            _draw_arrows(drawing, Canvas(gap, height), *_ARROW_FORMS[arrows])
-            if arrows
-            else [((" " * gap, ""),)] * height
-        )
-        for line in range(height):
-            spans: list[Span] = [(" " * left, "")]
-            for index, box in enumerate(boxes):
-                spans += [*(between[line] if index else ()), *box[line]]
-            picture.lines.append(tuple(span for span in spans if span[0]))
-    return picture
+    starts = (left + index * (box_width + gap) for index in range(per_row))
+    return [range(start, start + box_width) for start in starts]
 
 
-def _frame_box(cluster: ClusterBox, content: Sequence[_Inner], canvas: Canvas, is_selected: bool) -> list[Line]:
-    edge = {"failed": "bold red", "warning": "yellow", "unknown": "yellow", "running": "cyan"}.get(cluster.state, "dim")
-    title = Canvas(canvas.width - 6).fit(_sign_state(cluster.state), (cluster.name, "match" if is_selected else "bold"))
+def _locate_parts(
+    picture: RenderedDrawing, cluster: ClusterBox, content: Sequence[_Inner], lines: range, columns: range
+) -> None:
+    picture.places[DrawingPart(cluster.name)] = (lines, columns)
+    for line, (_, part) in enumerate(content, start=lines.start + 1):
+        if part is not None:
+            first_line = picture.places[part][0].start if part in picture.places else line
+            picture.places[part] = (range(first_line, line + 1), columns)
+
+
+def _join_boxes(boxes: Sequence[Sequence[Line]], between: Sequence[Line], left: int) -> Iterator[Line]:
+    for gap, first, *others in zip(between, *boxes, strict=True):
+        spans = [(" " * left, ""), *first]
+        for other in others:
+            spans += [*gap, *other]
+        yield tuple(span for span in spans if span[0])
+
+
+def _frame_box(cluster: ClusterBox, content: Sequence[_Inner], canvas: Canvas, name_style: str) -> list[Line]:
+    label = Canvas(canvas.width - 6)
+    edge = _EDGES.get(cluster.state, "dim")
+    title = label.fit(_sign_state(cluster.state), (cluster.name, name_style))
     if cluster.phases:  # the lines tell the state, so a bright frame would only look like the focus
-        edge = "cyan" if is_selected else "dim"
-        owners = ", ".join(organization.name for organization in cluster.organizations)
-        title = Canvas(canvas.width - 6).fit(*title, (f"  {owners}" if owners else "", "dim"))
-    gateway_sign = _sign_state(cluster.gateway_state) if cluster.gateway else ""
-    foot = Canvas(canvas.width - 6).fit(
-        gateway_sign, cluster.gateway, (f"  {cluster.domain}" if cluster.domain else "", "dim")
-    )
-    if cluster.domain and measure(foot) >= canvas.width - 6:  # half a domain says nothing
-        foot = Canvas(canvas.width - 6).fit(gateway_sign, cluster.gateway)
+        edge = "cyan" if name_style == "match" else "dim"
+        title = label.fit(*title, (f"  {cluster.owners}".rstrip(), "dim"))
 
-    def draw_border(start: str, label: Line, end: str) -> Line:
-        spaced = ((" ", ""), *label, (" ", "")) if label else ()
+    def draw_border(start: str, text: Line, end: str) -> Line:
+        spaced = ((" ", ""), *text, (" ", "")) if text else ()
         return ((start, edge), *spaced, ("─" * (canvas.width - 3 - measure(spaced)) + end, edge))
 
     lines = [draw_border("╭─", title, "╮")]
     for inner, _ in [*content, *[((), None)] * (canvas.height - 2 - len(content))]:
-        if inner is None:
-            lines.append(draw_border("├─", (), "┤"))
-        else:
-            lines.append((("│ ", edge), *inner, (" " * (canvas.width - 4 - measure(inner)), ""), (" │", edge)))
-    return [*lines, draw_border("╰─", foot, "╯")]
+        lines.append((("│ ", edge), *inner, (" " * (canvas.width - 4 - measure(inner)), ""), (" │", edge)))
+    return [*lines, draw_border("╰─", _draw_gateway(cluster, label), "╯")]
 
 
-def _list_content(cluster: ClusterBox, canvas: Canvas, detail: _Detail, selected: DrawingPart | None) -> list[_Inner]:
-    content: list[_Inner] = []
+def _draw_gateway(cluster: ClusterBox, canvas: Canvas) -> Line:
+    gateway = (_sign_state(cluster.gateway_state), cluster.gateway) if cluster.gateway else ()
+    line = canvas.fit(*gateway, (f"  {cluster.domain}".rstrip(), "dim"))
+    return line if measure(line) < canvas.width else canvas.fit(*gateway)  # half a domain says nothing
+
+
+def _list_content(
+    drawing: Drawing, cluster: ClusterBox, canvas: Canvas, detail: _Detail, selected: DrawingPart | None
+) -> list[_Inner]:
+    if drawing.topics:
+        return [(line, None) for line in _list_phases(cluster, drawing.topics, canvas)]
     if detail is _Detail.TOTALS:
-        nodes = [node for organization in cluster.organizations for node in organization.nodes]
         count = plural(len(cluster.organizations), "org")
-        return [(_spread(canvas, [(count, "dim")], _draw_nodes(nodes, canvas.width - len(count) - 1)), None)]
+        return [(_spread(canvas, [(count, "dim")], _draw_nodes(cluster.nodes, canvas.width - len(count) - 1)), None)]
     gap: list[_Inner] = [((), None)] if detail is _Detail.ROOMY else []
+    content = list(gap)
     for organization in cluster.organizations:
-        content += gap
         part = DrawingPart(cluster.name, organization.name, organization.network)
-        sign = _sign_state(organization.state) if organization.state in ("failed", "warning", "unknown") else ""
-        name = (sign, (organization.name, "match" if part == selected else "bold"))
-        if detail is _Detail.ORGANIZATIONS:
-            content.append((_spread(canvas, name, _draw_nodes(organization.nodes, canvas.width // 2)), part))
-            continue
-        has_room = max(_NOTES_FROM, cell_len(organization.name) + len(organization.note) + 3) <= canvas.width
-        content.append((_spread(canvas, name, ((organization.note, "dim"),) if has_room else ()), part))
-        content += [(line, part) for line in _draw_roles(organization.nodes, canvas, detail)]
-    return [*content, *gap] if content else [(canvas.fit(("no organization", "dim")), None)]
+        content += [(line, part) for line in _draw_organization(organization, canvas, detail, part == selected)] + gap
+    return content if cluster.organizations else [(canvas.fit(("no organization", "dim")), None)]
 
 
-def _list_phases(cluster: ClusterBox, topics: Sequence[str], canvas: Canvas) -> list[_Inner]:
+def _draw_organization(box: OrganizationBox, canvas: Canvas, detail: _Detail, is_selected: bool) -> list[Line]:
+    sign = _sign_state(box.state) if box.state in ("failed", "warning", "unknown") else ""
+    name = (sign, (box.name, "match" if is_selected else "bold"))
+    if detail is _Detail.ORGANIZATIONS:
+        return [_spread(canvas, name, _draw_nodes(box.nodes, canvas.width // 2))]
+    has_room = max(_NOTES_FROM, cell_len(box.name) + len(box.note) + 3) <= canvas.width
+    return [_spread(canvas, name, ((box.note, "dim"),) if has_room else ()), *_draw_roles(box.nodes, canvas, detail)]
+
+
+def _list_phases(cluster: ClusterBox, topics: Sequence[str], canvas: Canvas) -> list[Line]:
     """A line for each topic, also if the cluster lacks it, so that the lines of all boxes match."""
     phases = {phase.title: phase for phase in cluster.phases}
     width = max(9, *map(len, topics)) + 2
@@ -333,11 +344,11 @@ def _list_phases(cluster: ClusterBox, topics: Sequence[str], canvas: Canvas) -> 
             lines.append(canvas.fit((f"  {title:<{width}}none here", "dim")))
             continue
         emphasis = style(phase.state) if phase.state in ("failed", "warning", PLANNED) else ""
-        words = (_sign_state(phase.state, always=True), (title.ljust(width), emphasis), (phase.note, emphasis or "dim"))
+        words = (draw_sign(phase.state), (title.ljust(width), emphasis), (phase.note, emphasis or "dim"))
         room = canvas.width - measure(words) - 2
         nodes = _draw_nodes(phase.nodes, room) if len(phase.nodes) <= room else ()
         lines.append(canvas.fit(*words, "  " if nodes else "", *nodes))
-    return [(line, None) for line in lines]
+    return lines
 
 
 def _draw_roles(nodes: Sequence[DrawnNode], canvas: Canvas, detail: _Detail) -> list[Line]:
@@ -364,16 +375,17 @@ def _draw_nodes(nodes: Sequence[DrawnNode], width: int) -> Line:
     return ((f"{_sign_node(state)} {f'{ready}/' if ready else ''}{len(nodes)}", style(state)),)
 
 
-def _draw_arrows(drawing: Drawing, canvas: Canvas, there_form: str, back_form: str) -> list[Line]:
-    """The gap between two boxes: an arrow for each direction, with the result of its check."""
-    first, second = (cluster.name for cluster in drawing.clusters)
+def _draw_arrows(drawing: Drawing, canvas: Canvas, arrow_width: int) -> list[Line]:
+    """The gap between two boxes. Unless `arrow_width` is 0, it has an arrow for each direction, with the result of its check."""
     lines: list[Line] = [((" " * canvas.width, ""),)] * canvas.height
-    there, back = drawing.links.get((first, second)), drawing.links.get((second, first))
-    top = (canvas.height - 1) // 2
-    if there is None and back is None:
+    if not arrow_width:
+        return lines
+    first, second = (cluster.name for cluster in drawing.clusters)
+    states, top = (drawing.links.get((first, second)), drawing.links.get((second, first))), (canvas.height - 1) // 2
+    if states == (None, None):
         lines[top] = ((" ◀┄┄┄┄┄▶ ", "dim"),)
         return lines
-    for line, state, form in ((top, there, there_form), (top + 1, back, back_form)):
+    for line, state, form in zip((top, top + 1), states, _ARROW_FORMS[arrow_width], strict=True):
         arrow = form.format(glyph(state)) if state else form.format("─").replace("─", "┄")
         lines[line] = ((arrow.ljust(canvas.width), style(state) if state else "dim"),)
     return lines
@@ -394,33 +406,27 @@ def _list_captions(drawing: Drawing, canvas: Canvas) -> list[Line]:
 def _draw_words(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> RenderedDrawing:
     """Each cluster as its name and nodes, in columns, on as few lines as hold them."""
     picture, clusters = RenderedDrawing([], {}), drawing.clusters
-    nodes_of = [[node for box in cluster.organizations for node in box.nodes] for cluster in clusters]
-    needed = max(cell_len(c.name) + 3 + min(len(nodes), 8) for c, nodes in zip(clusters, nodes_of, strict=True)) + _GAP
-    line_count = min(max(1, canvas.height), -(-len(clusters) // max(1, (canvas.width + _GAP) // needed)))
-    per_line = -(-len(clusters) // line_count)
+    needed = max(cell_len(cluster.name) + 3 + min(len(cluster.nodes), 8) for cluster in clusters) + _GAP
+    line_count = min(max(1, canvas.height), math.ceil(len(clusters) / max(1, (canvas.width + _GAP) // needed)))
+    per_line = math.ceil(len(clusters) / line_count)
     pitch = max(2 + _GAP, min(needed + 4, (canvas.width + _GAP) // per_line))
     left = max(0, (canvas.width + _GAP - per_line * pitch) // 2)
-    for start in range(0, len(clusters), per_line):
+    for line, start in enumerate(range(0, len(clusters), per_line)):
         spans: list[Span] = [(" " * left, "")]
-        line = len(picture.lines)
-        for cluster, nodes in zip(clusters[start : start + per_line], nodes_of[start:], strict=False):
-            is_selected = selected is not None and selected.cluster == cluster.name
-            word = Canvas(pitch - _GAP).fit(
-                _sign_state(cluster.state), (cluster.name, "match" if is_selected else "bold")
-            )
-            signs = _draw_nodes(nodes, pitch - _GAP - measure(word) - 1)
-            word = (*word, (" ", ""), *signs) if measure(word) + measure(signs) < pitch - _GAP else word
-            picture.places[DrawingPart(cluster.name)] = (
-                range(line, line + 1),
-                range(measure(spans), measure(spans) + measure(word)),
-            )
+        for cluster in clusters[start : start + per_line]:
+            word = Canvas(pitch - _GAP).fit(_sign_state(cluster.state), (cluster.name, _style_name(cluster, selected)))
+            signs = _draw_nodes(cluster.nodes, pitch - _GAP - measure(word) - 1)
+            if measure(word) + measure(signs) < pitch - _GAP:
+                word = (*word, (" ", ""), *signs)
+            columns = range(measure(spans), measure(spans) + measure(word))
+            picture.places[DrawingPart(cluster.name)] = (range(line, line + 1), columns)
             spans += [*word, (" " * (pitch - measure(word)), "")]
         picture.lines.append(canvas.fit(*spans[:-1]))
     return picture
 
 
-def _sign_state(state: str, *, always: bool = False) -> Span:
-    return ("", "") if state == PLANNED and not always else (f"{glyph(state)} ", style(state))
+def _sign_state(state: str) -> Span:
+    return ("", "") if state == PLANNED else draw_sign(state)
 
 
 def _sign_node(state: str) -> str:

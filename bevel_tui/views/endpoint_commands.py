@@ -17,6 +17,11 @@ def _split_address(url: str) -> tuple[str, str, int]:
     return address.scheme, address.hostname or "", address.port or _DEFAULT_PORTS.get(address.scheme, 80)
 
 
+def name_endpoint(endpoint: EndpointSummary) -> str:
+    """The id of an endpoint without its cluster and namespace."""
+    return "/".join(endpoint.id.removeprefix(f"{endpoint.cluster}/").split("/")[-2:])
+
+
 def find_loopbacks(
     endpoints: Iterable[EndpointSummary], gateways: Mapping[str, Sequence[str]], routes: Mapping[str, str]
 ) -> dict[str, str]:

@@ -5,8 +5,7 @@ The order is the same everywhere: the answer, the table, then problems in words.
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import groupby
 from typing import NamedTuple
@@ -33,6 +32,8 @@ RowsByOrigin = Mapping[str, Sequence[HostRow]]
 #: cells of the columns; the name and the answer share the rest
 _SIGN, _TIME, _LEAST_ANSWER, _MOST_ANSWER = 4, 7, 18, 28
 _SHOWN_AS = {PENDING: "running"}
+#: what a pod has done in each stage
+_POD_STEPS = ("resolves this name", "connects to the gateway", "gets the same certificate as this machine")
 #: the checks that `explain_path` lists
 _LINKS = {
     "dns-resolves": "DNS",
@@ -69,31 +70,33 @@ def judge_origin(rows: Iterable[HostRow]) -> str:
 
 def state_answer(rows_by_origin: RowsByOrigin, *, is_running: bool = False) -> tuple[str, str]:
     """Whether the names can be reached: a state and a sentence."""
-    names = {row.key for rows in rows_by_origin.values() for row in rows if row.host}
-    failed_names = {row.key for rows in rows_by_origin.values() for row in rows if row.host and row.state == "failed"}
-    if failed_names:
+    rows = [row for own_rows in rows_by_origin.values() for row in own_rows]
+    names, reached = _list_names(rows), _list_names(rows, "ok", "warning")
+    if failed_names := _list_names(rows, "failed"):
         return "failed", _describe_failure(rows_by_origin, f"{len(failed_names)} of {plural(len(names), 'host name')}")
-    others = [row for rows in rows_by_origin.values() for row in rows if row.state == "failed"]
-    answering = {
-        origin: {row.key for row in rows if row.host and row.state in ("ok", "warning")}
-        for origin, rows in rows_by_origin.items()
-    }
-    reached = set().union(*answering.values())
-    if others:
+    if failed_checks := sum(row.state == "failed" for row in rows):
         start = f"{plural(len(reached), 'host name')} can be reached, but " if reached else ""
-        return "failed", f"{start}{plural(len(others), 'check')} failed"
+        return "failed", f"{start}{plural(failed_checks, 'check')} failed"
     if is_running and not names:
         return "running", "The checks have not begun yet"
     if is_running:
         return "running", f"Checking: {len(reached)} of {plural(len(names), 'host name')} reached so far"
+    return _describe_success(rows_by_origin, len(reached), len(names))
+
+
+def _list_names(rows: Iterable[HostRow], *states: str) -> set[tuple[str, ...]]:
+    """The keys of the host names that have one of these states; without states, of all."""
+    return {row.key for row in rows if row.host and (row.state in states or not states)}
+
+
+def _describe_success(rows_by_origin: RowsByOrigin, reached: int, names: int) -> tuple[str, str]:
+    if not names:
+        return "skipped", "No host name was checked"
     if not reached:
-        return (
-            "skipped",
-            "No host name can be checked from outside its cluster" if names else "No host name was checked",
-        )
-    count = f"{len(reached)} of {len(names)} host names" if reached != names else f"All {len(names)} host names"
-    origins = _name_origins([origin for origin, keys in answering.items() if keys])
-    return "ok", f"{count if len(names) > 1 else 'The host name'} can be reached from {origins}"
+        return "skipped", "No host name can be checked from outside its cluster"
+    count = f"{reached} of {names} host names" if reached != names else f"All {names} host names"
+    origins = _name_origins([origin for origin, rows in rows_by_origin.items() if _list_names(rows, "ok", "warning")])
+    return "ok", f"{count if names > 1 else 'The host name'} can be reached from {origins}"
 
 
 def _describe_failure(rows_by_origin: RowsByOrigin, count: str) -> str:
@@ -137,39 +140,74 @@ def draw_table(rows: Sequence[HostRow], canvas: Canvas) -> list[TableLine]:
 
     A stage that applies to no row has no column.
     """
-    domains = {cluster: find_domain(cluster, list(group)) for cluster, group in groupby(rows, lambda row: row.cluster)}
-    counts = Counter(row.cluster for row in rows)
-    folded = {row.cluster for row in rows if row.size > 1 and counts[row.cluster] == 1 and row.state == "ok"}
-
-    def name_row(row: HostRow) -> str:
-        if row.cluster in folded:
-            return f"{row.cluster}, {row.size} names"
-        return f"{row.size} host names" if row.size > 1 else row.host.removesuffix(f".{domains[row.cluster]}")
-
-    labelled = [(name_row(row), row) for row in rows]
-    used_stages = [title for index, title in enumerate(STAGES) if any(row.host and row.stages[index] for row in rows)]
-    stage_titles = "".join(title + _choose_gap(canvas) for title in used_stages).rstrip() + "  " * bool(used_stages)
-    room = canvas.width - _SIGN - len(stage_titles) - _TIME - 2
-    name_width = max(4, min(max((len(label) for label, _ in labelled), default=0), room - _LEAST_ANSWER))
-    answer_width = max(1, min(room - name_width, _MOST_ANSWER))
-    time_title = "Time" if any(row.seconds for row in rows) else ""
-    titles = f"{'':<{_SIGN}}{'Host':<{name_width}}  {stage_titles}{'Answer':<{answer_width}}{time_title:>{_TIME}}"
-    table = [TableLine(canvas.fit((titles.rstrip(), "dim")))]
-    has_heading = False
-    for cluster, group in groupby(labelled, lambda pair: pair[1].cluster):
-        addresses = dict.fromkeys(address for row in rows if row.cluster == cluster for address in row.addresses)
-        domain = f"  *.{domains[cluster]}" if domains[cluster] else ""
-        target = canvas.arrow + " ".join(addresses) if addresses and domain else ""
-        if cluster not in folded:
-            table.append(TableLine(canvas.fit(" ", (cluster, "bold"), (domain + target, "dim"))))
-            has_heading = True
-        elif has_heading:  # otherwise these rows would seem to belong to the cluster above
+    clusters = [_ClusterRows(cluster, list(group)) for cluster, group in groupby(rows, lambda row: row.cluster)]
+    columns = _Columns(rows, [label for cluster in clusters for label in cluster.labels], canvas)
+    table, has_heading = [TableLine(columns.draw_titles())], False
+    for cluster in clusters:
+        if not cluster.is_folded:
+            table.append(TableLine(cluster.draw_heading(canvas)))
+        elif has_heading:  # otherwise this row would seem to belong to the cluster above
             table.append(TableLine(canvas.fit(" ", ("other clusters", "bold"))))
-            has_heading = False
-        table += [
-            TableLine(_draw_row(label, row, used_stages, name_width, answer_width, canvas), row) for label, row in group
-        ]
+        has_heading = not cluster.is_folded
+        for label, row in zip(cluster.labels, cluster.rows, strict=True):
+            table.append(TableLine(columns.draw_row(label, row), row))
     return table
+
+
+class _ClusterRows:
+    """The rows of a cluster, and their labels without the domain that the heading has."""
+
+    def __init__(self, name: str, rows: Sequence[HostRow]) -> None:
+        self.name, self.rows, self._domain = name, rows, find_domain(name, rows)
+        self.is_folded = len(rows) == 1 and rows[0].size > 1 and rows[0].state == "ok"
+        self.labels = [self._name_row(row) for row in rows]
+
+    def _name_row(self, row: HostRow) -> str:
+        if self.is_folded:
+            return f"{self.name}, {row.size} names"
+        return f"{row.size} host names" if row.size > 1 else row.host.removesuffix(f".{self._domain}")
+
+    def draw_heading(self, canvas: Canvas) -> Line:
+        addresses = " ".join(dict.fromkeys(address for row in self.rows for address in row.addresses))
+        target = canvas.arrow + addresses if addresses else ""
+        return canvas.fit(" ", (self.name, "bold"), (f"  *.{self._domain}{target}" if self._domain else "", "dim"))
+
+
+class _Columns:
+    """The columns of a table, as wide as its rows need and its canvas allows."""
+
+    def __init__(self, rows: Sequence[HostRow], labels: Sequence[str], canvas: Canvas) -> None:
+        self._canvas, self._gap = canvas, "  " if canvas.width > 80 else " "
+        self._stages = [title for n, title in enumerate(STAGES) if any(row.host and row.stages[n] for row in rows)]
+        self._stage_titles = self._gap.join(self._stages) + "  " if self._stages else ""
+        self._time_title = "Time" if any(row.seconds for row in rows) else ""
+        room = canvas.width - _SIGN - len(self._stage_titles) - _TIME - 2
+        self._name_width = max(4, min(max(map(len, labels), default=0), room - _LEAST_ANSWER))
+        self._answer_width = max(1, min(room - self._name_width, _MOST_ANSWER))
+
+    def draw_titles(self) -> Line:
+        titles = f"{'Host':<{self._name_width}}  {self._stage_titles}{'Answer':<{self._answer_width}}"
+        return self._canvas.fit((f"{'':<{_SIGN}}{titles}{self._time_title:>{_TIME}}".rstrip(), "dim"))
+
+    def draw_row(self, label: str, row: HostRow) -> Line:
+        canvas, emphasis = self._canvas, style(row.state) if row.state != "ok" else ""
+        sign = (f"  {glyph(row.state, unicode=canvas.unicode) if is_bad(row.state) else ' '} ", style(row.state))
+        if not row.host:
+            check = row.checks[0]
+            return canvas.fit(sign, (row.answer if check.category == "exposure" else check.summary, emphasis))
+        name = (canvas.column(label, self._name_width) + "  ", emphasis if is_bad(row.state) else "")
+        if row.seconds is None:
+            return canvas.fit(sign, name, *self._draw_stages(row), (row.answer, emphasis))
+        answer = (canvas.column(row.answer, self._answer_width), emphasis)
+        return canvas.fit(sign, name, *self._draw_stages(row), answer, (f"{_format_time(row.seconds):>{_TIME}}", "dim"))
+
+    def _draw_stages(self, row: HostRow) -> Iterator[Span]:
+        for title, state in zip(STAGES, row.stages, strict=True):
+            if title in self._stages:
+                sign = _sign_stage(state, self._canvas).center(len(title))
+                yield sign + self._gap, style(_SHOWN_AS.get(state, state)) or "dim"
+        if self._stages:
+            yield " " * (2 - len(self._gap)), ""
 
 
 def draw_paths(checks: Sequence[CheckResult], canvas: Canvas) -> list[Line]:
@@ -180,52 +218,17 @@ def draw_paths(checks: Sequence[CheckResult], canvas: Canvas) -> list[Line]:
         return []
     first = max(len(name_origin(origin)) for origin in paths) + 2
     width = max(3, min(max(map(len, clusters)) + 2, (canvas.width - first) // len(clusters)))
-    lines = [
-        canvas.fit(
-            ("from / to".ljust(first), "dim"), *((canvas.column(name, width - 1) + " ", "dim") for name in clusters)
-        )
-    ]
+    titles = ((canvas.column(name, width - 1) + " ", "dim") for name in clusters)
+    lines = [canvas.fit(("from / to".ljust(first), "dim"), *titles)]
     for origin in sorted(paths, key=lambda origin: (origin != HERE, origin)):
         states = [paths[origin].get(cluster, "skipped") for cluster in clusters]
-        signs = [
-            (f"{glyph(state)} {'failed' if state == 'failed' and width > 8 else ''}".ljust(width), style(state))
-            for state in states
-        ]
-        lines.append(
-            canvas.fit((name_origin(origin).ljust(first), style("failed") if "failed" in states else ""), *signs)
-        )
+        name = (name_origin(origin).ljust(first), style("failed") if "failed" in states else "")
+        lines.append(canvas.fit(name, *(_draw_path(state, width) for state in states)))
     return lines
 
 
-def _draw_row(
-    label: str, row: HostRow, used_stages: Sequence[str], name_width: int, answer_width: int, canvas: Canvas
-) -> Line:
-    emphasis = style(row.state) if row.state != "ok" else ""
-    sign = (f"  {glyph(row.state, unicode=canvas.unicode) if is_bad(row.state) else ' '} ", style(row.state))
-    if not row.host:
-        return canvas.fit(
-            sign, (row.checks[0].summary if row.checks[0].category != "exposure" else row.answer, emphasis)
-        )
-    gap = _choose_gap(canvas)
-    stages = [
-        (_sign_stage(state, canvas).center(len(title)) + gap, style(_SHOWN_AS.get(state, state)) or "dim")
-        for title, state in zip(STAGES, row.stages, strict=True)
-        if title in used_stages
-    ]
-    time = "" if row.seconds is None else _format_time(row.seconds)
-    return canvas.fit(
-        sign,
-        (canvas.column(label, name_width) + "  ", emphasis if is_bad(row.state) else ""),
-        *stages,
-        " " * (2 - len(gap)) if stages else "",
-        (canvas.column(row.answer, answer_width) if time else row.answer, emphasis),
-        (f"{time:>{_TIME}}" if time else "", "dim"),
-    )
-
-
-def _choose_gap(canvas: Canvas) -> str:
-    """The space between the columns of the stages."""
-    return "  " if canvas.width > 80 else " "
+def _draw_path(state: str, width: int) -> Span:
+    return f"{glyph(state)} {'failed' if state == 'failed' and width > 8 else ''}".ljust(width), style(state)
 
 
 def _sign_stage(state: str, canvas: Canvas) -> str:
@@ -246,45 +249,55 @@ def explain_row(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
         return draw_problem(
             problem if is_bad(check.status) else replace(problem, severity="info"), canvas, evidence=False
         )
-    sign = (f"{glyph(row.state, unicode=canvas.unicode)} ", style(row.state))
+    sign = canvas.sign(row.state)
     if not row.checks:
-        return [*wrap(canvas, sign, (row.host, "bold")), *wrap(canvas, "  Its checks have not begun yet.")]
-    if row.size > 1:
+        title, text = row.host, "Its checks have not begun yet."
+    elif row.size > 1:
         return wrap(
             canvas, sign, (f"{row.size} host names in {row.cluster}: {row.answer}.", "bold"), " Enter lists them."
         )
-    if origin != HERE:
-        done = ["resolves this name", "connects to the gateway", "gets the same certificate as this machine"]
-        steps = [words for words, state in zip(done, row.stages, strict=False) if state == "ok"]
-        return [*wrap(canvas, sign, (row.host, "bold")), *wrap(canvas, f"  A pod in {origin} {join_names(steps)}.")]
+    elif origin != HERE:
+        steps = [words for words, state in zip(_POD_STEPS, row.stages, strict=False) if state == "ok"]
+        title, text = row.host, f"A pod in {origin} {join_names(steps)}."
+    else:
+        title, text = _describe_answers(row)
+    return [*wrap(canvas, sign, (title, "bold")), *wrap(canvas, "  ", text)]
+
+
+def _describe_answers(row: HostRow) -> tuple[str, str]:
+    """The address that this machine has asked, and what it has learned there."""
     answers = [check for check in row.checks if check.id == "protocol"]
     summaries = [check.summary for check in row.checks if check.id == "tls-handshake" or check.category == "ledger"]
-    sentences = [f"The name resolves to {' '.join(row.addresses)}"] if row.addresses else []
-    sentences += sorted(summaries, key=lambda summary: summary not in (check.summary for check in answers))
-    address = answers[0].target if answers else row.host
-    text = " ".join(f"{sentence[:1].upper()}{sentence[1:]}." for sentence in sentences)
-    return [*wrap(canvas, sign, (address, "bold")), *wrap(canvas, "  ", text)]
+    clauses = [f"the name resolves to {' '.join(row.addresses)}"] if row.addresses else []
+    clauses += sorted(summaries, key=lambda summary: summary not in (check.summary for check in answers))
+    text = " ".join(f"{clause[:1].upper()}{clause[1:]}." for clause in clauses)
+    return answers[0].target if answers else row.host, text
 
 
 def explain_path(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
     """The selected row at length: its problem with the evidence, then each link on the way to the name."""
-    problem = row.problem
-    if problem is None and (origin != HERE or not row.host or not row.checks or row.size > 1):
+    has_links = origin == HERE and bool(row.host and row.checks) and row.size == 1
+    if row.problem is None and not has_links:
         return explain_row(row, origin, canvas)
     lines = [*wrap(canvas, (row.host, "bold")), ()] if row.host else []
-    if problem is not None:
-        evidence = problem.evidence[:2] if origin == HERE else ()  # that of a pod repeats the rows
-        lines += [*draw_problem(replace(from_check(problem), places=(), evidence=evidence), canvas), ()]
-    for check_id, label in _LINKS.items() if origin == HERE and row.host and row.size == 1 else ():
-        for check in (check for check in row.checks if check.id == check_id):
-            if check_id == "route-object" and check.status == "ok" and row.stages[-1] == "failed":
-                continue  # the table says that the route has failed, and the next line says why
-            sign = (f"{_sign_stage(check.status, canvas)} ", style(check.status))
-            summary = "not checked" if check.status == "skipped" else check.summary
-            if check_id == "dns-resolves" and check.status == "ok" and row.addresses:
-                summary = f"resolves to {' '.join(row.addresses)}"
-            lines += wrap(canvas, sign, (f"{label:<8}", "dim"), summary, hang=10)
+    if row.problem is not None:
+        evidence = row.problem.evidence[:2] if origin == HERE else ()  # that of a pod repeats the rows
+        lines += [*draw_problem(replace(from_check(row.problem), places=(), evidence=evidence), canvas), ()]
+    if has_links:
+        lines += _draw_links(row, canvas)
     return lines
+
+
+def _draw_links(row: HostRow, canvas: Canvas) -> Iterator[Line]:
+    for check_id, label in _LINKS.items():
+        for check in (check for check in row.checks if check.id == check_id):
+            if (check_id, check.status) == ("route-object", "ok") and row.stages[-1] == "failed":
+                continue  # the table says that the route has failed, and the next line says why
+            summary = "not checked" if check.status == "skipped" else check.summary
+            if (check_id, check.status) == ("dns-resolves", "ok") and row.addresses:
+                summary = f"resolves to {' '.join(row.addresses)}"
+            sign = (f"{_sign_stage(check.status, canvas)} ", style(check.status))
+            yield from wrap(canvas, sign, (f"{label:<8}", "dim"), summary, hang=10)
 
 
 def list_check_problems(checks: Iterable[CheckResult]) -> list[Problem]:
@@ -293,18 +306,17 @@ def list_check_problems(checks: Iterable[CheckResult]) -> list[Problem]:
     for check in sorted(checks, key=lambda check: (check.status != "failed", place(check)[:2], check.cluster)):
         if is_bad(check.status) and (check.id != "ledger-works" or check.remedy):
             groups.setdefault((check.status, check.code or check.id, check.remedy), []).append(check)
-    problems = []
-    for first, *others in groups.values():
-        problem = from_check(first)
-        if others and all(check.summary == first.summary and check.category == "objects" for check in others):
-            problem = replace(problem, places=())  # several ports of one object
-        elif targets := _list_further_targets(first, others):
-            if problem.places:
-                problem = replace(problem, places=(*problem.places, *targets))
-            else:  # the cause itself names the first target
-                problem = replace(problem, details=(f"also affects {few(targets, 1)}",))
-        problems.append(problem)
-    return problems
+    return [_merge_checks(*group) for group in groups.values()]
+
+
+def _merge_checks(first: CheckResult, *others: CheckResult) -> Problem:
+    problem = from_check(first)
+    if others and all(check.summary == first.summary and check.category == "objects" for check in others):
+        return replace(problem, places=())  # several ports of one object
+    targets = _list_further_targets(first, others)
+    if targets and not problem.places:  # the cause itself names the first target
+        return replace(problem, details=(f"also affects {few(targets, 1)}",))
+    return replace(problem, places=(*problem.places, *targets))
 
 
 def _list_further_targets(first: CheckResult, others: Iterable[CheckResult]) -> list[str]:

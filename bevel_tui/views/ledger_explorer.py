@@ -18,6 +18,7 @@ KEPT = 2000
 BEHIND = 3
 #: seconds before now over which the activity is averaged
 _WINDOW = 600.0
+_VERDICTS = {True: "applied", False: "invalid", None: "unknown"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,6 +54,12 @@ class LedgerView:
             self.blocks.append(block)
         return block
 
+    def find_entry(self, name: str) -> LedgerBlock | LedgerTransaction | None:
+        """The newest known transaction with this id, else the newest block with this hash or number."""
+        blocks = [block for block in self.blocks if name in (block.hash, str(block.number))]
+        transactions = [each for block in self.blocks for each in block.transactions if each.id == name]
+        return transactions[-1] if transactions else blocks[-1] if blocks else None
+
     def count_missing(self, height: NodeHeight) -> int:
         """The number of blocks that a node lacks."""
         return 0 if height.height is None else self._newest.get(height.channel, height.height) - height.height
@@ -80,23 +87,23 @@ class LedgerView:
     def describe_state(self, now: float) -> str:
         """The newest block with its age, and the activity per minute, as one line."""
         if not self.blocks:
-            newest_number = max(self._newest.values(), default=None)
-            return (
-                "no blocks" if newest_number is None else f"no blocks in this selection; the latest is {newest_number}"
-            )
+            latest = max(self._newest.values(), default=None)
+            return "no blocks" if latest is None else f"no blocks in this selection; the latest is {latest}"
         newest = max(self.blocks, key=lambda block: (block.time or 0.0, block.number))
         text = f"block {newest.number}" + (f" of {newest.channel}" if newest.channel else "")
-        recent_blocks = [block for block in self.blocks if block.time is not None and now - block.time <= _WINDOW]
         if newest.time is not None:
             text += f", {duration(max(now - newest.time, 0.0))} old"
-        if len(recent_blocks) > 1:
-            seconds = max(now - min(block.time or now for block in recent_blocks), 1.0)
-            transactions = sum(len(block.transactions) for block in recent_blocks)
-            text += (
-                f"; {len(recent_blocks) * 60 / seconds:.1f} blocks and {transactions * 60 / seconds:.1f} transactions "
-                "per minute"
-            )
-        return clean(text)
+        return clean(text + self._describe_rates(now))
+
+    def _describe_rates(self, now: float) -> str:
+        recent = [block for block in self.blocks if block.time is not None and now - block.time <= _WINDOW]
+        if len(recent) < 2:
+            return ""
+        seconds = max(now - min(block.time or now for block in recent), 1.0)
+        transactions = sum(len(block.transactions) for block in recent)
+        return (
+            f"; {len(recent) * 60 / seconds:.1f} blocks and {transactions * 60 / seconds:.1f} transactions per minute"
+        )
 
 
 def select_organization(block: LedgerBlock, organization: str) -> LedgerBlock | None:
@@ -142,11 +149,7 @@ def describe_block(block: LedgerBlock) -> str:
 
 def describe_result(transaction: LedgerTransaction) -> str:
     """The result of a transaction if it is not simply applied."""
-    return (
-        ""
-        if transaction.valid
-        else clean(transaction.status or ("unknown" if transaction.valid is None else "invalid"))
-    )
+    return "" if transaction.valid else clean(transaction.status or _VERDICTS[transaction.valid])
 
 
 def list_details(entry: LedgerBlock | LedgerTransaction) -> list[Line]:
@@ -167,9 +170,9 @@ def list_details(entry: LedgerBlock | LedgerTransaction) -> list[Line]:
         facts = [
             ("transaction", entry.id),
             ("kind", entry.kind),
-            ("result", entry.status or ("applied" if entry.valid else "unknown" if entry.valid is None else "invalid")),
+            ("result", entry.status or _VERDICTS[entry.valid]),
             ("organization", entry.organization),
-            *(("sender", entry.sender) for _ in "1" if entry.sender not in entry.details.values()),
+            ("sender", "" if entry.sender in entry.details.values() else entry.sender),
             *entry.details.items(),
         ]
     return _align_facts(facts)
@@ -226,9 +229,5 @@ def describe_row(blocks: Sequence[LedgerBlock]) -> tuple[str, str, str, str]:
     time = "" if newest.time is None else time_of_day(newest.time, None)
     if len(blocks) > 1:
         return time, f"{blocks[-1].number}-{newest.number} {newest.channel}".rstrip(), "", f"{len(blocks)} empty blocks"
-    return (
-        time,
-        f"{newest.number} {newest.channel}".rstrip(),
-        newest.proposer,
-        plural(count, "transaction") if count else "empty",
-    )
+    content = plural(count, "transaction") if count else "empty"
+    return time, f"{newest.number} {newest.channel}".rstrip(), newest.proposer, content

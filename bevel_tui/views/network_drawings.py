@@ -10,9 +10,9 @@ from bevel_tui.diagnosis.rules.helm import has_claims
 from bevel_tui.network.wizard import choices, fields, questions, tables
 from bevel_tui.network.wizard.proposals import role_field
 from bevel_tui.platforms.registry import PLATFORMS
-from bevel_tui.records.objects import get_status
 from bevel_tui.views.checks import find_links
 from bevel_tui.views.drawing import ClusterBox, Drawing, DrawnNode, OrganizationBox, find_worst, name_role
+from bevel_tui.views.overview import find_network
 from bevel_tui.views.state_labels import few
 
 if TYPE_CHECKING:
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from bevel_tui.network.wizard.answers import Draft
     from bevel_tui.records.findings import Diagnosis
     from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot, SnapshotStep
-    from bevel_tui.views.overview import OrganizationRow, Overview
+    from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
 
 #: the most signs for one role; the rules refuse larger numbers, but the user may have typed one
 _MOST_NODES = 100
@@ -29,46 +29,33 @@ _WORKLOADS = ("StatefulSet", "Deployment")
 
 def describe_draft(draft: Draft) -> Drawing:
     """The network of the answers and proposals so far. Parts with errors are marked."""
-    judgement = draft.judge()
-
-    def judge(*path: str | int) -> str:
-        # a missing answer is no error before its question was asked
-        is_wrong = any(
-            p.severity == "error" and draft.find_answer(p.path) is not None and len(p.path) > 2
-            for p in judgement.at(path)
-        )
-        return "failed" if is_wrong else "planned"
-
-    clusters = []
-    for index in range(len(draft.clusters)):
-        name = str(draft.get(("clusters", index, "name")))
-        organizations = tuple(
-            OrganizationBox(
-                str(draft.get(("organizations", number, "name"))),
-                _list_planned_nodes(draft, number),
-                judge("organizations", number),
-                "" if number else "founder",
-            )
-            for number in range(len(draft.organizations))
-            if draft.get(("organizations", number, "cluster")) == name
-        )
-        has_domain = draft.gateway != "none" and not (draft.by_address or draft.has_address_names)
-        clusters.append(
-            ClusterBox(
-                name,
-                organizations,
-                judge("clusters", index),
-                gateway=choices.name_gateway(draft.gateway, draft.get(("gateway", "edition")))
-                if draft.gateway != "none"
-                else "",
-                domain=str(draft.get(("clusters", index, "domain")) or "") if has_domain else "",
-            )
-        )
     facts = [PLATFORMS[draft.platform].title]
     for table in tables.list_tables(draft)[1:]:
         if names := [tables.name_entry(draft, root) for root in tables.list_entries(draft, table)]:
             facts.append(f"{table.title.lower()}: {few(names)}")
-    return Drawing(tuple(clusters), facts=tuple(facts))
+    return Drawing(tuple(_plan_cluster(draft, index) for index in range(len(draft.clusters))), facts=tuple(facts))
+
+
+def _plan_cluster(draft: Draft, index: int) -> ClusterBox:
+    name, gateway, domain = str(draft.get(("clusters", index, "name"))), "", ""
+    numbers = [n for n in range(len(draft.organizations)) if draft.get(("organizations", n, "cluster")) == name]
+    if draft.gateway != "none":
+        gateway = choices.name_gateway(draft.gateway, draft.get(("gateway", "edition")))
+        if not (draft.by_address or draft.has_address_names):
+            domain = str(draft.get(("clusters", index, "domain")) or "")
+    organizations = tuple(_plan_organization(draft, number) for number in numbers)
+    return ClusterBox(name, organizations, _judge_answers(draft, "clusters", index), gateway, domain=domain)
+
+
+def _plan_organization(draft: Draft, index: int) -> OrganizationBox:
+    name, state = str(draft.get(("organizations", index, "name"))), _judge_answers(draft, "organizations", index)
+    return OrganizationBox(name, _list_planned_nodes(draft, index), state, "" if index else "founder")
+
+
+def _judge_answers(draft: Draft, *path: str | int) -> str:
+    """A missing answer is no error before its question was asked."""
+    errors = [problem for problem in draft.judge().at(path) if problem.severity == "error" and len(problem.path) > 2]
+    return "failed" if any(draft.find_answer(error.path) is not None for error in errors) else "planned"
 
 
 def _list_planned_nodes(draft: Draft, index: int) -> tuple[DrawnNode, ...]:
@@ -84,34 +71,25 @@ def _list_planned_nodes(draft: Draft, index: int) -> tuple[DrawnNode, ...]:
 
 def describe_snapshot(snapshot: Snapshot, overview: Overview, diagnosis: Diagnosis) -> Drawing:
     """The running networks of a snapshot, with the states of the overview."""
-    clusters = []
-    for row in overview.clusters:
-        if snapshot.networks and row.state == "ok" and not row.organizations:  # it only has a network that is not shown
+    # a cluster without organizations only has a network that is not shown
+    rows = [row for row in overview.clusters if row.organizations or row.state != "ok" or not snapshot.networks]
+    clusters = tuple(_describe_cluster(snapshot, row, diagnosis) for row in rows)
+    return Drawing(clusters, judge_links(snapshot) | find_links(snapshot.checks))
+
+
+def _describe_cluster(snapshot: Snapshot, cluster: ClusterRow, diagnosis: Diagnosis) -> ClusterBox:
+    organizations, gateway_states = [], []
+    for row in cluster.organizations:
+        if row.place.organization is None:
+            gateway_states.append(row.state)
             continue
-        organizations = tuple(
-            OrganizationBox(
-                organization.place.organization,
-                tuple(node for _, node in list_running_nodes(snapshot, organization, diagnosis)),
-                organization.state,
-                "" if organization.height is None else f"block {organization.height}",
-                organization.place.network,
-            )
-            for organization in row.organizations
-            if organization.place.organization is not None
-        )
-        gateway_states = [shared.state for shared in row.organizations if shared.place.organization is None]
-        domains = dict.fromkeys(network.domains.get(row.cluster, "") for network in snapshot.networks)
-        clusters.append(
-            ClusterBox(
-                row.cluster,
-                organizations,
-                row.state,
-                gateway=" ".join(row.addresses) or ("gateway" if gateway_states else ""),
-                gateway_state=find_worst(gateway_states),
-                domain=", ".join(filter(None, domains)),
-            )
-        )
-    return Drawing(tuple(clusters), judge_links(snapshot) | find_links(snapshot.checks))
+        nodes = tuple(node for _, node in list_running_nodes(snapshot, row, diagnosis))
+        note = "" if row.height is None else f"block {row.height}"
+        organizations.append(OrganizationBox(row.place.organization, nodes, row.state, note, row.place.network))
+    gateway = " ".join(cluster.addresses) or ("gateway" if gateway_states else "")
+    domains = dict.fromkeys(name for network in snapshot.networks if (name := network.domains.get(cluster.cluster)))
+    gateway_state = find_worst(gateway_states)
+    return ClusterBox(cluster.cluster, tuple(organizations), cluster.state, gateway, gateway_state, ", ".join(domains))
 
 
 def list_running_nodes(
@@ -119,7 +97,7 @@ def list_running_nodes(
 ) -> list[tuple[SnapshotStep, DrawnNode]]:
     """The nodes of an organization with the steps of their releases. A release with an endpoint is a node."""
     place, cluster, organization = row.place, snapshot.cluster(row.place.cluster), row.place.organization or ""
-    network = next(network for network in snapshot.networks if network.name == place.network)
+    network = find_network(snapshot, place)
     broken = _judge_connections(judge_health(snapshot, network), organization)
     nodes = []
     for step in network.steps:
@@ -163,7 +141,7 @@ def _judge_node(cluster: ClusterSnapshot, step: SnapshotStep, diagnosis: Diagnos
     )
     for kind, namespace, name in (key.split("/", 2) for key in step.renders):
         workload = cluster.find(kind, namespace, name)
-        if kind not in _WORKLOADS or (workload is not None and get_status(workload).get("readyReplicas")):
+        if kind not in _WORKLOADS or (workload is not None and workload.status.flag("readyReplicas")):
             continue
         if not cluster.knows(kind):
             return "unknown"

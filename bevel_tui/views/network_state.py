@@ -188,23 +188,20 @@ def judge_run(view: RunView, *, purges: bool = False) -> NetworkState | None:
     None if the run does not tell: it has changed nothing, was rolled back, or is a removal that has left something running.
     """
     finished = view.finished
-    domains = [
-        one.domain for one in view.list_missing_domains() if one.mode == "manual" and one.cluster not in view.simulated
-    ]
+    domains = [event.domain for event in view.list_missing_domains() if view.is_left_to_user(event)]
     if finished is None:
         return _await_records(domains) if domains else _DEPLOYING
     if refused(finished) or view.rolling_back:
         return None
     if view.command == "destroy":
-        is_kept = any(step.kind == "release" and step.kept_by is not None for step in view.steps.values())
-        if finished.outcome != "ok" or is_kept:
+        if finished.outcome != "ok" or view.count_kept_releases():
             return None
         return _REMOVED if purges else _STOPPED
-    if finished.outcome not in ("ok", "unreachable"):
-        if domains:
-            return _await_records(domains)
-        return _UNFINISHED_CHANGE if finished.was_deployed else _UNFINISHED
-    return _judge_ledger(ledger(view.checks), "", has_errors=finished.outcome != "ok")
+    if finished.outcome in ("ok", "unreachable"):
+        return _judge_ledger(ledger(view.checks), "", has_errors=finished.outcome != "ok")
+    if domains:
+        return _await_records(domains)
+    return _UNFINISHED_CHANGE if finished.was_deployed else _UNFINISHED
 
 
 def _await_records(domains: Sequence[str]) -> NetworkState:
@@ -228,8 +225,11 @@ def _lacks_releases(snapshot: Snapshot, diagnosis: Diagnosis, health: Health) ->
         return False
     if {state.state for state in health.nodes if state.node.managed} == {"absent"}:
         return True
-    if _has_lost_nodes(snapshot, health):
-        return False
+    return not _has_lost_nodes(snapshot, health) and _are_missing_releases_new(snapshot, health)
+
+
+def _are_missing_releases_new(snapshot: Snapshot, health: Health) -> bool:
+    """A missing release has run before if it has left volumes, or if an installed one has needed it."""
     installed, missing = set(), set()
     for step in snapshot.networks[0].steps:
         cluster = snapshot.cluster(step.cluster)

@@ -40,32 +40,63 @@ def after(
     `records_missing`: the run ended while it waited for DNS records. `checks` are the results of the run. With the
     `network`, commands name it in the place of its file, if that name is enough to find it.
     """
-    from bevel_tui.api.contracts import has_contracts
-    from bevel_tui.clusters.local_networks import find_local_network, locate_kubeconfig
+    from bevel_tui.clusters.local_networks import find_local_network
 
     if finished is None or finished.exit_code == ExitCode.USAGE or finished.code == Code.LEASE_HELD:
         return ()  # the remedy says what to do
     if rehearsal:
         return tuple(_after_rehearsal(preset, flags))
-    kubeconfig_option = f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else ""
-    options = f"--preset {quoted(preset)}{flags}{kubeconfig_option}" if preset is not None else ""
     local = find_local_network(network) if network is not None else None
-    if network is not None and not flags and (local or not any(cluster.kubeconfig for cluster in network.clusters)):
-        options = f"{network.name}{kubeconfig_option}"
-    steps = list(_after_deployment(finished, preset, flags, kubeconfig, records_missing, options))
-    if local is not None:
-        if finished.exit_code == ExitCode.OK and network is not None and has_contracts(network):
-            steps.insert(1, NextStep("See how to deploy a contract", "bevel-tui contract deploy --help"))
-        use_kubectl = f"export KUBECONFIG={quoted(locate_kubeconfig(local.name))}"
-        steps += [NextStep("Use kubectl with the local clusters", use_kubectl)]
-        if options:
-            steps += [NextStep("Delete the local clusters and the ledger", f"bevel-tui destroy {options} --purge-data")]
-    if not options:
-        return tuple(steps)
-    urgent = [NextStep("Replace the insecure defaults", f"bevel-tui close {options}")] if is_closable(checks) else []
-    if any(check.code in ("tls-expires-soon", "tls-expired") for check in checks):
-        urgent.append(NextStep("Renew the certificates", f"bevel-tui renew {options}"))
-    return (*urgent, *steps)
+    options = _write_options(preset, flags, kubeconfig, network, is_local=local is not None)
+    if finished.exit_code in (ExitCode.OK, ExitCode.UNREACHABLE):
+        steps = list(_after_deployment(options))
+    else:
+        steps = list(_after_failure(finished, options, records_missing=records_missing))
+    if local is not None and network is not None:
+        steps = _add_local_steps(steps, network, local.name, options, has_succeeded=finished.exit_code == ExitCode.OK)
+    return (*_list_urgent_steps(checks, options), *steps)
+
+
+class _Options(NamedTuple):
+    """Words of commands, each with a leading space, or empty. `running` names the deployed network in the shortest way."""
+
+    preset: str
+    kubeconfig: str
+    running: str
+
+
+def _write_options(
+    preset: str | None, flags: str, kubeconfig: str | None, network: Network | None, *, is_local: bool
+) -> _Options:
+    preset_option = f" --preset {quoted(preset)}{flags}" if preset is not None else ""
+    kubeconfig_option = f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else ""
+    name = preset_option
+    if network is not None and not flags and (is_local or not any(cluster.kubeconfig for cluster in network.clusters)):
+        name = f" {network.name}"
+    return _Options(preset_option, kubeconfig_option, name + kubeconfig_option if name else "")
+
+
+def _list_urgent_steps(checks: Sequence[CheckResult], options: _Options) -> Iterator[NextStep]:
+    if options.running and is_closable(checks):
+        yield NextStep("Replace the insecure defaults", f"bevel-tui close{options.running}")
+    if options.running and any(check.code in ("tls-expires-soon", "tls-expired") for check in checks):
+        yield NextStep("Renew the certificates", f"bevel-tui renew{options.running}")
+
+
+def _add_local_steps(
+    steps: list[NextStep], network: Network, local_name: str, options: _Options, *, has_succeeded: bool
+) -> list[NextStep]:
+    from bevel_tui.api.contracts import has_contracts
+    from bevel_tui.clusters.local_networks import locate_kubeconfig
+
+    if has_succeeded and has_contracts(network):
+        steps.insert(1, NextStep("See how to deploy a contract", "bevel-tui contract deploy --help"))
+    use_kubectl = f"export KUBECONFIG={quoted(locate_kubeconfig(local_name))}"
+    steps.append(NextStep("Use kubectl with the local clusters", use_kubectl))
+    if options.running:
+        purge = f"bevel-tui destroy{options.running} --purge-data"
+        steps.append(NextStep("Delete the local clusters and the ledger", purge))
+    return steps
 
 
 def _after_rehearsal(preset: str | None, flags: str) -> Iterator[NextStep]:
@@ -79,34 +110,31 @@ def _after_rehearsal(preset: str | None, flags: str) -> Iterator[NextStep]:
         )
 
 
-def _after_deployment(
-    finished: RunFinished, preset: str | None, flags: str, kubeconfig: str | None, records_missing: bool, running: str
-) -> Iterator[NextStep]:
-    """`running` are the words that name the deployed network in a command; empty if there are none."""
-    kubeconfig_option = f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else ""
-    name = f" --preset {quoted(preset)}{flags}{kubeconfig_option}" if preset is not None else ""
+def _after_failure(finished: RunFinished, options: _Options, *, records_missing: bool) -> Iterator[NextStep]:
+    preset, kubeconfig, _ = options
     if finished.exit_code == ExitCode.CLUSTER:
-        yield NextStep("Check the kubeconfig and its credential plugins", f"bevel-tui doctor{kubeconfig_option}")
-        if preset is not None:
-            yield NextStep(
-                "Rehearse on simulated clusters", f"bevel-tui deploy --preset {quoted(preset)}{flags} --sandbox"
-            )
+        yield NextStep("Check the kubeconfig and its credential plugins", f"bevel-tui doctor{kubeconfig}")
+        if preset:
+            yield NextStep("Rehearse on simulated clusters", f"bevel-tui deploy{preset} --sandbox")
         return
-    if finished.exit_code not in (ExitCode.OK, ExitCode.UNREACHABLE):
-        if records_missing and preset is not None:
-            yield NextStep("Show the DNS records to create, in your provider's format", f"bevel-tui dns{name}")
-        elif finished.outcome != "interrupted":  # the user knows why that run ended
-            yield NextStep("Find the causes", f"bevel-tui diagnose{name or kubeconfig_option}")
-        if preset is not None:
-            yield NextStep("Continue where this run stopped", f"bevel-tui deploy{name}")
-        return
-    yield NextStep("Watch the network", f"bevel-tui dashboard{f' {running}' if running else kubeconfig_option}")
-    if running:
-        yield NextStep("Recheck whether the network is reachable", f"bevel-tui check {running}")
-    if preset is not None:
+    if records_missing and preset:
         yield NextStep(
-            "After you change the preset, see what a deployment would change", f"bevel-tui plan{name} --diff"
+            "Show the DNS records to create, in your provider's format", f"bevel-tui dns{preset}{kubeconfig}"
         )
+    elif finished.outcome != "interrupted":  # the user knows why that run ended
+        yield NextStep("Find the causes", f"bevel-tui diagnose{preset}{kubeconfig}")
+    if preset:
+        yield NextStep("Continue where this run stopped", f"bevel-tui deploy{preset}{kubeconfig}")
+
+
+def _after_deployment(options: _Options) -> Iterator[NextStep]:
+    preset, kubeconfig, running = options
+    yield NextStep("Watch the network", f"bevel-tui dashboard{running or kubeconfig}")
+    if running:
+        yield NextStep("Recheck whether the network is reachable", f"bevel-tui check{running}")
+    if preset:
+        compare = f"bevel-tui plan{preset}{kubeconfig} --diff"
+        yield NextStep("After you change the preset, see what a deployment would change", compare)
     yield NextStep("Read the report", "bevel-tui report")
 
 

@@ -8,7 +8,6 @@ from dataclasses import replace
 from bevel_tui.diagnosis.health.judge import NETWORK_FACT
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.records.objects import get_metadata
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
 
 
@@ -30,6 +29,11 @@ def select_network(snapshot: Snapshot, diagnosis: Diagnosis, name: str | None) -
         ledgers=tuple(figures for figures in snapshot.ledgers if figures.network in {"", name}),
     )
     return selection, _select_findings(diagnosis, other_places, other_hosts)
+
+
+def find_network_name(snapshot: Snapshot, cluster: str, namespace: str | None) -> str | None:
+    """The network that has this namespace."""
+    return next((each.name for each in snapshot.networks if namespace in each.namespaces.get(cluster, ())), None)
 
 
 def _select_checks(snapshot: Snapshot, name: str, other_hosts: set[str]) -> tuple[CheckResult, ...]:
@@ -55,8 +59,8 @@ def _without_places(cluster: ClusterSnapshot, places: set[tuple[str, str | None]
     return replace(
         cluster,
         objects={
-            kind: tuple(obj for obj in objects if get_metadata(obj).get("namespace") not in left_out)
-            for kind, objects in cluster.objects.items()
+            kind: tuple(obj.json for obj in cluster.of(kind) if obj.namespace not in left_out)
+            for kind in cluster.objects
         },
         releases=tuple(release for release in cluster.releases if release.namespace not in left_out),
         certificates=tuple(facts for facts in cluster.certificates if facts.namespace not in left_out),

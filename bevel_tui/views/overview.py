@@ -13,10 +13,8 @@ from typing import Literal
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.relations.argocd_releases import argocd_releases
 from bevel_tui.diagnosis.relations.network_presence import is_stopped
-from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.records.objects import Object, get_metadata, get_spec
-from bevel_tui.records.snapshot import ClusterSnapshot, LedgerFigures, Snapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, LedgerFigures, NetworkFacts, Snapshot, SnapshotStep
 from bevel_tui.views import object_health
 from bevel_tui.views.state_labels import plural
 
@@ -123,24 +121,30 @@ def _missing_cluster(name: str, context: str) -> ClusterRow:
 
 def places(snapshot: Snapshot, cluster: str) -> tuple[OverviewPlace, ...]:
     """The organizations of a cluster, then its gateway. Without a plan, one entry for each namespace."""
-    organization_places: list[OverviewPlace] = []
+    cluster_places: list[OverviewPlace] = []
     for network in snapshot.networks:
-        namespaces: dict[str | None, dict[str, None]] = {}
-        for step in network.steps:
-            if step.cluster == cluster and step.namespace:
-                namespaces.setdefault(step.organization, {})[step.namespace] = None
-        for organization, home in network.organizations.items():
-            if home == cluster:
-                organization_places.append(
-                    OverviewPlace(cluster, network.name, organization, tuple(namespaces.get(organization, ())))
-                )
-        assigned_namespaces = {name for place in organization_places for name in place.namespaces}
-        other_namespaces = tuple(
-            name for name in network.namespaces.get(cluster, ()) if name not in assigned_namespaces
-        )
-        if other_namespaces:
-            organization_places.append(OverviewPlace(cluster, network.name, None, other_namespaces))
-    return tuple(organization_places)
+        for name in (name for name, home in network.organizations.items() if home == cluster):
+            cluster_places.append(OverviewPlace(cluster, network.name, name, _list_namespaces(network, cluster, name)))
+        assigned = {namespace for place in cluster_places for namespace in place.namespaces}
+        if shared := tuple(name for name in network.namespaces.get(cluster, ()) if name not in assigned):
+            cluster_places.append(OverviewPlace(cluster, network.name, None, shared))
+    return tuple(cluster_places)
+
+
+def _list_namespaces(network: NetworkFacts, cluster: str, organization: str) -> tuple[str, ...]:
+    steps = [step for step in network.steps if (step.cluster, step.organization) == (cluster, organization)]
+    return tuple(dict.fromkeys(step.namespace for step in steps if step.namespace))
+
+
+def find_network(snapshot: Snapshot, place: OverviewPlace) -> NetworkFacts:
+    """The network of a place of this snapshot."""
+    return next(network for network in snapshot.networks if network.name == place.network)
+
+
+def list_planned_releases(snapshot: Snapshot, place: OverviewPlace) -> list[SnapshotStep]:
+    """The steps that install a release in a place. Empty if the snapshot no longer has its network."""
+    steps = [step for network in snapshot.networks if network.name == place.network for step in network.steps]
+    return [s for s in steps if s.release and s.cluster == place.cluster and s.namespace in place.namespaces]
 
 
 def belongs(finding: Finding, place: OverviewPlace) -> bool:
@@ -151,79 +155,87 @@ def belongs(finding: Finding, place: OverviewPlace) -> bool:
 def _cluster_row(
     snapshot: Snapshot, cluster: ClusterSnapshot, diagnosis: Diagnosis, stopped: Container[str]
 ) -> ClusterRow:
-    cluster_findings = [finding for finding in diagnosis.findings if finding.cluster == cluster.cluster]
-    rows = tuple(
-        _organization_row(snapshot, cluster, place, cluster_findings) for place in places(snapshot, cluster.cluster)
-    )
-    rows = tuple(
-        replace(row, state="stopped") if row.place.network in stopped and row.state in {"absent", "waiting"} else row
-        for row in rows
-    )
-    organization_namespaces = {name for row in rows for name in row.place.namespaces}
-    other_findings = [finding for finding in cluster_findings if finding.namespace not in organization_namespaces]
-    checks = [c for c in snapshot.checks if c.cluster == cluster.cluster]
-    nodes = cluster.of("Node")
-    reachable = cluster.access.state == "ok"
-    states = [row.state for row in rows if row.place.network not in stopped or row.state != "ok"]
-    if (other_state := _of_findings(other_findings)) != "ok":
-        states.append(other_state)
-    state: State = worst(states) if reachable else "failed"
+    findings = [finding for finding in diagnosis.findings if finding.cluster == cluster.cluster]
+    rows = []
+    for place in places(snapshot, cluster.cluster):
+        row = _organization_row(snapshot, cluster, place, findings)
+        rows.append(
+            replace(row, state="stopped") if place.network in stopped and row.state in {"absent", "waiting"} else row
+        )
+    nodes, access = cluster.of("Node"), cluster.access
     return ClusterRow(
         cluster.cluster,
         cluster.context,
-        state,
-        "" if reachable else cluster.access.message or cluster.access.state,
-        cluster.access.version,
+        _judge_cluster(rows, findings, stopped) if access.state == "ok" else "failed",
+        "" if access.state == "ok" else access.message or access.state,
+        access.version,
         cluster.simulated,
         (sum(node.is_ready for node in nodes), len(nodes)),
         _gateway_addresses(snapshot, cluster),
-        _count_passed(checks, {"dns"}),
-        _count_passed(checks, {"gateway", "connection", "tls", "ledger", "objects"}),
-        _count_passed(checks, {"clusters"}),
-        rows,
+        _count_passed(snapshot, cluster, {"dns"}),
+        _count_passed(snapshot, cluster, {"gateway", "connection", "tls", "ledger", "objects"}),
+        _count_passed(snapshot, cluster, {"clusters"}),
+        tuple(rows),
     )
+
+
+def _judge_cluster(rows: Sequence[OrganizationRow], findings: Iterable[Finding], stopped: Container[str]) -> State:
+    states = [row.state for row in rows if row.place.network not in stopped or row.state != "ok"]
+    namespaces = {name for row in rows for name in row.place.namespaces}
+    other_state = _of_findings(finding for finding in findings if finding.namespace not in namespaces)
+    return worst(states if other_state == "ok" else [*states, other_state])
 
 
 def _organization_row(
     snapshot: Snapshot, cluster: ClusterSnapshot, place: OverviewPlace, findings: Iterable[Finding]
 ) -> OrganizationRow:
-    organization_findings = [finding for finding in findings if belongs(finding, place)]
-    pods = [pod for pod in cluster.of("Pod") if _is_in_place(pod, place) and _should_run(pod)]
-    well = sum(pod.is_ready for pod in pods)
-    releases, has_begun = _count_releases(snapshot, cluster, place)
-    network = next(network for network in snapshot.networks if network.name == place.network)
-    is_readable = has_begun or cluster.knows("Secret")  # Helm keeps its releases in Secrets
-    state: State
-    if cluster.access.state == "ok" and place.organization in judge_health(snapshot, network).blocked:
-        state = "failed"  # a finding has one place, but a partition stops the clients on both sides
-    elif is_readable:
-        state = _organization_state(cluster, organization_findings, (well, len(pods)), releases, has_begun)
-    else:
-        state = _unseen_state(organization_findings)
-    releases = releases if is_readable else (0, 0)
-    severities = Counter(finding.severity for finding in organization_findings)
+    own_findings = [finding for finding in findings if belongs(finding, place)]
+    (ready, pods), (releases, has_begun) = _count_pods(cluster, place), _count_releases(snapshot, cluster, place)
+    state = _of_findings(own_findings)
+    if not has_begun and not cluster.knows("Secret"):  # Helm keeps its releases in Secrets
+        state, releases = "unknown" if state == "ok" else state, (0, 0)
+    elif cluster.access.state != "ok" or not cluster.knows("Pod"):
+        state = "unknown"
+    elif state == "ok":
+        state = _judge_counts((ready, pods), releases, has_begun=has_begun)
+    if _is_blocked(snapshot, cluster, place):
+        state = "failed"
+    pods += _count_scaled_to_zero(cluster, place)
+    counts = Counter(finding.severity for finding in own_findings)
     height, peers = sum_up_figures(list_figures(snapshot, place))
-    all_pods = len(pods) + _count_scaled_to_zero(cluster, place)
-    return OrganizationRow(
-        place, state, (well, all_pods), releases, height, peers, severities["error"], severities["warning"]
-    )
+    return OrganizationRow(place, state, (ready, pods), releases, height, peers, counts["error"], counts["warning"])
+
+
+def _judge_counts(pods: tuple[int, int], releases: tuple[int, int], *, has_begun: bool) -> State:
+    if not has_begun and releases[1]:
+        return "absent"
+    return "ok" if pods[0] == pods[1] and releases[0] == releases[1] else "waiting"
+
+
+def _is_blocked(snapshot: Snapshot, cluster: ClusterSnapshot, place: OverviewPlace) -> bool:
+    """A finding has one place, but a partition stops the clients on both sides."""
+    blocked = judge_health(snapshot, find_network(snapshot, place)).blocked
+    return cluster.access.state == "ok" and place.organization in blocked
 
 
 def _count_scaled_to_zero(cluster: ClusterSnapshot, place: OverviewPlace) -> int:
     """Such a node has no pod, but it should have one."""
-    return sum(_is_in_place(one, place) and get_spec(one).get("replicas") == 0 for one in cluster.of("StatefulSet"))
+    return sum(node.namespace in place.namespaces and node.replicas == 0 for node in cluster.of("StatefulSet"))
+
+
+def _count_pods(cluster: ClusterSnapshot, place: OverviewPlace) -> tuple[int, int]:
+    """(ready, all) of the pods that should run. Those of Jobs end."""
+    pods = [pod for pod in cluster.of("Pod") if pod.namespace in place.namespaces]
+    pods = [pod for pod in pods if all(owner.kind != "Job" for owner in pod.owners)]
+    return sum(pod.is_ready for pod in pods), len(pods)
 
 
 def _count_releases(snapshot: Snapshot, cluster: ClusterSnapshot, place: OverviewPlace) -> tuple[tuple[int, int], bool]:
     """The releases of a place as (deployed, all), and whether any of them is installed."""
-    steps = [step for network in snapshot.networks if network.name == place.network for step in network.steps]
-    statuses = dict.fromkeys(argocd_releases(cluster, steps), "deployed")
+    statuses = dict.fromkeys(argocd_releases(cluster, find_network(snapshot, place).steps), "deployed")
     statuses |= {(release.namespace, release.name): release.status for release in cluster.releases}
     statuses = {key: status for key, status in statuses.items() if key[0] in place.namespaces}
-    planned = set()
-    for step in steps:
-        if step.release and step.cluster == place.cluster and step.namespace in place.namespaces:
-            planned.add((step.namespace, step.release))
+    planned = {(str(step.namespace), str(step.release)) for step in list_planned_releases(snapshot, place)}
     counted = planned or set(statuses)
     return (sum(statuses.get(key) == "deployed" for key in counted), len(counted)), bool(statuses)
 
@@ -244,42 +256,9 @@ def sum_up_figures(figures: Sequence[LedgerFigures]) -> tuple[int | None, int | 
     return height, min((one.peers for one in figures if one.peers is not None), default=None)
 
 
-def _organization_state(
-    cluster: ClusterSnapshot,
-    about: Iterable[Finding],
-    pods: tuple[int, int],
-    releases: tuple[int, int],
-    begun: bool,
-) -> State:
-    if cluster.access.state != "ok" or not cluster.knows("Pod"):
-        return "unknown"
-    findings_state = _of_findings(about)
-    if findings_state != "ok":
-        return findings_state
-    if not begun and releases[1]:
-        return "absent"
-    return "ok" if pods[0] == pods[1] and releases[0] == releases[1] else "waiting"
-
-
-def _unseen_state(about: Iterable[Finding]) -> State:
-    """The state of an organization whose releases may not be read."""
-    found = _of_findings(about)
-    return "unknown" if found == "ok" else found
-
-
 def _of_findings(findings: Iterable[Finding]) -> State:
     severities = {finding.severity for finding in findings}
     return "failed" if "error" in severities else "warning" if "warning" in severities else "ok"
-
-
-def _is_in_place(obj: Object, place: OverviewPlace) -> bool:
-    return get_metadata(obj).get("namespace") in place.namespaces
-
-
-def _should_run(pod: Object) -> bool:
-    """Whether the pod should be running. Pods of Jobs end."""
-    owners = get_metadata(pod).get("ownerReferences") or ()
-    return not any(owner.get("kind") == "Job" for owner in owners)
 
 
 def _gateway_addresses(snapshot: Snapshot, cluster: ClusterSnapshot) -> tuple[str, ...]:
@@ -299,6 +278,7 @@ def _gateway_addresses(snapshot: Snapshot, cluster: ClusterSnapshot) -> tuple[st
     return tuple(gateway_addresses)
 
 
-def _count_passed(checks: Iterable[CheckResult], categories: set[str]) -> tuple[int, int]:
-    finished_checks = [check for check in checks if check.category in categories and check.status != "skipped"]
-    return sum(check.status != "failed" for check in finished_checks), len(finished_checks)
+def _count_passed(snapshot: Snapshot, cluster: ClusterSnapshot, categories: set[str]) -> tuple[int, int]:
+    checks = [c for c in snapshot.checks if c.cluster == cluster.cluster and c.category in categories]
+    statuses = [check.status for check in checks if check.status != "skipped"]
+    return len(statuses) - statuses.count("failed"), len(statuses)

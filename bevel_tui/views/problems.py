@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.views.state_labels import Line, Span, few, glyph, style, word
+from bevel_tui.views.state_labels import Line, Span, draw_sign, few, glyph, strip_styles, style, word
 from bevel_tui.views.text_width import Canvas, command, draw_frame, wrap
 
 if TYPE_CHECKING:
@@ -128,7 +128,7 @@ def list_paragraphs(
     """The parts of a problem, in the order of reading. `heading` replaces the sign before the cause and the code after it."""
     margin, hang = " " * indent, indent + len(labels.remedy)
     if heading is None:
-        sign = (f"{glyph(problem.severity, unicode=unicode)} ", style(problem.severity))
+        sign = draw_sign(problem.severity, unicode=unicode)
         code = (f"  [{problem.code}]" if problem.code else "", "dim")
         paragraphs = [Paragraph((sign, (problem.cause, "bold"), code), indent)]
     else:
@@ -185,7 +185,12 @@ def _wrap_paragraphs(paragraphs: Iterable[Paragraph], problem: Problem, canvas: 
     return lines
 
 
+def format_error(error: BevelError) -> str:
+    """An error with its details and its remedy, as plain text."""
+    return format_problem(from_error(error))
+
+
 def format_problem(problem: Problem, *, evidence: bool = False) -> str:
     """A problem as plain text without a sign, for dialogs, notifications and files."""
     paragraphs = list_paragraphs(problem, evidence=evidence, heading=("", ""), labels=PLAIN)
-    return "\n".join("".join(text for text, _ in paragraph.spans) for paragraph in paragraphs)
+    return "\n".join(strip_styles(paragraph.spans) for paragraph in paragraphs)

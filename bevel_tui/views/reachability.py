@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 
 from bevel_tui.records.events import EndpointSummary
-from bevel_tui.views.endpoint_commands import call
+from bevel_tui.views.endpoint_commands import call, name_endpoint
 from bevel_tui.views.next_steps import NextStep
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line
-from bevel_tui.views.text_width import Canvas, command, wrap
+from bevel_tui.views.text_width import Canvas, command, wrap, wrap_fact
 
 
 def draw_connection_help(
@@ -39,29 +39,28 @@ def draw_connection_help(
 
 
 def endpoints(
-    found: Iterable[EndpointSummary], platform: str, canvas: Canvas, loopbacks: Mapping[str, str] | None = None
+    all_endpoints: Iterable[EndpointSummary], platform: str, canvas: Canvas, loopbacks: Mapping[str, str] | None = None
 ) -> list[Line]:
     """Endpoints by organization, each with an example call for its first one. Those that applications use come first."""
     lines: list[Line] = []
     groups: dict[tuple[str, str], list[EndpointSummary]] = {}
-    for endpoint in found:
+    for endpoint in all_endpoints:
         groups.setdefault((endpoint.cluster, endpoint.organization), []).append(endpoint)
-    for (cluster, organization), organization_endpoints in groups.items():
-        lines += [(), ((f"{organization}", "bold"), (f"  in {cluster}", "dim"))]
-        ordered = sorted(organization_endpoints, key=lambda each: (not each.exposed, not each.is_main))
-        names = ["/".join(each.id.removeprefix(f"{cluster}/").split("/")[-2:]) for each in ordered]
-        width = min(max(map(len, names)), canvas.width - 4 - max(len(each.url) for each in ordered))
-        for name, endpoint in zip(names, ordered, strict=True):
-            inside = ("  inside the cluster only", "dim") if not endpoint.exposed else ("", "")
+    for (cluster, organization), group in groups.items():
+        lines += [(), ((organization, "bold"), (f"  in {cluster}", "dim"))]
+        group.sort(key=lambda each: (not each.exposed, not each.is_main))
+        names = [name_endpoint(each) for each in group]
+        width = min(max(map(len, names)), canvas.width - 4 - max(len(each.url) for each in group))
+        for name, endpoint in zip(names, group, strict=True):
+            inside = ("" if endpoint.exposed else "  inside the cluster only", "dim")
             address = (endpoint.url, "bold" if endpoint.is_main else "")
             lines += wrap(canvas, (f"  {name.ljust(width)}  ", "dim"), address, inside, hang=4)
-            if endpoint.exposed and endpoint is ordered[0]:
-                text = call(endpoint, platform, loopbacks)
-                lines += [(("    With the files of bevel-tui connect:", "dim"),)] if endpoint.needs_token else []
-                has_room = max(map(len, text.split())) + 8 <= canvas.width
-                lines += (
-                    command(canvas, text, indent=4)
-                    if has_room
-                    else wrap(canvas, ("    $ ", "dim"), (text, "cyan"), hang=6)
-                )
+            if endpoint.exposed and endpoint is group[0]:
+                lines += _draw_call(endpoint, call(endpoint, platform, loopbacks), canvas)
     return lines
+
+
+def _draw_call(endpoint: EndpointSummary, text: str, canvas: Canvas) -> list[Line]:
+    note: list[Line] = [(("    With the files of bevel-tui connect:", "dim"),)] if endpoint.needs_token else []
+    has_room = max(map(len, text.split())) + 8 <= canvas.width
+    return note + (command(canvas, text, indent=4) if has_room else wrap_fact(canvas, "    $ ", text, "cyan"))

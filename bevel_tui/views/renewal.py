@@ -39,17 +39,13 @@ def list_renewal_pauses(network: Network, due: Sequence[Renewal]) -> tuple[str, 
     return tuple(effect.reason for effect in list_pauses(network, restarting))
 
 
-def describe_renewal(one: Renewal) -> Line:
+def describe_renewal(renewal: Renewal) -> Line:
     """The state of one identity, its place, and what the state means."""
-    state_text, style, explanation = (
-        _ISSUED.get(one.role, _SENTENCES["enrolled"]) if one.state == "enrolled" else _SENTENCES[one.state]
-    )
-    more = f": {one.text}" if one.text else ""
-    certificate_place = f"{one.cluster}, {one.organization}: {_ROLES.get(one.role, one.role)} {one.name}"
-    return (f"{state_text:<12}", style), (
-        f"{certificate_place}  {explanation.format(day=format_day(one.ends))}{more}",
-        "",
-    )
+    is_issued = renewal.state == "enrolled" and renewal.role in _ISSUED
+    state, style, explanation = _ISSUED[renewal.role] if is_issued else _SENTENCES[renewal.state]
+    place = f"{renewal.cluster}, {renewal.organization}: {_ROLES.get(renewal.role, renewal.role)} {renewal.name}"
+    text = f"{place}  {explanation.format(day=format_day(renewal.ends))}"
+    return (f"{state:<12}", style), (f"{text}: {renewal.text}" if renewal.text else text, "")
 
 
 def list_next_steps(network: Network, renewed: Sequence[Renewal]) -> list[str]:
@@ -60,12 +56,12 @@ def list_next_steps(network: Network, renewed: Sequence[Renewal]) -> list[str]:
         sentences.append(
             f"Next, update the releases that contain the old CA certificate: bevel-tui deploy {network.name}"
         )
-    secrets = {renewal.name for renewal in renewed if renewal.role == "tls"}
     if has_new_authority and not all(organization.managed for organization in network.organizations):
         sentences.append("Next, send the new CA certificate to the other operators: bevel-tui handoff export --help")
-    elif any(
-        isinstance(step, HandoffStep) and not step.managed and step.source.name in secrets
-        for step in api.plan(network).steps
-    ):
+    elif _list_shared_secrets(network) & {renewal.name for renewal in renewed if renewal.role == "tls"}:
         sentences.append("Next, send the new certificates to the other operators: bevel-tui handoff export --help")
     return sentences
+
+
+def _list_shared_secrets(network: Network) -> set[str]:
+    return {step.source.name for step in api.plan(network).steps if isinstance(step, HandoffStep) and not step.managed}

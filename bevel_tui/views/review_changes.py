@@ -5,9 +5,9 @@ The changes of `api.preview` are steps. A user thinks of organizations, channels
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from bevel_tui import api
 from bevel_tui.network.defaults import resolve_defaults
@@ -19,7 +19,7 @@ from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.records.steps import ReleaseStep, Step
 from bevel_tui.views.effects import list_signed_effects
 from bevel_tui.views.state_labels import Line, few
-from bevel_tui.views.text_width import Canvas, wrap
+from bevel_tui.views.text_width import Canvas, wrap, wrap_fact
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
@@ -34,6 +34,7 @@ _OTHER_STEPS = {
     "namespace": "a namespace",
     "address": "the address",
 }
+_Entries = Mapping[str, Mapping[str, object]]
 
 
 class DifferenceRow(NamedTuple):
@@ -66,33 +67,38 @@ class PresetComparison:
 
 def draw_comparison(comparison: PresetComparison, canvas: Canvas, *, brief: bool = False) -> list[Line]:
     """The effects and the differences as lines. `brief` has only the differences that lose or block something."""
-    preset_rows = (
-        [] if brief or comparison.deployed is None else list_preset_changes(comparison.deployed, comparison.network)
+    network, deployed, preview = comparison.network, comparison.deployed, comparison.preview
+    preset_rows = [] if brief or deployed is None else list_preset_changes(deployed, network)
+    staying = _draw_list([("•", sentence) for sentence in preview.manual_changes], canvas, {"•": "dim"})
+    if not preset_rows and not preview.changes:
+        state = "was changed manually" if staying else "is running as described"
+        return wrap(canvas, ("✓ ", "green"), f"Network {network.name} {state}. Nothing would change.") + staying
+    effects, end = (
+        _draw_list(list_signed_effects(preview), canvas, _STYLES) + staying,
+        (("Everything else stays as it is.", "dim"),),
     )
     cluster_rows = list_cluster_changes(comparison)
-    staying = [
-        line for sentence in comparison.preview.manual_changes for line in wrap(canvas, ("• ", "dim"), sentence, hang=2)
-    ]
-    if not preset_rows and not comparison.preview.changes:
-        state = "was changed manually" if staying else "is running as described"
-        return (
-            wrap(canvas, ("✓ ", "green"), f"Network {comparison.network.name} {state}. Nothing would change.") + staying
-        )
-    lines: list[Line] = [] if brief else [(("Effects", "bold"),)]
-    for sign, sentence in list_signed_effects(comparison.preview):
-        lines += wrap(canvas, (f"{sign} ", _STYLES[sign]), sentence, hang=2)
-    lines += staying
     if brief:
-        cluster_rows = [row for row in cluster_rows if row.sign in "-✗"]
-    width = min(canvas.width // 3, max((len(row.subject) for row in (*preset_rows, *cluster_rows)), default=0))
-    for title, rows in (("In the preset", preset_rows), ("In the clusters", cluster_rows)):
-        lines += [(), ((title, "bold"),)] if rows and not brief else []
-        for row in rows:
-            lines += wrap(
-                canvas, (f"{row.sign} {row.subject:<{width}}", _STYLES[row.sign]), f"  {row.text}", hang=width + 4
-            )
-            lines += wrap(canvas, " " * (width + 4), ("Fix: ", "dim"), row.remedy, hang=width + 4) if row.remedy else []
-    return [*lines, *([] if brief else [()]), (("Everything else stays as it is.", "dim"),)]
+        return [*effects, *_draw_differences({"": [row for row in cluster_rows if row.sign in "-✗"]}, canvas), end]
+    differences = _draw_differences({"In the preset": preset_rows, "In the clusters": cluster_rows}, canvas)
+    return [(("Effects", "bold"),), *effects, *differences, (), end]
+
+
+def _draw_list(items: Sequence[tuple[str, str]], canvas: Canvas, styles: Mapping[str, str]) -> list[Line]:
+    return [line for sign, sentence in items for line in wrap(canvas, (f"{sign} ", styles[sign]), sentence)]
+
+
+def _draw_differences(rows_by_title: Mapping[str, Sequence[DifferenceRow]], canvas: Canvas) -> list[Line]:
+    longest = max((len(row.subject) for rows in rows_by_title.values() for row in rows), default=0)
+    width = min(canvas.width // 3, longest)
+    lines: list[Line] = []
+    for title, rows in rows_by_title.items():
+        if title and rows:
+            lines += [(), ((title, "bold"),)]
+        for sign, subject, text, remedy in rows:
+            lines += wrap(canvas, (f"{sign} {subject:<{width}}", _STYLES[sign]), f"  {text}", hang=width + 4)
+            lines += wrap_fact(canvas, " " * (width + 4) + "Fix: ", remedy)
+    return lines
 
 
 def list_preset_changes(before: Network, after: Network) -> list[DifferenceRow]:
@@ -102,7 +108,7 @@ def list_preset_changes(before: Network, after: Network) -> list[DifferenceRow]:
     return list(_compare_sections(_spell_out(before), _spell_out(after), (), "", after.platform.type))
 
 
-def _spell_out(network: Network) -> dict[str, Any]:
+def _spell_out(network: Network) -> Mapping[str, object]:
     """The preset with the entries that exist by default, and with the nodes of each organization."""
     draft = Draft.of(network)
     for table in tables.list_tables(draft):
@@ -114,52 +120,50 @@ def _spell_out(network: Network) -> dict[str, Any]:
 
 
 def _compare_sections(
-    before: dict[str, Any], after: dict[str, Any], path: YamlPath, owner: str, platform: str
+    before: Mapping[str, object], after: Mapping[str, object], path: YamlPath, owner: str, platform: str
 ) -> Iterator[DifferenceRow]:
     for key in dict.fromkeys((*after, *before)):
-        old, new, here = before.get(key), after.get(key), (*path, key)
-        if old == new or (
-            key == "exposure" and owner and new is None
-        ):  # without a value, an organization stays as it is
-            continue
-        if _has_named_entries(old) and _has_named_entries(new):
-            yield from _compare_entries(old or [], new or [], here, owner, platform)
-        elif not path and (old is None or new is None) and {} in (old, new):
-            yield DifferenceRow("~", key, "off → on" if old is None else "on → off")
-        elif isinstance(old or {}, dict) and isinstance(new or {}, dict) and isinstance(old or new, dict):
-            yield from _compare_sections(old or {}, new or {}, here, owner, platform)
-        else:
-            old_text, new_text = (_show_value(value, here, platform) for value in (old, new))
-            if old_text != new_text:
-                subject = f"{owner}: {key}" if owner else ".".join(map(str, here))
-                yield DifferenceRow("~", subject, f"{old_text} → {new_text}")
+        old, new = before.get(key), after.get(key)
+        is_kept = key == "exposure" and owner and new is None  # without a value, an organization stays as it is
+        if old != new and not is_kept:
+            yield from _compare_values(old, new, (*path, key), owner, platform)
 
 
-def _has_named_entries(value: Any) -> bool:
-    return value is None or (
-        isinstance(value, list) and all(isinstance(entry, dict) and "name" in entry for entry in value)
-    )
+def _compare_values(old: object, new: object, path: YamlPath, owner: str, platform: str) -> Iterator[DifferenceRow]:
+    old_entries, new_entries = _index_entries(old), _index_entries(new)
+    old_section, new_section = {} if old is None else old, {} if new is None else new
+    if old_entries is not None and new_entries is not None:
+        yield from _compare_entries(old_entries, new_entries, path, owner, platform)
+    elif len(path) == 1 and old_section == new_section == {}:
+        yield DifferenceRow("~", str(path[0]), "off → on" if old is None else "on → off")
+    elif isinstance(old_section, dict) and isinstance(new_section, dict):
+        yield from _compare_sections(old_section, new_section, path, owner, platform)
+    elif (old_text := _show_value(old, path, platform)) != (new_text := _show_value(new, path, platform)):
+        subject = f"{owner}: {path[-1]}" if owner else ".".join(map(str, path))
+        yield DifferenceRow("~", subject, f"{old_text} → {new_text}")
+
+
+def _index_entries(value: object) -> _Entries | None:
+    """The entries of a list by their names. None if the value is no list of named entries."""
+    if isinstance(value, list) and all(isinstance(entry, dict) and "name" in entry for entry in value):
+        return {entry["name"]: entry for entry in value}
+    return {} if value is None else None
 
 
 def _compare_entries(
-    before: list[Any], after: list[Any], path: YamlPath, owner: str, platform: str
+    before: _Entries, after: _Entries, path: YamlPath, owner: str, platform: str
 ) -> Iterator[DifferenceRow]:
-    old_entries, new_entries = ({entry["name"]: entry for entry in entries} for entries in (before, after))
     noun = tables.ListTable(path).noun
-    for name in dict.fromkeys((*new_entries, *old_entries)):
-        if name in old_entries and name in new_entries:
-            yield from _compare_sections(old_entries[name], new_entries[name], (*path, 0), name, platform)
+    for name in dict.fromkeys((*after, *before)):
+        if name in before and name in after:
+            yield from _compare_sections(before[name], after[name], (*path, 0), name, platform)
             continue
-        home = owner or (new_entries.get(name) or old_entries[name]).get("cluster")
-        is_new = name in new_entries
-        yield DifferenceRow(
-            "+" if is_new else "-",
-            f"{noun} {name}",
-            ("new" if is_new else "removed") + (f" {'in' if is_new else 'from'} {home}" if home else ""),
-        )
+        sign, text, preposition = ("+", "new", "in") if name in after else ("-", "removed", "from")
+        home = owner or (after.get(name) or before[name]).get("cluster")
+        yield DifferenceRow(sign, f"{noun} {name}", f"{text} {preposition} {home}" if home else text)
 
 
-def _show_value(value: Any, path: YamlPath, platform: str) -> str:
+def _show_value(value: object, path: YamlPath, platform: str) -> str:
     try:
         field = fields.field(path, platform)
     except KeyError:
@@ -169,33 +173,42 @@ def _show_value(value: Any, path: YamlPath, platform: str) -> str:
 
 def list_cluster_changes(comparison: PresetComparison) -> list[DifferenceRow]:
     """One row for each organization or gateway and each kind of change. Losses come first."""
-    steps = {**_index_steps(comparison.deployed), **_index_steps(comparison.network)}
-    # steps that depend on the history of the network are in neither plan; their ids begin with their namespace
-    owners = {f"{step.cluster}/{step.namespace}": step.organization for step in steps.values() if step.organization}
-    rows = []
-    groups: dict[tuple[str, str, str], list[tuple[Step | None, Change]]] = {}
     changes = [change for change in comparison.preview.changes if not change.is_effect]
-    for change in changes:
-        step = steps.get(change.step)
-        if change.group == "refuse":
-            sign = "-" if change.needs else "✗"
-            rows.append(DifferenceRow(sign, change.needs or change.step, change.cause, change.remedy))
-        elif not change.step.startswith("handoff/") and (
-            step is None or step.kind == "release" or step.kind in _OTHER_STEPS
-        ):
-            place = change.step.rpartition("/")[0] or change.step
-            owner = (
-                step.organization or f"cluster {step.cluster}" if step else owners.get(place) or change.needs or place
-            )
-            sign, verb = _name_change(step, change)
-            groups.setdefault((sign, owner, verb), []).append((step, change))
+    rows = [_describe_refusal(change) for change in changes if change.group == "refuse"]
+    groups = _group_changes(changes, _index_steps(comparison.deployed) | _index_steps(comparison.network))
     for (sign, owner, verb), members in sorted(groups.items(), key=lambda item: "-+~".index(item[0][0])):
-        names = _name_members(members)
         loss = "; deletes the volumes, keys and ledger data" if any(change.needs for _, change in members) else ""
-        rows.append(DifferenceRow(sign, owner, f"{verb} {few(names, 4)}{loss}"))
+        rows.append(DifferenceRow(sign, owner, f"{verb} {few(_name_members(members), 4)}{loss}"))
     if changes and not rows:
         return [DifferenceRow("~", "clusters", "exchange public certificates and addresses")]
     return rows
+
+
+def _describe_refusal(change: Change) -> DifferenceRow:
+    return DifferenceRow("-" if change.needs else "✗", change.needs or change.step, change.cause, change.remedy)
+
+
+def _group_changes(
+    changes: Sequence[Change], steps: Mapping[str, Step]
+) -> dict[tuple[str, str, str], list[tuple[Step | None, Change]]]:
+    """The changes that a user would notice, with their steps, by sign, owner and verb."""
+    groups: dict[tuple[str, str, str], list[tuple[Step | None, Change]]] = {}
+    for change in changes:
+        step = steps.get(change.step)
+        is_named = step is None or step.kind == "release" or step.kind in _OTHER_STEPS
+        if is_named and change.group != "refuse" and not change.step.startswith("handoff/"):
+            sign, verb = _name_change(step, change)
+            groups.setdefault((sign, _name_owner(change, steps), verb), []).append((step, change))
+    return groups
+
+
+def _name_owner(change: Change, steps: Mapping[str, Step]) -> str:
+    if (step := steps.get(change.step)) is not None:
+        return step.organization or f"cluster {step.cluster}"
+    # steps that depend on the history of the network are in neither plan; their ids begin with their namespace
+    place = change.step.rpartition("/")[0] or change.step
+    owners = {f"{step.cluster}/{step.namespace}": step.organization for step in steps.values() if step.organization}
+    return owners.get(place) or change.needs or place
 
 
 def _name_change(step: Step | None, change: Change) -> tuple[str, str]:

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections import Counter, deque
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from typing import Any, Literal
+from typing import Literal
 
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.errors import ExitCode
 from bevel_tui.records.events import (
     DnsWaiting,
     FindingRaised,
@@ -15,6 +16,7 @@ from bevel_tui.records.events import (
     ReleaseApplied,
     ResourceChanged,
     RunFinished,
+    RunOutcome,
     StepFinished,
     StepStarted,
     StepWaiting,
@@ -31,15 +33,28 @@ BAD: frozenset[StepState] = frozenset({"failed", "timed-out"})
 
 #: the most notices and log lines in memory; the journal has all of them
 KEPT = 200
+_OUTCOMES: dict[ExitCode, RunOutcome] = {
+    ExitCode.OK: "ok",
+    ExitCode.USAGE: "unusable",
+    ExitCode.CLUSTER: "unusable",
+    ExitCode.TIMEOUT: "timed-out",
+    ExitCode.UNREACHABLE: "unreachable",
+    ExitCode.CHANGES: "ok",
+    ExitCode.INTERRUPTED: "interrupted",
+}
+
+
+def make_last_event(
+    code: ExitCode, error: str | None, remedy: str | None, *, time: float, duration: float = 0.0
+) -> RunFinished:
+    """The last event of a run that has ended without one."""
+    outcome = _OUTCOMES.get(code, "failed")
+    return RunFinished(time=time, outcome=outcome, exit_code=int(code), duration=duration, error=error, remedy=remedy)
 
 
 def refused(finished: RunFinished) -> bool:
     """Whether the run ended before its first step, so that nothing was changed."""
     return finished.code is not None and not finished.steps
-
-
-def _new_ring() -> deque[Any]:
-    return deque(maxlen=KEPT)
 
 
 @dataclass(slots=True)
@@ -90,8 +105,8 @@ class StepView:
     kept_by: str | None = None
     remedy: str | None = None
     #: the newest log lines and events; the journal has all of them
-    logs: deque[LogLine] = field(default_factory=_new_ring)
-    history: deque[tuple[float, str]] = field(default_factory=_new_ring)
+    logs: deque[LogLine] = field(default_factory=lambda: deque(maxlen=KEPT))
+    history: deque[tuple[float, str]] = field(default_factory=lambda: deque(maxlen=KEPT))
 
     @property
     def label(self) -> str:
@@ -106,13 +121,23 @@ class StepView:
         """Whether the step has ended."""
         return self.state in ENDED
 
+    @property
+    def is_troubled(self) -> bool:
+        """Whether the step runs, and has a finding."""
+        return self.state == "running" and bool(self.findings)
+
+    @property
+    def is_current(self) -> bool:
+        """Whether the step runs or has failed."""
+        return self.state == "running" or self.state in BAD
+
     def elapsed(self, now: float) -> float:
         """Seconds from the start to the end, or to `now`."""
         if self.finished is not None and self.ended:
             return self.duration
         return max(0.0, now - self.started) if self.started is not None else 0.0
 
-    def begins(self, event: StepStarted) -> None:
+    def start(self, event: StepStarted) -> None:
         """The step starts, or starts again."""
         self.state, self.started, self.finished = "running", event.time, None
         self.attempt, self.budget = event.attempt, event.budget
@@ -120,47 +145,44 @@ class StepView:
         attempt_text = f", attempt {event.attempt}" if event.attempt > 1 else ""
         self.history.append((event.time, f"started{attempt_text}"))
 
-    def waits(self, event: StepWaiting) -> None:
+    def wait(self, event: StepWaiting) -> None:
         """Set what the step waits for. The start of the wait stays if nothing has changed."""
         if self.waiting_for != event.waiting_for:
             self.waiting_for, self.waiting_since = event.waiting_for, event.time
 
-    def ends(self, event: StepFinished) -> None:
-        """The step ends."""
+    def finish(self, event: StepFinished) -> None:
+        """Store the outcome."""
         self.kept_by = event.kept_by
         self.state, self.finished, self.duration = event.outcome, event.time, event.duration
         self.reason, self.remedy, self.waiting_for = event.reason, event.remedy, ()
         self.history.append((event.time, word(event.outcome) + (f": {event.reason}" if event.reason else "")))
 
-    def is_planned_again(self) -> None:
+    def requeue(self) -> None:
         """The user retries the step: its earlier problems are removed."""
         self.state, self.finished, self.duration = "planned", None, 0.0
         self.reason, self.remedy, self.waiting_for = None, None, ()
         self.findings.clear()
 
-    def is_applied(self, event: ReleaseApplied) -> None:
+    def record_release(self, event: ReleaseApplied) -> None:
         """Helm has applied the release."""
         self.applied, self.chart = event, event.chart
         revision = f", revision {event.revision}" if event.revision is not None else ""
         self.history.append((event.time, f"Helm {event.action} {event.chart} {event.chart_version}{revision}"))
 
-    def resource_changes(self, event: ResourceChanged) -> None:
+    def record_resource(self, event: ResourceChanged) -> None:
         """One of its objects has another state."""
         key = (event.kind, event.namespace, event.name)
         self.resources[key] = ResourceView(*key, state=event.state, message=event.message, since=event.time)
         suffix = f": {event.message}" if event.message else ""
         self.history.append((event.time, f"{event.kind} {event.name} {event.state}{suffix}"))
 
-    def is_found(self, event: FindingRaised) -> None:
+    def add_finding(self, event: FindingRaised) -> None:
         """Add a finding. It replaces an earlier one about the same object."""
         finding = event.finding
-        known = next((i for i, found in enumerate(self.findings) if found.id == finding.id), None)
-        if known is None:
-            self.findings.append(finding)
-        if known is None or self.findings[known].cause != finding.cause:
+        findings = {known.id: known for known in self.findings}
+        if finding.id not in findings or findings[finding.id].cause != finding.cause:
             self.history.append((event.time, f"{finding.code}: {finding.cause}"))
-        if known is not None:
-            self.findings[known] = finding
+        self.findings = list((findings | {finding.id: finding}).values())
 
 
 @dataclass(slots=True)

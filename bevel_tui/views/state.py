@@ -7,9 +7,8 @@ cause no errors.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from dataclasses import dataclass, field
-from typing import TypeVar
 
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import (
@@ -42,7 +41,6 @@ from bevel_tui.records.events import (
 from bevel_tui.records.findings import Finding
 from bevel_tui.views.run_parts import BAD, KEPT, ClusterProgress, DnsView, OrganizationView, StepState, StepView
 
-_T = TypeVar("_T")
 #: seconds by which any step may exceed its estimate before the remaining time counts as unknown
 _PATIENCE = 30.0
 
@@ -94,63 +92,10 @@ class RunView:
         self.revision += 1
         self.run = self.run or event.run
         self.now = max(self.now, event.time)
-        match event:
-            case RunStarted():
-                self._run_started(event)
-            case StepStarted():
-                self.first_step = event.time if self.first_step is None else self.first_step
-                self._step(event.step, event.kind, event.cluster, event.namespace, event.release).begins(event)
-            case StepWaiting():
-                self._step(event.step, cluster=event.cluster).waits(event)
-            case StepFinished():
-                self._step(event.step, event.kind, event.cluster).ends(event)
-            case ReleaseApplied():
-                self._step(event.step, "release", event.cluster, event.namespace, event.release).is_applied(event)
-            case ResourceChanged():
-                self._step(event.step, cluster=event.cluster).resource_changes(event)
-            case HandoffMoved():
-                self._handoff(event)
-            case AddressKnown():
-                self._address(event)
-            case DnsWaiting():
-                domain = self._domain(event)
-                domain.waiting, domain.ready = event, None
-            case DnsReady():
-                self._domain(event).ready = event.addresses
-            case CheckDone():
-                self._cluster(event.result.cluster).take(event.result)
-                self._retries.pop(_identify_check(event.result), None)
-            case CheckRetried():
-                self._retries[_identify_check(event.result)] = event
-            case FindingRaised():
-                self._finding(event)
-            case Notice():
-                self._keep(self.notices, event)
-                if event.step is not None:
-                    self._step(event.step, cluster=event.cluster or "").history.append((event.time, event.text))
-            case LogLine():
-                self._keep(self.logs, event)
-                if event.step is not None:
-                    self._step(event.step, cluster=event.cluster or "").logs.append(event)
-            case RunPaused():
-                self.paused = event.paused
-            case RunHeld():
-                self.held = event.steps
-            case StepRequeued():
-                self._step(event.step, cluster=event.cluster).is_planned_again()
-                # the step is retried, so its earlier problems are removed
-                self.findings = [(step, finding) for step, finding in self.findings if step != event.step]
-            case BudgetExtended():
-                if event.step is not None:
-                    self._step(event.step).budget = event.budget
-            case RollbackStarted():
-                self.rolling_back = True
-                for planned in event.steps:
-                    self._plan(planned)
-            case Interrupted():
-                self.interrupted = max(self.interrupted, event.stage)
-            case RunFinished():
-                self.finished = event
+        self._update_run(event)
+        self._update_cluster(event)
+        self._update_step(event)
+        self._annotate_step(event)
 
     # ------------------------------------------------------------ questions of views
 
@@ -171,6 +116,14 @@ class RunView:
         missing = self.list_missing_domains()
         return [event for event in missing if event.step not in self.steps or self.steps[event.step].state == "running"]
 
+    def is_left_to_user(self, domain: DnsWaiting) -> bool:
+        """Whether no program creates the records of a domain."""
+        return domain.mode == "manual" and domain.cluster not in self.simulated
+
+    def count_kept_releases(self) -> int:
+        """The releases that a removal has left, because other programs manage them."""
+        return sum(step.kind == "release" and step.kept_by is not None for step in self.steps.values())
+
     def list_retries(self) -> list[CheckRetried]:
         """The newest attempt of each check that has failed and is being repeated."""
         if not any(step.kind == "check" and step.state == "running" for step in self.steps.values()):
@@ -186,13 +139,18 @@ class RunView:
         if self.finished is not None or self.held or self.paused or self.interrupted or self.list_awaited_domains():
             return None
         now, pace = self.now if now is None else now, self.pace()
-        for step in self.steps.values():
-            # checks begin early, and wait for the nodes
-            is_overdue = step.kind != "check" and step.elapsed(now) > 3 * step.estimate * pace + _PATIENCE
-            if step.state in BAD or (step.state == "running" and (step.findings or is_overdue or step.kind == "image")):
-                return None
+        if any(_is_unpredictable(step, now, pace) for step in self.steps.values()):
+            return None
         seconds, _ = self.remaining(now)
         return seconds if seconds >= 1 else None
+
+    def list_steps(self, *states: StepState) -> list[StepView]:
+        """The steps in these states, in the order of the plan."""
+        return [step for step in self.steps.values() if step.state in states]
+
+    def list_needs(self, step: StepView) -> list[StepView]:
+        """The steps of this run that a step needs."""
+        return [self.steps[name] for name in step.needs if name in self.steps]
 
     def counts(self) -> Counter[StepState]:
         """The number of steps in each state."""
@@ -229,8 +187,8 @@ class RunView:
 
     def pace(self) -> float:
         """The ratio of measured to estimated durations of the finished steps; 1.0 at the start."""
-        done = [s for s in self.steps.values() if s.state == "ok" and s.estimate > 0 and s.duration > 0]
-        done = [step for step in done if step.kind != "dns"]  # it measures how fast a person was
+        # a step for DNS measures how fast a person was
+        done = [s for s in self.list_steps("ok") if s.estimate > 0 and s.duration > 0 and s.kind != "dns"]
         if not done:
             return 1.0
         # early steps are short and say little about the long ones, so the estimates keep some weight
@@ -243,31 +201,21 @@ class RunView:
 
         The estimates are corrected by the pace of this run. Steps that will not run do not count.
         """
-        now = self.now if now is None else now
-        pace = self.pace()
-        best: dict[str, tuple[float, str | None]] = {}
-
-        def own(step: StepView) -> float:
-            if step.ended:
-                return 0.0
-            return max(0.0, step.estimate * pace - step.elapsed(now))
-
+        now, pace = self.now if now is None else now, self.pace()
+        seconds: dict[str, float] = {}
+        paths: dict[str, tuple[str, ...]] = {}
         for step in self._topological():
             # an overdue step adds no time, but steps that need it still wait
-            before = max(
-                ((best[n][0], not self.steps[n].ended, n) for n in step.needs if n in best), default=(0.0, False, "")
-            )
-            best[step.id] = (before[0] + own(step), before[2] if before[0] > 0 or before[1] else None)
-        last = max(best, key=lambda name: best[name][0], default=None)
-        if last is None:
-            return 0.0, ()
-        path: list[str] = []
-        walk: str | None = last
-        while walk is not None:
-            if not self.steps[walk].ended:
-                path.append(walk)
-            walk = best[walk][1]
-        return best[last][0], tuple(reversed(path))
+            needs = [
+                (seconds[need.id], not need.ended, need.id) for need in self.list_needs(step) if need.id in seconds
+            ]
+            seconds[step.id], is_open, slowest = max(needs, default=(0.0, False, ""))
+            paths[step.id] = paths[slowest] if seconds[step.id] > 0 or is_open else ()
+            if not step.ended:
+                seconds[step.id] += max(0.0, step.estimate * pace - step.elapsed(now))
+                paths[step.id] += (step.id,)
+        last = max(seconds, key=seconds.__getitem__, default=None)
+        return (0.0, ()) if last is None else (seconds[last], paths[last])
 
     def _topological(self) -> list[StepView]:
         """The steps, each after those that it needs. Cycles are ignored."""
@@ -289,41 +237,97 @@ class RunView:
 
     # ------------------------------------------------------------ taking events in
 
-    def _run_started(self, event: RunStarted) -> None:
+    def _update_run(self, event: AnyEvent) -> None:
+        match event:
+            case RunStarted():
+                self._start_run(event)
+            case RunPaused():
+                self.paused = event.paused
+            case RunHeld():
+                self.held = event.steps
+            case RollbackStarted():
+                self.rolling_back = True
+                self._plan(event.steps)
+            case Interrupted():
+                self.interrupted = max(self.interrupted, event.stage)
+            case RunFinished():
+                self.finished = event
+            case Notice():
+                self.notices = [*self.notices[1 - KEPT :], event]
+            case LogLine():
+                self.logs = [*self.logs[1 - KEPT :], event]
+
+    def _update_cluster(self, event: AnyEvent) -> None:
+        match event:
+            case AddressKnown():
+                self._address(event)
+            case DnsWaiting():
+                domain = self._domain(event)
+                domain.waiting, domain.ready = event, None
+            case DnsReady():
+                self._domain(event).ready = event.addresses
+            case CheckDone():
+                self._cluster(event.result.cluster).take(event.result)
+                self._retries.pop(_identify_check(event.result), None)
+            case CheckRetried():
+                self._retries[_identify_check(event.result)] = event
+            case FindingRaised():
+                self._finding(event)
+
+    def _update_step(self, event: AnyEvent) -> None:
+        match event:
+            case StepStarted():
+                self.first_step = event.time if self.first_step is None else self.first_step
+                self._step(event.step, event.kind, event.cluster, event.namespace, event.release).start(event)
+            case StepWaiting():
+                self._step(event.step, cluster=event.cluster).wait(event)
+            case StepFinished():
+                self._step(event.step, event.kind, event.cluster).finish(event)
+            case ReleaseApplied():
+                self._step(event.step, "release", event.cluster, event.namespace, event.release).record_release(event)
+            case ResourceChanged():
+                self._step(event.step, cluster=event.cluster).record_resource(event)
+            case StepRequeued():
+                self._step(event.step, cluster=event.cluster).requeue()
+                self.findings = [(step, finding) for step, finding in self.findings if step != event.step]
+
+    def _annotate_step(self, event: AnyEvent) -> None:
+        match event:
+            case HandoffMoved():
+                self._handoff(event)
+            case Notice(step=str(step)):
+                self._step(step, cluster=event.cluster or "").history.append((event.time, event.text))
+            case LogLine(step=str(step)):
+                self._step(step, cluster=event.cluster or "").logs.append(event)
+            case BudgetExtended(step=str(step)):
+                self._step(step).budget = event.budget
+
+    def _start_run(self, event: RunStarted) -> None:
         self.command, self.network, self.platform = event.command, event.network, event.platform
         self.plan, self.helm, self.simulated = event.plan, event.helm, event.simulated
         self.started, self.critical_path = event.time, event.critical_path
         for name in event.clusters:
             self._cluster(name)
-        for planned in event.steps:
-            self._plan(planned)
+        self._plan(event.steps)
         for cluster in self.clusters.values():
             cluster.simulated = cluster.name in event.simulated
 
-    def _plan(self, planned: PlannedStep) -> None:
-        fields: Mapping[str, object] = dict(planned)
-        step = self.steps.get(planned.id)
-        if step is None:
-            self._place(StepView(**fields))  # type: ignore[arg-type]
+    def _plan(self, steps: Iterable[PlannedStep]) -> None:
+        for planned in steps:
+            if planned.id not in self.steps:
+                self._place(StepView(**dict(planned)))
 
     def _cluster(self, name: str) -> ClusterProgress:
-        cluster = self.clusters.get(name)
-        if cluster is None:
-            cluster = self.clusters[name] = ClusterProgress(name, simulated=name in self.simulated)
-        return cluster
+        if name not in self.clusters:
+            self.clusters[name] = ClusterProgress(name, simulated=name in self.simulated)
+        return self.clusters[name]
 
     def _step(
-        self,
-        id_: str,
-        kind: str = "",
-        cluster: str = "",
-        namespace: str | None = None,
-        release: str | None = None,
+        self, id_: str, kind: str = "", cluster: str = "", namespace: str | None = None, release: str | None = None
     ) -> StepView:
-        step = self.steps.get(id_)
-        if step is None:
-            step = StepView(id_, kind, cluster, namespace, release=release)
-            self._place(step)
+        if id_ not in self.steps:
+            self._place(StepView(id_, kind, cluster, namespace, release=release))
+        step = self.steps[id_]
         step.kind = step.kind or kind
         return step
 
@@ -351,18 +355,18 @@ class RunView:
     def _finding(self, event: FindingRaised) -> None:
         self._cluster(event.finding.cluster)
         if event.step is not None:
-            self._step(event.step, cluster=event.finding.cluster).is_found(event)
-        about = (event.step, event.finding.id)
-        known = next((i for i, (step, found) in enumerate(self.findings) if (step, found.id) == about), None)
-        if known is None:
-            self.findings.append((event.step, event.finding))
-        else:
-            self.findings[known] = (event.step, event.finding)
+            self._step(event.step, cluster=event.finding.cluster).add_finding(event)
+        findings = {(step, finding.id): (step, finding) for step, finding in self.findings}
+        findings[event.step, event.finding.id] = (event.step, event.finding)
+        self.findings = list(findings.values())
 
-    @staticmethod
-    def _keep(kept: list[_T], item: _T) -> None:
-        kept.append(item)
-        del kept[:-KEPT]
+
+def _is_unpredictable(step: StepView, now: float, pace: float) -> bool:
+    if step.state != "running":
+        return step.state in BAD
+    # checks begin early, and wait for the nodes
+    is_overdue = step.kind != "check" and step.elapsed(now) > 3 * step.estimate * pace + _PATIENCE
+    return is_overdue or step.is_troubled or step.kind == "image"
 
 
 def _identify_check(result: CheckResult) -> tuple[str, ...]:

@@ -70,6 +70,16 @@ def style(state: str) -> str:
     return _STATES[state][3] if state in _STATES else ""
 
 
+def draw_sign(state: str, *, unicode: bool = True) -> Span:
+    """The sign of a state in its style, with a space after it."""
+    return f"{glyph(state, unicode=unicode)} ", style(state)
+
+
+def strip_styles(line: Line) -> str:
+    """The text of a line."""
+    return "".join(text for text, _ in line)
+
+
 def few(items: Sequence[str], most: int = 3) -> str:
     """The first items, and the number of the others."""
     more = f", and {len(items) - most} more" if len(items) > most else ""

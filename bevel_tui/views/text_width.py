@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from rich.cells import cell_len, set_cell_size
 
-from bevel_tui.views.state_labels import Line, Span, clean, glyph, style
+from bevel_tui.views.state_labels import Line, Span, clean, draw_sign, glyph, strip_styles, style
 
 #: a word of a shell command; it may contain quoted spaces
 _WORD = re.compile(r"""(?:[^\s'"]|'[^']*'|"(?:\\.|[^"\\])*"|['"])+""")
@@ -30,25 +30,33 @@ class Canvas:
 
     def fit(self, *spans: Span | str) -> Line:
         """The spans as one line. Text that does not fit ends in an ellipsis."""
-        given = [(clean(s), "") if isinstance(s, str) else (clean(s[0]), s[1]) for s in spans]
-        if sum(cell_len(text) for text, _ in given) <= self.width:
-            return tuple(span for span in given if span[0])
+        line = _clean_spans(spans)
+        if measure(line) <= self.width:
+            return line
         room, fitted = self.width - 1, []
-        for text, kind in given:
-            cells = cell_len(text)
-            if cells > room:
-                fitted.append((set_cell_size(text, room) + ("…" if self.unicode else "~"), kind))
+        for text, kind in line:
+            if cell_len(text) > room:
+                fitted.append((set_cell_size(text, room) + self.ellipsis, kind))
                 break
             fitted.append((text, kind))
-            room -= cells
-        return tuple(span for span in fitted if span[0])
+            room -= cell_len(text)
+        return tuple(fitted)
 
     def column(self, text: str, width: int) -> str:
         """The text, padded or cut to exactly `width` cells."""
         text = clean(text)
         if cell_len(text) <= width:
             return set_cell_size(text, width)
-        return set_cell_size(text, width - 1) + ("…" if self.unicode else "~")
+        return set_cell_size(text, width - 1) + self.ellipsis
+
+    def sign(self, state: str) -> Span:
+        """The sign of a state in its style, with a space after it."""
+        return draw_sign(state, unicode=self.unicode)
+
+    @property
+    def ellipsis(self) -> str:
+        """The end of a text that was cut."""
+        return "…" if self.unicode else "~"
 
     @property
     def dot(self) -> str:
@@ -61,14 +69,23 @@ class Canvas:
         return " → " if self.unicode else " -> "
 
 
+def _clean_spans(spans: Iterable[Span | str]) -> Line:
+    styled = ((span, "") if isinstance(span, str) else span for span in spans)
+    return tuple((clean(text), kind) for text, kind in styled if text)
+
+
 def wrap(canvas: Canvas, *spans: Span | str, hang: int = 2) -> list[Line]:
     """The spans as lines that fit the canvas. Continuation lines are indented by `hang` cells."""
-    clean_spans = [(clean(s), "") if isinstance(s, str) else (clean(s[0]), s[1]) for s in spans]
-    full_text = "".join(text for text, _ in clean_spans)
-    if len(full_text) <= canvas.width and full_text.isascii():
-        return [tuple(span for span in clean_spans if span[0])]
-    pieces = _break_lines(full_text, max(hang + 10, canvas.width), hang)
-    return _restore_styles(full_text, pieces, clean_spans, hang)
+    line = _clean_spans(spans)
+    text = strip_styles(line)
+    if len(text) <= canvas.width and text.isascii():
+        return [line]
+    return _restore_styles(text, _break_lines(text, max(hang + 10, canvas.width), hang), line, hang)
+
+
+def wrap_fact(canvas: Canvas, label: str, text: str, kind: str = "") -> list[Line]:
+    """A text that stays right of its dim label when it wraps. Empty without a text."""
+    return wrap(canvas, (label, "dim"), (text, kind), hang=len(label)) if text else []
 
 
 def _break_lines(text: str, width: int, hang: int) -> list[str]:
@@ -127,22 +144,27 @@ def measure(spans: Iterable[Span]) -> int:
 
 def command(canvas: Canvas, text: str, *, indent: int = 2) -> list[Line]:
     """A shell command. Long commands continue after a backslash, so that they can be pasted."""
-    shell_words: list[str] = []
-    for part in _WORD.findall(clean(text)):  # an option stays with its value, if one line holds both
-        is_value = shell_words and _OPTION.fullmatch(shell_words[-1]) and not part.startswith("-")
-        if is_value and indent + len(shell_words[-1]) + len(part) + 5 <= canvas.width:
-            shell_words[-1] += f" {part}"
-        else:
-            shell_words.append(part)
     lines, line = [], ""
-    for word_ in shell_words:
-        longer = f"{line} {word_}" if line else word_
+    for word in _split_command(clean(text), canvas.width - indent):
+        longer = f"{line} {word}" if line else word
         if line and indent + len(longer) + 2 > canvas.width:
             lines.append(f"{line} \\")
-            line = f"  {word_}"
+            line = f"  {word}"
         else:
             line = longer
     return [part for piece in (*lines, line) for part in _break_long_word(piece, indent, canvas.width)]
+
+
+def _split_command(text: str, room: int) -> list[str]:
+    """An option stays with its value, if one line holds both."""
+    words: list[str] = []
+    for word in _WORD.findall(text):
+        is_value = words and _OPTION.fullmatch(words[-1]) and not word.startswith("-")
+        if is_value and len(words[-1]) + len(word) + 5 <= room:
+            words[-1] += f" {word}"
+        else:
+            words.append(word)
+    return words
 
 
 def _break_long_word(line: str, indent: int, width: int) -> list[Line]:
@@ -158,7 +180,7 @@ def _break_long_word(line: str, indent: int, width: int) -> list[Line]:
     return [*parts, ((" " * indent, ""), (line, "cyan"))]
 
 
-def _restore_styles(whole: str, pieces: list[str], given: list[tuple[str, str]], hang: int) -> list[Line]:
+def _restore_styles(whole: str, pieces: list[str], given: Line, hang: int) -> list[Line]:
     """Apply the styles of the characters to the wrapped lines."""
     styles = [kind for text, kind in given for _ in text]
     lines: list[Line] = []

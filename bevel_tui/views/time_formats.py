@@ -5,6 +5,8 @@ from __future__ import annotations
 import math
 from datetime import datetime, tzinfo
 
+from bevel_tui.views.state_labels import plural
+
 
 def duration(seconds: float) -> str:
     """``0.4 s``, ``12 s``, ``3 min 05 s``, ``1 h 02 min``."""
@@ -33,6 +35,13 @@ def time_of_day(seconds: float, zone: tzinfo | None) -> str:
         return f"{datetime.fromtimestamp(seconds, zone):%H:%M:%S}"
     except (ValueError, OverflowError, OSError):
         return "--:--:--"
+
+
+def format_time_left(seconds: float) -> str:
+    """``41 days``, ``5 hours``, ``expired``."""
+    if seconds <= 0:
+        return "expired"
+    return plural(int(seconds // 86400), "day") if seconds >= 86400 else plural(int(seconds // 3600), "hour")
 
 
 def format_age(now: float, when: float | None) -> str:

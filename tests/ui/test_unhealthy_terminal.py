@@ -15,7 +15,7 @@ from textual import events
 
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import BaseScreen
-from bevel_tui.ui.terminal_driver import InputReader
+from bevel_tui.ui.textual_internals import InputReader
 from bevel_tui.ui.typed_path import read_typed_path
 from tests.ui.pseudo import pseudo
 from tests.ui.terminal import PATIENCE, environment

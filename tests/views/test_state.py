@@ -36,8 +36,9 @@ def test_cluster_organization_release_resources(story):
     assert view.elapsed() == 45
 
 
-def test_the_same_events_give_the_same_view(story):
-    assert RunView.of(story.failed) == RunView.of(story.failed)
+def test_a_journal_gives_the_view_of_its_live_run(story):
+    journal = [ev.EVENTS.validate_json(event.model_dump_json()) for event in story.failed]
+    assert RunView.of(journal) == RunView.of(story.failed) != RunView.of(journal[:-1])
 
 
 def test_finding_is_resolved_when_its_step_succeeds(story):

@@ -9,8 +9,8 @@ import re
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.diagnosis.certificate_list import SOON, Expiry, format_day
 from bevel_tui.records.certificate import Certificate
-from bevel_tui.views.certificates import remaining
 from bevel_tui.views.state_labels import plural
+from bevel_tui.views.time_formats import format_time_left
 
 JSON_VERSION = 1
 _HEADS = ("ENDS", "LEFT", "CLUSTER", "ORGANIZATION", "SECRET", "CERTIFICATE")
@@ -19,21 +19,21 @@ _RED = 30 * 86400.0
 _COMMON_NAME = re.compile(r"(?:^|,)CN=((?:\\.|[^,\\])+)")
 
 
-def to_json(found: Expiry, within: float | None) -> str:
+def to_json(expiry: Expiry, within: float | None) -> str:
     """The document `version`, `missing`, `certificates`. Each certificate has `not_after` and `left` in seconds and
     `ends` as a date.
     """
-    shown_certificates = found.certificates if within is None else found.within(within)
+    shown_certificates = expiry.certificates if within is None else expiry.within(within)
     rows = [
         {"ends": format_day(certificate.not_after), **dataclasses.asdict(certificate)}
         for certificate in shown_certificates
     ]
-    return json.dumps({"version": JSON_VERSION, "missing": found.missing, "certificates": rows}, indent=2)
+    return json.dumps({"version": JSON_VERSION, "missing": expiry.missing, "certificates": rows}, indent=2)
 
 
-def text(printer: TextStream, found: Expiry, within: float | None) -> None:
+def text(printer: TextStream, expiry: Expiry, within: float | None) -> None:
     """A row for each certificate, the earliest end first. Then the Secrets that could not be read."""
-    shown_certificates = found.certificates if within is None else found.within(within)
+    shown_certificates = expiry.certificates if within is None else expiry.within(within)
     rows = [_certificate_cells(certificate) for certificate in shown_certificates]
     if rows:
         widths = [max(len(row[column]) for row in (_HEADS, *rows)) for column in range(len(_HEADS) - 1)]
@@ -41,18 +41,16 @@ def text(printer: TextStream, found: Expiry, within: float | None) -> None:
         for certificate, row in zip(shown_certificates, rows, strict=True):
             printer.line((_join_cells(row, widths), _certificate_style(certificate)))
         printer.line("")
-    if within is None:
-        printer.line(f"{plural(len(shown_certificates), 'certificate')}.")
-    else:
-        earliest = next(
-            (certificate for certificate in found.certificates if certificate not in shown_certificates), None
-        )
-        later = f" The next certificate expires on {format_day(earliest.not_after)}." if earliest else ""
-        printer.line(
-            f"{len(shown_certificates)} of {plural(len(found.certificates), 'certificate')} expire within {within / 86400:g} days.{later}"
-        )
-    for sentence in found.missing:
+    printer.line(f"{plural(len(rows), 'certificate')}." if within is None else _count_expiring(expiry, within))
+    for sentence in expiry.missing:
         printer.line(("Missing: ", "yellow"), sentence)
+
+
+def _count_expiring(expiry: Expiry, within: float) -> str:
+    expiring, total = expiry.within(within), plural(len(expiry.certificates), "certificate")
+    later = [certificate for certificate in expiry.certificates if certificate not in expiring]
+    outlook = f" The next certificate expires on {format_day(later[0].not_after)}." if later else ""
+    return f"{len(expiring)} of {total} expire within {within / 86400:g} days.{outlook}"
 
 
 def _certificate_cells(certificate: Certificate) -> tuple[str, ...]:
@@ -63,7 +61,7 @@ def _certificate_cells(certificate: Certificate) -> tuple[str, ...]:
     place = f"{certificate.place} (TLS handshake)" if certificate.source == "handshake" else certificate.place
     return (
         format_day(certificate.not_after),
-        remaining(certificate.left),
+        format_time_left(certificate.left),
         certificate.cluster,
         certificate.organization or "-",
         place,

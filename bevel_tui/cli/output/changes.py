@@ -56,25 +56,28 @@ def text(network: str, preview: Preview) -> str:
 
 def _change_lines(changes: Sequence[Change]) -> Iterator[str]:
     shown_at: dict[tuple[Difference, ...], str] = {}
+    counts = []
     for group, title in _TITLES.items():
-        changes_in_group = [change for change in changes if change.group == group]
-        if not changes_in_group:
+        members = [change for change in changes if change.group == group]
+        if not members:
             continue
         yield f"{title}:"
-        width = max(len(change.action) for change in changes_in_group)
-        for change in changes_in_group:
+        counts.append(f"{len(members)} {title.lower()}")
+        width = max(len(change.action) for change in members)
+        for change in members:
             yield f"  {change.action:<{width}}  {change.step}: {change.cause}"
-            if change.differences and change.differences in shown_at:
-                yield f"  {'':<{width}}    the same values as {shown_at[change.differences]}"
-            else:
-                shown_at[change.differences] = change.step
-                yield from (f"  {'':<{width}}    {difference}" for difference in change.differences[:SHOWN])
-                if len(change.differences) > SHOWN:
-                    yield f"  {'':<{width}}    and {len(change.differences) - SHOWN} more values"
-            if change.needs:
-                yield f"  {'':<{width}}    needs --allow-destructive {change.needs}"
-    numbers = {group: sum(c.group == group for c in changes) for group in ("add", "change", "remove")}
-    counted = [f"{number} to {group}" for group, number in numbers.items() if number]
-    refused = sum(change.group == "refuse" for change in changes)
-    counted += [f"{refused} refused"] if refused else []
-    yield f"Plan: {', '.join(counted)}."
+            yield from (" " * (width + 6) + detail for detail in _list_details(change, shown_at))
+    yield f"Plan: {', '.join(counts)}."
+
+
+def _list_details(change: Change, shown_at: dict[tuple[Difference, ...], str]) -> Iterator[str]:
+    """`shown_at` remembers the step at which values were printed."""
+    if change.differences and change.differences in shown_at:
+        yield f"the same values as {shown_at[change.differences]}"
+    else:
+        shown_at[change.differences] = change.step
+        yield from map(str, change.differences[:SHOWN])
+        if len(change.differences) > SHOWN:
+            yield f"and {len(change.differences) - SHOWN} more values"
+    if change.needs:
+        yield f"needs --allow-destructive {change.needs}"

@@ -10,7 +10,6 @@ import json
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
-from typing import Any
 
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.checks import CheckResult, CheckStatus
@@ -20,7 +19,7 @@ from bevel_tui.views import host_table
 from bevel_tui.views.checks import about, cells, choose_ledger_state, format_phases, ledger, ordered
 from bevel_tui.views.host_rows import HostRow, fold_rows, is_bad, list_rows_by_origin
 from bevel_tui.views.problems import draw_problem, from_check
-from bevel_tui.views.state_labels import Line, Span, clean, glyph, plural, style, word
+from bevel_tui.views.state_labels import Line, Span, clean, plural, word
 from bevel_tui.views.text_width import Canvas, wrap
 
 JSON_VERSION = 1
@@ -68,8 +67,11 @@ def print_reachability(printer: TextStream, results: Sequence[CheckResult]) -> N
     ledger_line(printer, results)
     for line in table:
         printer.line(*line)
-    room = _SCREEN - len(answer) - len(table)
-    problems = host_table.list_check_problems(results)
+    _print_problems(printer, host_table.list_check_problems(results), canvas, _SCREEN - len(answer) - len(table))
+
+
+def _print_problems(printer: TextStream, problems: Sequence[Problem], canvas: Canvas, room: int) -> None:
+    """Print the first problem, and those that fit into `room` lines with it."""
     shown: list[Problem] = []
     for problem in problems:
         needed = len(draw_problem(problem, canvas, evidence=False))
@@ -141,7 +143,7 @@ def _print_result(printer: TextStream, result: CheckResult, width: int) -> None:
     has_run = result.status != "skipped"
     took = f" ({1000 * result.duration:.0f} ms)" if has_run and result.duration else ""
     vantage = f" [from {result.vantage}]" if result.vantage != "here" else ""
-    heading = (f"{glyph(result.status, unicode=printer.unicode)} {word(result.status):<7}  ", style(result.status))
+    heading = printer.label(result.status, 9)
     sentence = f"{result.category:<11}{result.id:<{width}}  {about(result)}{vantage}{took}"
     if is_bad(result.status):
         printer.problem(replace(from_check(result), cause=sentence, places=()), heading=heading, indent=2)
@@ -161,21 +163,19 @@ def print_matrix(printer: TextStream, results: Sequence[CheckResult]) -> None:
     columns = list(dict.fromkeys(cluster for row in matrix.values() for cluster in row))
     first = max(len(name) for name in (*matrix, "from \\ to"))
     width = max(7, *(len(name) for name in columns)) + 4
-    numbered = first + 2 + (width + 2) * len(columns) > 100
-    heads = [f"[{number}]" for number in range(1, len(columns) + 1)] if numbered else columns
-    width = 11 if numbered else width
+    heads = columns
     printer.line(("Between the clusters", "bold"))
-    if numbered:
+    if first + 2 + (width + 2) * len(columns) > 100:
+        heads, width = [f"[{number}]" for number in range(1, len(columns) + 1)], 11
         printer.line("  " + "  ".join(f"{head} {name}" for head, name in zip(heads, columns, strict=True)))
     printer.line(f"  {'from / to':<{first}}  " + "".join(f"{head:<{width}}" for head in heads).rstrip())
     for row, states in matrix.items():
-        spans: list[Span | str] = [f"  {row:<{first}}  "]
-        for column in columns:
-            state = states.get(column)
-            sign = "" if state is None else f"{glyph(state, unicode=printer.unicode)} {word(state)}"
-            padded = sign if column == columns[-1] else f"{sign:<{width}}"
-            spans.append((padded, style(state) if state else ""))
-        printer.line(*spans)
+        printer.line(f"  {row:<{first}}  ", *_draw_cells(printer, [states.get(column) for column in columns], width))
+
+
+def _draw_cells(printer: TextStream, states: Sequence[str | None], width: int) -> list[Span]:
+    *others, last = (printer.label(state) if state else ("", "") for state in states)
+    return [*((text.ljust(width), kind) for text, kind in others), last]
 
 
 def ledger_line(printer: TextStream, results: Sequence[CheckResult]) -> None:
@@ -183,11 +183,11 @@ def ledger_line(printer: TextStream, results: Sequence[CheckResult]) -> None:
     ledger_result = ledger(results)
     if ledger_result is not None:
         state = choose_ledger_state(ledger_result)
-        sign = (f"{glyph(state, unicode=printer.unicode)} ", style(state))
+        sign = printer.sign(state)
         printer.line(("Ledger", "bold"), "  ", sign, clean(ledger_result.summary), hang=10)
 
 
-def describe_ledgers(lines: Iterable[CheckResult]) -> list[dict[str, Any]]:
+def describe_ledgers(lines: Iterable[CheckResult]) -> list[dict[str, object]]:
     """The verdicts for a JSON document. `takes_transactions` is yes, no or unknown."""
     return [
         {
@@ -200,26 +200,6 @@ def describe_ledgers(lines: Iterable[CheckResult]) -> list[dict[str, Any]]:
     ]
 
 
-def document(
-    results: Sequence[CheckResult],
-    *,
-    network: str,
-    simulated: Sequence[str] = (),
-    exit_code: int | None = None,
-) -> dict[str, Any]:
-    """`version`, `network`, `simulated`, `counts`, `exit_code`, `results`, `matrix` (see docs/reference/reachability.md)."""
-    counts = Counter(result.status for result in results)
-    return {
-        "version": JSON_VERSION,
-        "network": network,
-        "simulated": list(simulated),
-        "counts": {state: counts[state] for state in _ORDER},
-        "exit_code": int(verdict(results)) if exit_code is None else exit_code,
-        "results": [result.model_dump(mode="json") for result in ordered(results)],
-        "matrix": cells(results),
-    }
-
-
 def to_json(
     results: Sequence[CheckResult],
     *,
@@ -228,5 +208,15 @@ def to_json(
     exit_code: int | None = None,
     indent: int | None = 2,
 ) -> str:
-    """`document` as text. With `indent` None it is one line."""
-    return json.dumps(document(results, network=network, simulated=simulated, exit_code=exit_code), indent=indent)
+    """The document of docs/reference/reachability.md. With `indent` None it is one line."""
+    counts = Counter(result.status for result in results)
+    document = {
+        "version": JSON_VERSION,
+        "network": network,
+        "simulated": list(simulated),
+        "counts": {state: counts[state] for state in _ORDER},
+        "exit_code": int(verdict(results)) if exit_code is None else exit_code,
+        "results": [result.model_dump(mode="json") for result in ordered(results)],
+        "matrix": cells(results),
+    }
+    return json.dumps(document, indent=indent)

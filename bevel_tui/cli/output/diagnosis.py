@@ -7,8 +7,7 @@ consequences.
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
-from typing import Any
+from collections.abc import Mapping, Sequence
 
 from bevel_tui.cli.output.checks import describe_ledgers
 from bevel_tui.cli.output.text_stream import TextStream
@@ -16,16 +15,18 @@ from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.views.causes import describe_cause, group_by_cause, list_consequences, name_places
+from bevel_tui.views.finding_groups import describe_cause, group_by_cause, list_consequences, name_places
 from bevel_tui.views.finding_subject import name_cause, name_subject
 from bevel_tui.views.problems import list_paragraphs
-from bevel_tui.views.state_labels import few, glyph, plural, style
+from bevel_tui.views.state_labels import few, plural
 
 #: without `-o wide`, the most causes with their fix, and the most with one line
 _EXPLAINED, _LISTED = 3, 5
 
 
-def to_json(diagnosis: Diagnosis, *, clusters: list[dict[str, Any]], ledgers: Sequence[CheckResult] = ()) -> str:
+def to_json(
+    diagnosis: Diagnosis, *, clusters: Sequence[Mapping[str, object]], ledgers: Sequence[CheckResult] = ()
+) -> str:
     """A document with the clusters that were read and all findings. `summary` is the cause in one short sentence."""
     findings = [
         {
@@ -57,7 +58,7 @@ def print_causes(printer: TextStream, diagnosis: Diagnosis, *, wide: bool = Fals
         printer.line("")
     for number, group in enumerate(others[:_LISTED], start=len(explained) + 1):
         root = group[0]
-        sign = (f"{glyph(root.severity, unicode=printer.unicode)} ", style(root.severity))
+        sign = printer.sign(root.severity)
         printer.line(f"{number}. ", sign, f"{name_cause(root)}: {name_places(group)}", (f"  [{root.code}]", "dim"))
     if len(others) > _LISTED:
         printer.line(f"   and {len(others) - _LISTED} more")

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import json
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+from typing import TextIO
 
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.reachability.dns.record_formats import (
@@ -31,29 +32,33 @@ def print_table(printer: TextStream, states: Sequence[DomainState]) -> None:
     if not states:
         printer.line("This network has no gateway, so it needs no DNS records.")
     for state in states:
-        ready = (
-            ("resolves to its gateway", style("ok"))
-            if state.ready
-            else ("does not resolve to its gateway yet", style("waiting"))
-        )
-        kind = "private zone" if any(change.is_private for change in state.changes) else "zone"
-        zone = f", {kind} {state.zone}" if state.zone else ""
-        printer.line((state.domain, "bold"), f"  ({state.cluster}, mode {state.mode}{zone}): ", ready)
-        if state.records:
-            for line in render_domain(state, "table").splitlines():
-                printer.line(f"  {line}")
-        for replacement in filter(None, map(describe_replacement, state.changes)):
-            printer.line(f"  {replacement}")
-        for server, answer in state.servers.items():
-            printer.line((f"  {server} answers: {answer}", "dim"))
-        if state.problem:
-            printer.line(f"  waits for {state.problem}")
-        if state.hindrance:
-            printer.line((f"  but {state.hindrance}", style("warning")))
+        _print_heading(printer, state)
+        _print_domain(printer, state)
         printer.line("")
     if any(state.records for state in states):
         forms = ", ".join(form for form in FORMS if form != "table")
         printer.line(("Other formats with -o: ", "dim"), (forms, "dim"))
+
+
+def _print_heading(printer: TextStream, state: DomainState) -> None:
+    answer = ("resolves to its gateway", style("ok"))
+    if not state.ready:
+        answer = ("does not resolve to its gateway yet", style("waiting"))
+    kind = "private zone" if any(change.is_private for change in state.changes) else "zone"
+    zone = f", {kind} {state.zone}" if state.zone else ""
+    printer.line((state.domain, "bold"), f"  ({state.cluster}, mode {state.mode}{zone}): ", answer)
+
+
+def _print_domain(printer: TextStream, state: DomainState) -> None:
+    records = render_domain(state, "table").splitlines() if state.records else []
+    for line in (*records, *filter(None, map(describe_replacement, state.changes))):
+        printer.line(f"  {line}")
+    for server, answer in state.servers.items():
+        printer.line((f"  {server} answers: {answer}", "dim"))
+    if state.problem:
+        printer.line(f"  waits for {state.problem}")
+    if state.hindrance:
+        printer.line((f"  but {state.hindrance}", style("warning")))
 
 
 def select_zone(states: Sequence[DomainState], zone: str) -> list[DomainState]:
@@ -78,17 +83,24 @@ def print_changes(states: Sequence[DomainState], form: Form, provider: str | Non
     if form in SINGLE_ZONE_FORMS and len(zones := list_zones(changes)) > 1:
         message = f"The format {form} supports only one zone, but the records are in {len(zones)} zones."
         raise BevelError(Code.USAGE, message, remedy=_advise_zones(states))
-    remarks = [f"{state.domain}: {state.problem or 'nothing to create'}" for state in states if not state.changes]
-    if form == "external-dns":
-        texts = [_render_annotation(state) for state in states if state.changes]
-    elif form == "terraform" and provider is None:
-        texts = _render_terraform(states)
-    else:
-        texts = [render_changes(changes, form, provider)]
+    _write_texts(sys.stdout, _render_texts(states, changes, form, provider))
+    _write_texts(sys.stderr, (f"{s.domain}: {s.problem or 'nothing to create'}" for s in states if not s.changes))
     if form != "external-dns":
-        remarks += map(describe_replacement, changes)
-    sys.stdout.writelines(f"{text}\n" for text in texts if text)
-    sys.stderr.writelines(f"{remark}\n" for remark in remarks if remark)
+        _write_texts(sys.stderr, map(describe_replacement, changes))
+
+
+def _render_texts(
+    states: Sequence[DomainState], changes: list[DnsChange], form: Form, provider: str | None
+) -> list[str]:
+    if form == "external-dns":
+        return [_render_annotation(state) for state in states if state.changes]
+    if form == "terraform" and provider is None:
+        return _render_terraform(states)
+    return [render_changes(changes, form, provider)]
+
+
+def _write_texts(stream: TextIO, texts: Iterable[str]) -> None:
+    stream.writelines(f"{text}\n" for text in texts if text)
 
 
 def _advise_zones(states: Sequence[DomainState]) -> str:
@@ -126,11 +138,5 @@ def _render_terraform(states: Sequence[DomainState]) -> list[str]:
 
 def to_json(states: Sequence[DomainState], *, network: str) -> str:
     """One JSON object: `version`, `network`, `domains` (each as `records.dns.DomainState`)."""
-    return json.dumps(
-        {
-            "version": JSON_VERSION,
-            "network": network,
-            "domains": [state.model_dump(mode="json") for state in states],
-        },
-        indent=2,
-    )
+    domains = [state.model_dump(mode="json") for state in states]
+    return json.dumps({"version": JSON_VERSION, "network": network, "domains": domains}, indent=2)

@@ -9,13 +9,13 @@ from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.problem import Problem, Severity
 from bevel_tui.records.survey import Answer
 from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.views.state_labels import glyph, plural, style, word
+from bevel_tui.views.state_labels import plural
 
 
 def text(printer: TextStream, answers: Sequence[Answer], *, wide: bool = False) -> None:
     """Print the conclusion, each problem with its fix, and the topics without one. `wide` lists every answer."""
     state = next((state for state in ("failed", "warning") if any(one.status == state for one in answers)), "ok")
-    printer.line((f"{glyph(state, unicode=printer.unicode)} ", style(state)), (_conclusion(answers), "bold"))
+    printer.line(printer.sign(state), (_conclusion(answers), "bold"))
     if wide:
         _print_all(printer, answers)
         return
@@ -48,7 +48,7 @@ def _print_all(printer: TextStream, answers: Sequence[Answer]) -> None:
     for topic in dict.fromkeys(answer.topic for answer in answers):
         printer.line((topic, "bold"))
         for answer in (answer for answer in answers if answer.topic == topic):
-            sign = (f"{glyph(answer.status, unicode=printer.unicode)} {word(answer.status):<7}  ", style(answer.status))
+            sign = printer.label(answer.status, 9)
             sentence = f"{answer.subject:<{width}}  {answer.summary}"
             printer.problem(Problem(sentence, answer.remedy or ""), heading=sign, indent=2)
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 from dataclasses import asdict
-from typing import Any
 
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.contracts import ContractResult
@@ -17,14 +16,14 @@ from bevel_tui.views.ledger_explorer import (
     list_contract_result,
     list_details,
 )
-from bevel_tui.views.state_labels import clean, glyph, style, word
+from bevel_tui.views.state_labels import clean
 from bevel_tui.views.time_formats import time_of_day
 
 #: version of the JSON: fields may be added within a version, never renamed
 JSON_VERSION = 1
 
 
-def to_data(entry: LedgerBlock | LedgerTransaction | NodeHeight) -> dict[str, Any]:
+def to_data(entry: LedgerBlock | LedgerTransaction | NodeHeight) -> dict[str, object]:
     """An entry as JSON, with its `type`."""
     kinds = {LedgerBlock: "ledger-block", LedgerTransaction: "ledger-transaction", NodeHeight: "node-height"}
     return {"type": kinds[type(entry)], **asdict(entry)}
@@ -65,8 +64,7 @@ def write_heights(printer: TextStream, view: LedgerView) -> None:
         names = "".join(
             f"{clean(text):<{width}}  " for text, width in zip((node, place, channel), widths, strict=True) if width
         )
-        sign = f"{glyph(state, unicode=printer.unicode)} {word(state)}"
-        printer.line(f"  {names}", (f"{sign:<9}", style(state)), f" {words}")
+        printer.line(f"  {names}", printer.label(state, 7), f" {words}")
 
 
 def write_block(printer: TextStream, block: LedgerBlock) -> None:
@@ -82,7 +80,7 @@ def write_block(printer: TextStream, block: LedgerBlock) -> None:
 def write_problem(printer: TextStream, height: NodeHeight) -> None:
     """Write a node that cannot be read any more."""
     text = f"{height.node} of {height.organization} in {height.cluster}: {height.problem}"
-    printer.line((f"{glyph('failed', unicode=printer.unicode)} ", style("failed")), text)
+    printer.line(printer.sign("failed"), text)
 
 
 def write_entry(printer: TextStream, entry: LedgerBlock | LedgerTransaction) -> None:

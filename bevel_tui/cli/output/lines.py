@@ -86,15 +86,8 @@ class LineRenderer(Renderer):
             RunPaused: lambda event: self._person(event.time, "paused" if event.paused else "resumed"),
             RunHeld: self._held,
             StepRequeued: self._requeued,
-            BudgetExtended: lambda event: self._person(
-                event.time, f"{duration(event.seconds)} more time for {self._label(event.step) or 'the run'}"
-            ),
-            RollbackStarted: lambda event: self._line(
-                event.time,
-                "",
-                ("rollback", style("warning")),
-                f"removing what this run created: {plural(len(event.steps), 'step')}",
-            ),
+            BudgetExtended: self._extended,
+            RollbackStarted: self._rollback,
             RunFinished: self._finished,
         }
 
@@ -109,7 +102,7 @@ class LineRenderer(Renderer):
             return
         self._waiting(now)
         if now - self._spoken >= HEARTBEAT:
-            running = [step for step in self.view.steps.values() if step.state == "running"]
+            running = self.view.list_steps("running")
             waits = "; ".join(f"{self.view.name(s)}: {few(s.waiting_for) or 'in progress'}" for s in running[:3])
             more = f"; and {len(running) - 3} more" if len(running) > 3 else ""
             text = f"{plural(len(running), 'step')} running: {waits}{more}" if running else "in progress"
@@ -119,14 +112,8 @@ class LineRenderer(Renderer):
 
     def _line(self, time: float, cluster: str, label: Span, text: str) -> None:
         self._spoken = max(self._spoken, time)
-        time_text = time_of_day(time, self._zone)
-        self._printer.line(
-            (time_text, "dim"),
-            f"  {cluster:<{self._width}}  ",
-            (f"{label[0]:<9}", label[1]),
-            f" {text}",
-            hang=self._width + 22,
-        )
+        start = (time_of_day(time, self._zone), "dim"), f"  {cluster:<{self._width}}  "
+        self._printer.line(*start, (f"{label[0]:<9}", label[1]), f" {text}", hang=self._width + 22)
 
     def _more(self, text: str, kind: str = "") -> None:
         """Print another line about the same fact."""
@@ -152,31 +139,22 @@ class LineRenderer(Renderer):
     def _step_started(self, event: StepStarted) -> None:
         if event.kind in _QUIET and event.attempt == 1:
             return
-        step = self.view.steps[event.step]
-        namespace_text = f" in {event.namespace}" if event.namespace else ""
-        chart = f" (chart {step.chart})" if step.chart else ""
-        attempt_text = f", attempt {event.attempt}" if event.attempt > 1 else ""
-        text = (
-            f"{event.kind} {self.view.name(step)}{namespace_text}{chart}{attempt_text}"
-            if event.release
-            else f"{self.view.name(step)}{attempt_text}"
-        )
+        step, text = self.view.steps[event.step], self._label(event.step)
+        if event.release:
+            text = f"{event.kind} {text}" + (f" in {event.namespace}" if event.namespace else "")
+            text += f" (chart {step.chart})" if step.chart else ""
+        if event.attempt > 1:
+            text += f", attempt {event.attempt}"
         verb = "remove" if self.view.command == "destroy" else "start"
         self._line(event.time, event.cluster, (verb, ""), text)
 
     def _waiting(self, now: float) -> None:
-        for step in self.view.steps.values():
-            if step.state != "running" or not step.waiting_for:
-                continue
+        for step in self.view.list_steps("running"):
             last_printed, last_reasons = self._printed_waits.get(step.id, (float("-inf"), ()))
-            if last_reasons != step.waiting_for and now - last_printed >= WAITING_EVERY:
+            if step.waiting_for not in ((), last_reasons) and now - last_printed >= WAITING_EVERY:
                 self._printed_waits[step.id] = (now, step.waiting_for)
-                self._line(
-                    now,
-                    step.cluster,
-                    ("waiting", style("waiting")),
-                    f"{self.view.name(step)} waits for: {few(step.waiting_for)}",
-                )
+                text = f"{self.view.name(step)} waits for: {few(step.waiting_for)}"
+                self._line(now, step.cluster, ("waiting", style("waiting")), text)
 
     def _step_finished(self, event: StepFinished) -> None:
         step = self.view.steps[event.step]
@@ -206,12 +184,8 @@ class LineRenderer(Renderer):
 
     def _handoff(self, event: HandoffMoved) -> None:
         withheld = f"; held back: {', '.join(event.stripped)}" if event.stripped else ""
-        self._line(
-            event.time,
-            event.cluster,
-            ("handoff", ""),
-            f"{event.source} to {event.target} ({event.bytes} bytes){withheld}",
-        )
+        text = f"{event.source} to {event.target} ({event.bytes} bytes){withheld}"
+        self._line(event.time, event.cluster, ("handoff", ""), text)
 
     def _address(self, event: AddressKnown) -> None:
         self._line(event.time, event.cluster, ("address", ""), f"{event.service} has {' '.join(event.addresses)}")
@@ -225,7 +199,7 @@ class LineRenderer(Renderer):
             )
             for line in api.dns_recipe(event, "table").splitlines():
                 self._more(f"  {line}", "bold")
-            if event.mode == "manual" and event.cluster not in self.view.simulated:
+            if self.view.is_left_to_user(event):
                 forms = ", ".join(form for form in api.dns_forms() if form != "table")
                 self._more(f"for other formats, run in another terminal: bevel-tui dns --preset FILE -o {{{forms}}}")
         last_printed, last_answers = self._printed_servers.get(key, (float("-inf"), {}))
@@ -266,9 +240,7 @@ class LineRenderer(Renderer):
 
     def _requeued(self, event: StepRequeued) -> None:
         """Forget earlier problems of a step that is retried, so that they are printed again."""
-        self._printed_findings = {
-            printed_finding for printed_finding in self._printed_findings if printed_finding[0] != event.step
-        }
+        self._printed_findings = {key for key in self._printed_findings if key[0] != event.step}
 
     def _finding(self, event: FindingRaised) -> None:
         finding = event.finding
@@ -288,15 +260,17 @@ class LineRenderer(Renderer):
     def _person(self, time: float, text: str) -> None:
         self._line(time, "", ("run", "bold"), text)
 
+    def _extended(self, event: BudgetExtended) -> None:
+        self._person(event.time, f"{duration(event.seconds)} more time for {self._label(event.step) or 'the run'}")
+
+    def _rollback(self, event: RollbackStarted) -> None:
+        text = f"removing what this run created: {plural(len(event.steps), 'step')}"
+        self._line(event.time, "", ("rollback", style("warning")), text)
+
     def _held(self, event: RunHeld) -> None:
-        if event.steps:
-            names = few([self._label(name) for name in event.steps])
-            self._line(
-                event.time,
-                "",
-                ("held", style("warning")),
-                f"all other steps have finished; retry these steps, or end the run: {names}",
-            )
+        if names := few([self._label(name) for name in event.steps]):
+            text = f"all other steps have finished; retry these steps, or end the run: {names}"
+            self._line(event.time, "", ("held", style("warning")), text)
 
     def _log(self, event: LogLine) -> None:
         if event.about == "output":

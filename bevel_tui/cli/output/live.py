@@ -21,7 +21,7 @@ from bevel_tui.views.deployment.run_panels import draw_needs
 from bevel_tui.views.deployment.run_progress import draw_progress
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Line
+from bevel_tui.views.state_labels import Line, strip_styles
 from bevel_tui.views.text_width import Canvas
 
 #: the view does not use more of a large terminal: cells, and lines for the table of steps
@@ -50,7 +50,7 @@ def frame(view: RunView, now: float, canvas: Canvas) -> list[Line]:
 
 def plain(lines: Sequence[Line]) -> str:
     """The lines without styles."""
-    return "\n".join("".join(text for text, _ in line).rstrip() for line in lines)
+    return "\n".join(strip_styles(line).rstrip() for line in lines)
 
 
 #: seconds after which the view is drawn again without an event, for its clocks
@@ -101,10 +101,4 @@ class LiveView(Renderer):
 
 def text(lines: Sequence[Line]) -> Text:
     """Lines as a rich text. They contain no markup, so brackets in names stay."""
-    rich_text = Text(no_wrap=True, overflow="crop", end="")
-    for index, line in enumerate(lines):
-        if index:
-            rich_text.append("\n")
-        for span_text, kind in line:
-            rich_text.append(span_text, style=kind or None)
-    return rich_text
+    return Text("\n", no_wrap=True, overflow="crop", end="").join(Text.assemble(*line) for line in lines)

@@ -7,28 +7,17 @@ could not start.
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import time
 from collections.abc import AsyncIterator, Callable
-from types import TracebackType
 from typing import Self
 
 from bevel_tui.records.errors import BevelError, ExitCode
-from bevel_tui.records.events import AnyEvent, RunFinished, RunOutcome
+from bevel_tui.records.events import AnyEvent, RunFinished
+from bevel_tui.tasks import run_tasks
+from bevel_tui.views.run_parts import make_last_event
 
 #: seconds between ticks
 TICK = 0.125
-
-_OUTCOMES: dict[ExitCode, RunOutcome] = {
-    ExitCode.OK: "ok",
-    ExitCode.FAILED: "failed",
-    ExitCode.USAGE: "unusable",
-    ExitCode.CLUSTER: "unusable",
-    ExitCode.TIMEOUT: "timed-out",
-    ExitCode.UNREACHABLE: "unreachable",
-    ExitCode.CHANGES: "ok",
-    ExitCode.INTERRUPTED: "interrupted",
-}
 
 
 class Renderer:
@@ -37,9 +26,7 @@ class Renderer:
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
+    def __exit__(self, *_error: object) -> None:
         self.close()
 
     def handle(self, event: AnyEvent) -> None:
@@ -54,23 +41,12 @@ class Renderer:
 
 
 def broken_off(exit_code: ExitCode, error: str | None = None, remedy: str | None = None) -> RunFinished:
-    """The last event of a run that ended without one."""
-    return RunFinished(
-        time=time.time(),
-        outcome=_OUTCOMES[exit_code],
-        exit_code=int(exit_code),
-        duration=0.0,
-        error=error,
-        remedy=remedy,
-    )
+    """The last event of a run that ends now without one."""
+    return make_last_event(exit_code, error, remedy, time=time.time())
 
 
 async def render(
-    renderer: Renderer,
-    events: AsyncIterator[AnyEvent],
-    *,
-    tick: float = TICK,
-    clock: Callable[[], float] = time.time,
+    renderer: Renderer, events: AsyncIterator[AnyEvent], *, tick: float = TICK, clock: Callable[[], float] = time.time
 ) -> RunFinished:
     """Show a run and return its last event.
 
@@ -79,35 +55,31 @@ async def render(
     """
     finished: RunFinished | None = None
 
-    async def ticking() -> None:
+    async def keep_ticking() -> None:
         while True:
             await asyncio.sleep(tick)
             renderer.tick(clock())
 
     with renderer:
-        ticker = asyncio.create_task(ticking())
         try:
-            async for event in events:
-                renderer.handle(event)
-                if isinstance(event, RunFinished):
-                    finished = event
-        except BevelError as error:
+            async with run_tasks(keep_ticking()):
+                async for event in events:
+                    renderer.handle(event)
+                    if isinstance(event, RunFinished):
+                        finished = event
+        except (Exception, asyncio.CancelledError, KeyboardInterrupt) as error:
             if finished is None:
-                renderer.handle(broken_off(error.exit_code, error.message, error.remedy))
+                renderer.handle(_explain_end(error))
             raise
-        except (asyncio.CancelledError, KeyboardInterrupt):
-            if finished is None:
-                renderer.handle(broken_off(ExitCode.INTERRUPTED, "interrupted"))
-            raise
-        except Exception as error:
-            if finished is None:
-                renderer.handle(broken_off(ExitCode.FAILED, f"internal error: {type(error).__name__}"))
-            raise
-        finally:
-            ticker.cancel()
-            with contextlib.suppress(asyncio.CancelledError):
-                await ticker
         if finished is None:
             finished = broken_off(ExitCode.FAILED, "the run ended without a result")
             renderer.handle(finished)
         return finished
+
+
+def _explain_end(error: BaseException) -> RunFinished:
+    if isinstance(error, BevelError):
+        return broken_off(error.exit_code, error.message, error.remedy)
+    if isinstance(error, Exception):
+        return broken_off(ExitCode.FAILED, f"internal error: {type(error).__name__}")
+    return broken_off(ExitCode.INTERRUPTED, "interrupted")

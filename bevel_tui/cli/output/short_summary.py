@@ -62,19 +62,12 @@ def write(
     printer: TextStream, view: RunView, finished: RunFinished, steps: Sequence[NextStep] = (), *, saved: str = ""
 ) -> None:
     """Print the summary of a run for which `is_short` holds. `saved` is the preset that the wizard wrote."""
-    addresses = _Section("Addresses", _list_addresses(finished))
-    if addresses.entries and any(step.kind == "cluster" for step in view.steps.values()):
-        addresses.entries.insert(0, "these names resolve only inside the clusters; `contract` uses local ports")
+    addresses = _Section("Addresses", _list_addresses(view))
     changes, warnings = _Section("Changed", _list_changes(view)), _Section("Warnings", _list_warnings(view))
     sections = [
         _Section("Sandbox", _describe_simulation(view)),
         changes,
-        _Section(
-            "Ledger",
-            [f"{glyph(choose_ledger_state(proof), unicode=printer.unicode)} {proof.summary}"]
-            if (proof := ledger(view.checks))
-            else [],
-        ),
+        _Section("Ledger", _describe_ledger(view, printer)),
         _Section("Hosts", _describe_names(view, printer)),
         _Section("Checks", [counts_in_words(view.checks)] if view.checks else []),
         warnings,
@@ -82,15 +75,24 @@ def write(
         _Section("Preset", [saved] if saved else []),
         _Section("Next", [step.command for step in steps]),
     ]
-    for fewest in (3, 1, 0):
-        for section in (addresses, changes, warnings):
-            while len(section.entries) > fewest and sum(each.count_rows() for each in sections) > _ROWS:
-                section.entries.pop()
-                section.cut += 1
+    _shorten(sections, addresses, changes, warnings)
     printer.line(*describe_verdict(printer, view, finished))
     for section in sections:
         for number, line in enumerate(section.list_lines()):
             printer.line((f"{'' if number else section.label:<{_LABEL}} ", "bold"), clean(line), hang=_LABEL + 1)
+
+
+def _shorten(sections: Sequence[_Section], *dispensable: _Section) -> None:
+    for fewest in (3, 1, 0):
+        for section in dispensable:
+            while len(section.entries) > fewest and sum(each.count_rows() for each in sections) > _ROWS:
+                section.entries.pop()
+                section.cut += 1
+
+
+def _describe_ledger(view: RunView, printer: TextStream) -> list[str]:
+    line = ledger(view.checks)
+    return [f"{glyph(choose_ledger_state(line), unicode=printer.unicode)} {line.summary}"] if line else []
 
 
 def _describe_names(view: RunView, printer: TextStream) -> list[str]:
@@ -126,10 +128,10 @@ def _list_warnings(view: RunView) -> list[str]:
     return [*reversed(checks.values()), *dict.fromkeys(notices)]
 
 
-def _list_addresses(finished: RunFinished) -> list[str]:
-    endpoints = [endpoint for endpoint in finished.endpoints if endpoint.is_main]
+def _list_addresses(view: RunView) -> list[str]:
+    endpoints = [endpoint for endpoint in view.endpoints if endpoint.is_main]
     width = max((len(endpoint.organization) for endpoint in endpoints), default=0)
-    return [
-        f"{each.organization:<{width}}  {each.url}{'' if each.exposed else ' (inside the cluster)'}"
-        for each in endpoints
-    ]
+    lines = [f"{e.organization:<{width}}  {e.url}{'' if e.exposed else ' (inside the cluster)'}" for e in endpoints]
+    if lines and any(step.kind == "cluster" for step in view.steps.values()):
+        lines.insert(0, "these names resolve only inside the clusters; `contract` uses local ports")
+    return lines

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 import json
+from collections.abc import Collection
 
 from bevel_tui.cli.output.checks import describe_ledgers, ledger_line
 from bevel_tui.cli.output.diagnosis import print_causes
@@ -18,12 +19,12 @@ from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import quoted
-from bevel_tui.views.causes import describe_harmless_changes, group_by_cause, name_places
+from bevel_tui.views.finding_groups import describe_harmless_changes, group_by_cause, name_places
 from bevel_tui.views.finding_subject import name_cause
 from bevel_tui.views.network_state import SHOW_CAUSE, NetworkState, NextAction, judge_networks
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
-from bevel_tui.views.state_labels import few, glyph, plural, style, word
+from bevel_tui.views.state_labels import few, plural
 
 JSON_VERSION = 1
 
@@ -32,31 +33,32 @@ _PURGE = NextAction("Purge", "destroy", "To delete its data")
 
 
 def text(
-    printer: TextStream, found: Overview, diagnosis: Diagnosis, snapshot: Snapshot, *, kubeconfig: str | None = None
+    printer: TextStream, overview: Overview, diagnosis: Diagnosis, snapshot: Snapshot, *, kubeconfig: str | None = None
 ) -> None:
     """The state of each network, then a block for each cluster with a row for each organization, then the commands to run."""
     states = judge_networks(snapshot, diagnosis)
     for network in snapshot.networks:
         _print_network(printer, *select_network(snapshot, diagnosis, network.name), states[network.name])
-    if not found.networks:
+    if not overview.networks:
         printer.line("No network was found. To deploy one: bevel-tui deploy --preset FILE")
         _print_causes(printer, diagnosis)
     if not states or any(state.has_nodes for state in states.values()):
-        _print_clusters(printer, found)
+        _print_clusters(printer, overview)
     printer.line("")
-    for summary in _list_unchecked(snapshot):
-        printer.line(f"Not checked: {summary}.")
-    for advisories in filter(None, map(describe_advisories, _parse_networks(snapshot))):
-        printer.line(advisories)
-    for network_name, corrections in _list_corrections(snapshot).items():
-        names = [f"{name} (security)" if is_security else name for name, is_security in corrections.items()]
-        printer.line(
-            f"Corrections available: {few(names, 4)}. To apply them: bevel-tui deploy {network_name} --corrections"
-        )
+    _print_unchecked(printer, snapshot)
+    _print_updates(printer, snapshot)
     for name, state in states.items():
         if state.has_nodes and state.action != SHOW_CAUSE and select_network(snapshot, diagnosis, name)[1].roots:
             _print_action(printer, name, SHOW_CAUSE, kubeconfig)
         _print_next_steps(printer, name, state, kubeconfig)
+
+
+def _print_updates(printer: TextStream, snapshot: Snapshot) -> None:
+    for advisories in filter(None, map(describe_advisories, _parse_networks(snapshot))):
+        printer.line(advisories)
+    for network, corrections in _list_corrections(snapshot).items():
+        names = [f"{name} (security)" if is_security else name for name, is_security in corrections.items()]
+        printer.line(f"Corrections available: {few(names, 4)}. To apply them: bevel-tui deploy {network} --corrections")
 
 
 def _print_network(printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis, state: NetworkState) -> None:
@@ -86,7 +88,7 @@ def _print_causes(printer: TextStream, diagnosis: Diagnosis) -> None:
     """One line with the first cause, so that nothing is red without it."""
     if groups := group_by_cause(diagnosis.roots):
         first = groups[0][0]
-        sign = (f"{glyph(first.severity, unicode=printer.unicode)} ", style(first.severity))
+        sign = printer.sign(first.severity)
         more = f"; {plural(len(groups) - 1, 'more problem')}" if groups[1:] else ""
         printer.line(("Cause", "bold"), "   ", sign, f"{name_cause(first)}: {name_places(groups[0])}{more}", hang=10)
 
@@ -96,18 +98,16 @@ def _print_changes(printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis
         printer.line(("Changed", "bold"), " ", changes, hang=8)
 
 
-def _print_clusters(printer: TextStream, found: Overview) -> None:
-    rows = [row for cluster in found.clusters for row in cluster.organizations]
+def _print_clusters(printer: TextStream, overview: Overview) -> None:
+    rows = [row for cluster in overview.clusters for row in cluster.organizations]
     width = max((len(_organization_name(row)) for row in rows), default=0)
-    for cluster in found.clusters:
+    for cluster in overview.clusters:
         printer.line("")
-        printer.line(
-            (cluster.cluster, "bold"), "  ", _state_span(printer, cluster.state, 0), f"  {_cluster_facts(cluster)}"
-        )
+        printer.line((cluster.cluster, "bold"), "  ", printer.label(cluster.state), f"  {_cluster_facts(cluster)}")
         for row in cluster.organizations:
             cells = f"{_share_text(row.pods, 'pods')}  {_share_text(row.releases, 'releases')}"
             line = f"  {cells}  {row.ledger_text}".rstrip()
-            printer.line(f"  {_organization_name(row):<{width}}  ", _state_span(printer, row.state, 9), line)
+            printer.line(f"  {_organization_name(row):<{width}}  ", printer.label(row.state, 9), line)
 
 
 def _print_next_steps(printer: TextStream, network: str, state: NetworkState, kubeconfig: str | None) -> None:
@@ -135,22 +135,26 @@ def print_diagnosis(
             ledger_line(printer, [line])
     if diagnosis.findings:
         print_causes(printer, diagnosis, wide=wide)
-    elif not states:
-        printer.line("No problem found. No network was found, so no address and no ledger was examined.")
-    elif all(state.name == "running" for state in states.values()):
-        printer.line(("No problem found.", "green"), ("" if wide else " -o wide says what was not examined.", "dim"))
-    elif any(state.is_about_ledger for state in states.values()):
-        printer.line("No cause was found in what could be examined.")
+    else:
+        _print_no_findings(printer, states.values(), wide=wide)
     _print_changes(printer, snapshot, diagnosis)
     for name, context in snapshot.unseen.items():
         printer.line(f"Not checked: cluster {name}, because the kubeconfig has no context {context}.")
-    for summary in _list_unchecked(snapshot):
-        printer.line(f"Not checked: {summary}.")
+    _print_unchecked(printer, snapshot)
     if wide:
         printer.line(_describe_coverage(snapshot))
     for name, state in states.items():
         if not state.is_about_ledger:
             _print_next_steps(printer, name, state, kubeconfig)
+
+
+def _print_no_findings(printer: TextStream, states: Collection[NetworkState], *, wide: bool) -> None:
+    if not states:
+        printer.line("No problem found. No network was found, so no address and no ledger was examined.")
+    elif all(state.name == "running" for state in states):
+        printer.line(("No problem found.", "green"), ("" if wide else " -o wide says what was not examined.", "dim"))
+    elif any(state.is_about_ledger for state in states):
+        printer.line("No cause was found in what could be examined.")
 
 
 def _describe_coverage(snapshot: Snapshot) -> str:
@@ -165,11 +169,11 @@ def _describe_coverage(snapshot: Snapshot) -> str:
     )
 
 
-def to_json(found: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> str:
+def to_json(overview: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> str:
     """One document: `version`, `state`, `networks`, `network_states`, `clusters` with `organizations`, `ledgers`,
     `fatal_losses`, `corrections`, `advisories`, and the number of `problems`."""
     problems = sum(finding.severity == "error" for finding in diagnosis.roots)
-    document = {"version": JSON_VERSION, "state": found.state, **dataclasses.asdict(found), "problems": problems}
+    document = {"version": JSON_VERSION, "state": overview.state, **dataclasses.asdict(overview), "problems": problems}
     document["network_states"] = {name: state.name for name, state in judge_networks(snapshot, diagnosis).items()}
     document["ledgers"] = describe_ledgers(list_ledger_lines(snapshot))
     document["fatal_losses"] = [
@@ -195,9 +199,11 @@ def to_json(found: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> str:
     return json.dumps(document, indent=2)
 
 
-def _list_unchecked(snapshot: Snapshot) -> list[str]:
-    """A clause for each network whose refusals could not be decided, with the reason."""
-    return [c.summary.rstrip(".") for c in snapshot.checks if (c.id, c.status) == ("ledger-organizations", "skipped")]
+def _print_unchecked(printer: TextStream, snapshot: Snapshot) -> None:
+    """Name each network whose refusals could not be decided, with the reason."""
+    for check in snapshot.checks:
+        if (check.id, check.status) == ("ledger-organizations", "skipped"):
+            printer.line(f"Not checked: {check.summary.rstrip('.')}.")
 
 
 def _parse_networks(snapshot: Snapshot) -> list[Network]:
@@ -228,10 +234,6 @@ def _organization_name(row: OrganizationRow) -> str:
 
 def _share_text(pair: tuple[int, int], what: str) -> str:
     return f"{f'{pair[0]}/{pair[1]}':>5} {what}" if pair[1] else f"{'-':>5} {what}"
-
-
-def _state_span(printer: TextStream, state: str, width: int) -> tuple[str, str]:
-    return f"{glyph(state, unicode=printer.unicode)} {word(state):<{width}}", style(state)
 
 
 def _cluster_facts(cluster: ClusterRow) -> str:

@@ -9,17 +9,18 @@ from pathlib import Path
 from bevel_tui.cli.output import checks
 from bevel_tui.cli.output.checks import counts_in_words, ledger_line
 from bevel_tui.cli.output.text_stream import TextStream
-from bevel_tui.records.events import RunFinished
+from bevel_tui.records.events import EndpointSummary, RunFinished
 from bevel_tui.records.problem import Problem
 from bevel_tui.views.checks import cells
 from bevel_tui.views.deployment.run_problems import list_run_problems, list_step_problems
 from bevel_tui.views.deployment.run_progress import count_steps, state_result
+from bevel_tui.views.endpoint_commands import name_endpoint
 from bevel_tui.views.host_table import list_check_problems
 from bevel_tui.views.next_steps import NextStep, lines
 from bevel_tui.views.problems import from_run
 from bevel_tui.views.run_parts import BAD, refused
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Span, clean, few, glyph, plural, style, word
+from bevel_tui.views.state_labels import Span, few, plural, word
 from bevel_tui.views.time_formats import duration
 
 
@@ -90,7 +91,7 @@ def _print_next_steps(printer: TextStream, next_steps: Sequence[str]) -> None:
 def describe_verdict(printer: TextStream, view: RunView, finished: RunFinished) -> tuple[Span, Span]:
     """The sign and the sentence that begin every summary."""
     state, sentence = state_result(view, finished)
-    return (f"{glyph(state, unicode=printer.unicode)} ", style(state)), (sentence, "bold")
+    return printer.sign(state), (sentence, "bold")
 
 
 def _print_headline(printer: TextStream, view: RunView, finished: RunFinished) -> None:
@@ -115,30 +116,26 @@ def _print_failures(printer: TextStream, view: RunView, finished: RunFinished) -
 def _print_failed_steps(printer: TextStream, view: RunView, finished: RunFinished) -> None:
     """The form of `-o plain`, which scripts search: each failed step, then ``cause:`` and ``remedy:``."""
     # the error of a refusal has the details, such as the output of a build
-    failed = [step for step in view.steps.values() if step.state in BAD and not refused(finished)]
-    heading = ("  cause:  ", "")
+    failed = [] if refused(finished) else view.list_steps(*BAD)
     for step in failed:
-        sign = (f"{glyph(step.state, unicode=printer.unicode)} ", style(step.state))
         printer.line("")
-        printer.line(
-            sign, (f"{step.cluster}/{view.name(step)}", "bold"), f"  {word(step.state)} after {duration(step.duration)}"
-        )
+        name, outcome = f"{step.cluster}/{view.name(step)}", f"  {word(step.state)} after {duration(step.duration)}"
+        printer.line(printer.sign(step.state), (name, "bold"), outcome)
         for problem in list_step_problems(step):
-            printer.problem(replace(problem, cause=_add_code(problem), places=()), heading=heading, evidence=False)
-            for fact in problem.evidence:
-                printer.line((f"  detail: {fact}", "dim"), hang=10)
+            _print_cause(printer, problem)
     if finished.error and not failed and finished.outcome != "interrupted":  # the user knows the cause
-        problem = from_run(finished)
         printer.line("")
-        printer.problem(replace(problem, cause=_add_code(problem)), heading=heading)
-    unfinished = [step for step in view.steps.values() if step.state in ("skipped", "cancelled")]
-    if unfinished and finished.exit_code != 0:
+        _print_cause(printer, from_run(finished))
+    if finished.exit_code and (unfinished := view.list_steps("skipped", "cancelled")):
         printer.line("")
         printer.line(f"  not started or not finished: {plural(len(unfinished), 'step')}")
 
 
-def _add_code(problem: Problem) -> str:
-    return f"{problem.cause} [{problem.code}]" if problem.code else problem.cause
+def _print_cause(printer: TextStream, problem: Problem) -> None:
+    cause = f"{problem.cause} [{problem.code}]" if problem.code else problem.cause
+    printer.problem(replace(problem, cause=cause, places=()), heading=("  cause:  ", ""), evidence=False)
+    for fact in problem.evidence:
+        printer.line((f"  detail: {fact}", "dim"), hang=10)
 
 
 def _print_endpoints(printer: TextStream, finished: RunFinished, *, simulated: bool) -> None:
@@ -148,32 +145,18 @@ def _print_endpoints(printer: TextStream, finished: RunFinished, *, simulated: b
     printer.line(("Endpoints", "bold"), "  (simulated: your DNS does not know these names)" if simulated else "")
     # groups keep the rows short enough for 80 columns
     for owner in dict.fromkeys((e.cluster, e.organization) for e in finished.endpoints):
-        owned_endpoints = [e for e in finished.endpoints if (e.cluster, e.organization) == owner]
-        inside = "" if any(e.exposed for e in owned_endpoints) else " (inside the cluster only)"
-        printer.line(f"  {clean(owner[0])}, {clean(owner[1])}{inside}")
-        rows = [
-            (clean(_short_id(e.id, e.cluster)), clean(e.url), "" if e.exposed or inside else "(inside only)")
-            for e in owned_endpoints
-        ]
-        table(printer, [tuple(filter(None, row)) for row in rows], indent=4)
+        _print_group(printer, [e for e in finished.endpoints if (e.cluster, e.organization) == owner])
 
 
-def _short_id(id_: str, cluster: str) -> str:
-    """The id of an endpoint without cluster and namespace."""
-    parts = id_.removeprefix(f"{cluster}/").split("/")
-    return "/".join(parts[-2:])
-
-
-def table(printer: TextStream, rows: Sequence[Sequence[str]], *, indent: int = 2) -> None:
-    """Print columns that are as wide as their widest cell. The last column has no limit."""
-    from rich.cells import cell_len, set_cell_size
-
-    if not rows:
-        return
-    widths = [max(cell_len(row[i]) for row in rows) for i in range(min(map(len, rows)))]
-    for row in rows:
-        cells = [set_cell_size(cell, width) for cell, width in zip(row[:-1], widths, strict=False)]
-        printer.line(" " * indent + "  ".join([*cells, row[-1]]))
+def _print_group(printer: TextStream, endpoints: Sequence[EndpointSummary]) -> None:
+    is_exposed = any(endpoint.exposed for endpoint in endpoints)
+    note = "" if is_exposed else " (inside the cluster only)"
+    printer.line(f"  {endpoints[0].cluster}, {endpoints[0].organization}{note}")
+    names = [name_endpoint(endpoint) for endpoint in endpoints]
+    name_width, url_width = max(map(len, names)), max(len(endpoint.url) for endpoint in endpoints)
+    for name, endpoint in zip(names, endpoints, strict=True):
+        address = f"{endpoint.url:<{url_width}}  (inside only)" if is_exposed and not endpoint.exposed else endpoint.url
+        printer.line(f"    {name:<{name_width}}  {address}")
 
 
 def _print_times(printer: TextStream, view: RunView, finished: RunFinished) -> None:
@@ -183,7 +166,7 @@ def _print_times(printer: TextStream, view: RunView, finished: RunFinished) -> N
     path = finished.critical_path
     over = f" (critical path: {duration(path)})" if path else ""
     printer.line(("Time", "bold"), f"    {duration(view.elapsed())}{over}")
-    slowest = sorted((s for s in view.steps.values() if s.state == "ok"), key=lambda s: -s.duration)[:3]
+    slowest = sorted(view.list_steps("ok"), key=lambda s: -s.duration)[:3]
     if slowest and slowest[0].duration >= 1:
         for number, step in enumerate(slowest):
             label = "longest:" if not number else ""

@@ -17,7 +17,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, ClassVar, TextIO
 
 from bevel_tui.records.problem import Problem
-from bevel_tui.views.state_labels import Span, clean
+from bevel_tui.views.state_labels import Span, clean, draw_sign, glyph, style, word
 
 if TYPE_CHECKING:
     from bevel_tui.views.problems import Paragraph
@@ -86,6 +86,14 @@ class TextStream:
         for piece in wrap(Canvas(self.width - 1), *spans, hang=indent):
             self.raw("".join(self._span(span) for span in piece))
 
+    def sign(self, state: str) -> Span:
+        """The sign of a state in its style, with a space after it."""
+        return draw_sign(state, unicode=self.unicode)
+
+    def label(self, state: str, width: int = 0) -> Span:
+        """The sign and the word of a state in its style. The word is padded to `width`."""
+        return f"{glyph(state, unicode=self.unicode)} {word(state):<{width}}", style(state)
+
     def problem(self, problem: Problem, *, evidence: bool = True, heading: Span | None = None, indent: int = 0) -> None:
         """Write a problem. `heading` replaces its sign and its code, and gives it the plain labels."""
         from bevel_tui.views.problems import PLAIN, list_paragraphs
@@ -119,16 +127,16 @@ class TextStream:
                 TextStream(sys.stderr).line(f"warning: the rest of the output cannot be written: {error.strerror}")
 
     def _span(self, span: Span | str) -> str:
-        text, style = (span, "") if isinstance(span, str) else span
+        text, kind = (span, "") if isinstance(span, str) else span
         text = clean(text)
         if self.preset_option:
             text = text.replace("--preset FILE", self.preset_option)
-        if not self.colour or not style or not text:
+        if not self.colour or not kind or not text:
             return text
         from rich.color import ColorSystem
         from rich.style import Style
 
-        return Style.parse(style).render(text, color_system=ColorSystem.STANDARD)
+        return Style.parse(kind).render(text, color_system=ColorSystem.STANDARD)
 
     def _give_up(self) -> None:
         self.closed = True

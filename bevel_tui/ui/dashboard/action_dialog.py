@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
+from functools import partial
 from typing import TYPE_CHECKING
 
 from bevel_tui.records.actions import Action, Subject
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Finding
 from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource
-from bevel_tui.ui.widgets import dialog
-from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
+from bevel_tui.ui.widgets.dialog import NOT_NOW, DialogButton, ask_minutes, offer_answers
 from bevel_tui.views.dashboard.network_list import RENEWABLE
 from bevel_tui.views.own_preset import read_verb, shorten_command
 from bevel_tui.views.state_labels import clean
@@ -20,8 +20,6 @@ if TYPE_CHECKING:
 
     from bevel_tui.ui.deployment.session import Session
 
-#: deploys the network of this name again, on a screen of its own. None if the caller cannot deploy
-Retry = Callable[[str], None]
 
 #: commands in remedies that `NetworkActions` has under the same name
 _MANAGED = frozenset({"renew", "restore", "close"})
@@ -46,7 +44,7 @@ def find_managed_verb(finding: Finding) -> str:
     return verb if verb in _MANAGED else ""
 
 
-def offer_actions(screen: Screen[None], source: SnapshotSource, about: Subject, retry: Retry | None) -> None:
+def offer_actions(screen: Screen[None], source: SnapshotSource, about: Subject) -> None:
     """Let the user choose and confirm an action for an object or a finding, then carry it out. Without possible actions,
     say so."""
     if isinstance(about, Finding) and source.manage is not None and (verb := find_managed_verb(about)):
@@ -54,81 +52,57 @@ def offer_actions(screen: Screen[None], source: SnapshotSource, about: Subject, 
         return
     actions = source.actions(about)
     advice = "\n".join(map(clean, (source.advice(about) or "").splitlines()))
-    if advice and not actions:
-        screen.app.push_screen(
-            Dialog("Another program manages this release", advice, (DialogButton("close", "Close", "c"),))
-        )
-        return
-    if not actions:
-        is_finding = isinstance(about, Finding)
-        screen.notify("bevel-tui cannot apply this fix for you." if is_finding else "This object has no actions.")
-        return
-    letters = iter("123456789")
-    answers = tuple(
-        DialogButton(str(number), clean(name_action(action)), next(letters)) for number, action in enumerate(actions)
-    )
-
-    def chosen(answer: str | None) -> None:
-        if answer is None:
-            return
-        action = actions[int(answer)]
-        if action.kind == "retry-release" and action.network is not None and source.preview is not None:
-            screen.notify(clean(f"Comparing network {action.network} with its deployed preset..."), timeout=2)
-            previewing = _preview_repair(screen, source, action, retry, source.preview)
-            screen.run_worker(previewing, name="preview", group="preview", exclusive=True)
-        else:
-            _confirm_action(screen, source, action, retry)
-
+    begin = partial(_begin_action, screen, source)
     if len(actions) == 1 and not advice:
-        chosen("0")
+        begin(actions[0])
+    elif actions:
+        answers = (
+            DialogButton(str(n), clean(name_action(each)), partial(begin, each)) for n, each in enumerate(actions, 1)
+        )
+        offer_answers(screen.app, "Choose an action", advice or "You confirm in the next step.", *answers)
+    elif advice:
+        offer_answers(screen.app, "Another program manages this release", advice, DialogButton("c", "Close"))
+    elif isinstance(about, Finding):
+        screen.notify("bevel-tui cannot apply this fix for you.")
     else:
-        screen.app.push_screen(Dialog("Choose an action", advice or "You confirm in the next step.", answers), chosen)
+        screen.notify("This object has no actions.")
 
 
-async def _preview_repair(
-    screen: Screen[None],
-    source: SnapshotSource,
-    action: Action,
-    retry: Retry | None,
-    preview: Callable[[str], Awaitable[list[str]]],
-) -> None:
-    try:
-        effects = await preview(str(action.network))
-    except BevelError as error:
-        effects = [f"What the run would change is not known: {error.message}"]
-    if screen.is_current:
-        _confirm_action(screen, source, action, retry, effects)
+def _begin_action(screen: Screen[None], source: SnapshotSource, action: Action) -> None:
+    """A deployment shows its effects before the question."""
+
+    async def preview(list_effects: Callable[[str], Awaitable[list[str]]]) -> None:
+        try:
+            effects = await list_effects(str(action.network))
+        except BevelError as error:
+            effects = [f"What the run would change is not known: {error.message}"]
+        if screen.is_current:
+            _confirm_action(screen, source, action, effects)
+
+    if action.kind == "retry-release" and action.network is not None and source.preview is not None:
+        screen.notify(clean(f"Comparing network {action.network} with its deployed preset..."), timeout=2)
+        screen.run_worker(preview(source.preview), name="preview", group="preview", exclusive=True)
+    else:
+        _confirm_action(screen, source, action)
 
 
-def _confirm_action(
-    screen: Screen[None], source: SnapshotSource, action: Action, retry: Retry | None, effects: Sequence[str] = ()
-) -> None:
+def _confirm_action(screen: Screen[None], source: SnapshotSource, action: Action, effects: Sequence[str] = ()) -> None:
     async def carry_out() -> None:
         result = await source.act(action)
         screen.notify(clean(result.message), severity="information" if result.ok else "error")
 
-    def answered(answer: str | None) -> None:
-        if answer != "do":
-            return
-        if action.kind == "retry-release":
-            if retry is None or action.network is None:
-                screen.notify(clean(f"Run this command: {action.command}"), severity="warning")
-            else:
-                retry(action.network)
-            return
-        screen.run_worker(carry_out(), name=action.kind)
+    def start() -> None:
+        if action.kind != "retry-release":
+            screen.run_worker(carry_out(), name=action.kind)
+        elif source.retry is None or action.network is None:
+            screen.notify(clean(f"Run this command: {action.command}"), severity="warning")
+        else:
+            source.retry(action.network)
 
     text = "\n\n".join(filter(None, (clean(action.effect), "\n".join(map(clean, effects)))))
     if command := shorten_command(action.command):
         text += "\n\nThe equivalent command:\n  " + clean(command)
-    screen.app.push_screen(
-        Dialog(
-            clean(action.title),
-            text,
-            (DialogButton("not", "Not now", "n"), DialogButton("do", "Do it", "d", danger=True)),
-        ),
-        answered,
-    )
+    offer_answers(screen.app, clean(action.title), text, NOT_NOW, DialogButton("d", "Do it", start, danger=True))
 
 
 def extend_run(screen: Screen[None], source: SnapshotSource, runs: Sequence[Session]) -> None:
@@ -138,16 +112,14 @@ def extend_run(screen: Screen[None], source: SnapshotSource, runs: Sequence[Sess
         return
     run = next((run for run in reversed(runs) if run.running and run.view.finished is None), None)
     if run is None:
-        screen.app.push_screen(Dialog("More time", _ANOTHER, (DialogButton("close", "Close", "c"),)))
+        offer_answers(screen.app, "More time", _ANOTHER, DialogButton("c", "Close"))
         return
 
-    def answered(answer: str | None) -> None:
-        if answer is not None:
-            run.control.extend(None, 60.0 * int(answer))
-            screen.notify(f"Added {answer} minutes to the run's time limit.")
+    def extend(minutes: int) -> None:
+        run.control.extend(None, 60.0 * minutes)
+        screen.notify(f"Added {minutes} minutes to the run's time limit.")
 
     heading = clean(f"Extend the time limit for the {run.title}.")
-    screen.app.push_screen(
-        dialog.ask_minutes(f"{heading}\n\nTo give a single step more time, press x on the run's screen.", run.ended),
-        answered,
+    ask_minutes(
+        screen.app, f"{heading}\n\nTo give a single step more time, press x on the run's screen.", extend, run.ended
     )

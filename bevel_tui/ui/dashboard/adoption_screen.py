@@ -21,9 +21,11 @@ from bevel_tui.records.text.text_files import replace_file
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.help import with_help
+from bevel_tui.ui.widgets.dialog import show_dialog
 from bevel_tui.ui.widgets.table import Table, plain_cell
+from bevel_tui.ui.wizard.file_dialog import FileDialog
 from bevel_tui.ui.yaml_text import yaml_content
-from bevel_tui.views.problems import format_problem, from_error
+from bevel_tui.views.problems import format_error
 from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
@@ -50,23 +52,18 @@ class AdoptionScreen(BaseScreen):
         self._found: Sequence[RunningNetwork] = ()
 
     def body(self) -> ComposeResult:
-        table = with_help(
-            Table(id="running", panel=True, sortable=True),
+        yield with_help(
+            Table("Ledger", "Namespaces", "Clusters", "Applied by", id="running", title="Networks", sortable=True),
             "Networks deployed with Bevel's playbooks, Flux, Argo CD or Helm. Press Enter to create a preset for a network.\n\n"
             "This does not modify the clusters.",
         )
-        table.border_title = "Networks"
-        yield table
         yield Static(id="told")
 
     def on_mount(self) -> None:
-        super().on_mount()
-        self.query_one("#running", DataTable).add_columns("Ledger", "Namespaces", "Clusters", "Applied by")
         self.set_focus(self.query_one("#running"))
         self.action_read()
 
     def action_read(self) -> None:
-        """Read the clusters."""
         self._show_message(_READING)
         self.run_worker(self._find_networks(), name="networks", group="read", exclusive=True)
 
@@ -78,7 +75,7 @@ class AdoptionScreen(BaseScreen):
         except NoNetworkError:
             networks = ()
         except BevelError as error:
-            self._show_message(format_problem(from_error(error)))
+            self._show_message(format_error(error))
             return
         self._found = [
             network
@@ -93,7 +90,6 @@ class AdoptionScreen(BaseScreen):
         self.query_one("#told", Static).update(Content("\n".join(map(clean, text.split("\n")))))
 
     def on_data_table_row_selected(self, event: DataTable.RowSelected) -> None:
-        """Describe the selected network."""
         if event.row_key.value is not None:
             self._show_message("Describing the network.")
             chosen = self._found[int(event.row_key.value)]
@@ -103,20 +99,17 @@ class AdoptionScreen(BaseScreen):
         try:
             adopted = await asyncio.to_thread(chosen.describe)
         except BevelError as error:
-            self._show_message(format_problem(from_error(error)))
+            self._show_message(format_error(error))
             return
         self._show_message("Press Enter to see the preset that describes the network.")
         self.app.push_screen(AdoptedScreen(self._tools, adopted))
 
 
 def _network_cells(network: RunningNetwork) -> tuple[Text, ...]:
-    namespaces = dict.fromkeys(place.namespace for place in network.places)
-    clusters = dict.fromkeys(place.cluster for place in network.places)
-    return (
-        plain_cell(network.title, "bold"),
-        plain_cell(", ".join(namespaces)),
-        plain_cell(", ".join(clusters)),
-        plain_cell(", ".join(network.managers) or "Helm"),
+    namespaces = ", ".join(dict.fromkeys(place.namespace for place in network.places))
+    clusters = ", ".join(dict.fromkeys(place.cluster for place in network.places))
+    return plain_cell(network.title, "bold"), *map(
+        plain_cell, (namespaces, clusters, ", ".join(network.managers) or "Helm")
     )
 
 
@@ -156,7 +149,6 @@ class AdoptedScreen(BaseScreen):
                 yield Static(yaml_content(dump(self._adopted.network).partition("\n")[2]))
 
     def on_mount(self) -> None:
-        super().on_mount()
         self.header.network = self._adopted.network.name
         self.query_one("#preset").border_title = "Preset"
         self.query_one("#unknown").border_title = "Not in the clusters"
@@ -170,16 +162,12 @@ class AdoptedScreen(BaseScreen):
 
     def action_save(self) -> None:
         """Ask for a file, write the preset, and watch the network."""
-        from bevel_tui.ui.wizard.file_dialog import FileDialog
-
         path = str(self._saved or f"{self._adopted.network.name}.yaml")
-        self.app.push_screen(FileDialog("Save the preset", path, saving=True, own=self._saved), self._save_preset)
+        show_dialog(self.app, FileDialog("Save the preset", path, saving=True, own=self._saved), self._save_preset)
 
-    def _save_preset(self, path: Path | None) -> None:
+    def _save_preset(self, path: Path) -> None:
         from bevel_tui.operations.adopt.preset_text import preset_text
 
-        if path is None:
-            return
         try:
             path.parent.mkdir(parents=True, exist_ok=True)
             replace_file(path, preset_text(self._adopted))
@@ -194,7 +182,6 @@ class AdoptedScreen(BaseScreen):
         )
 
     def action_watch(self) -> None:
-        """Open the dashboard of this network."""
         self.app.push_screen(self._tools.watch(self._adopted.network))
 
 

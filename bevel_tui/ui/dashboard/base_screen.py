@@ -5,15 +5,15 @@ from __future__ import annotations
 import os
 import subprocess
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any, ClassVar, Literal, cast
+from typing import TYPE_CHECKING, ClassVar
 
-from textual.app import App, SuspendNotSupported
+from textual.app import SuspendNotSupported
 from textual.binding import Binding, BindingType
 
 from bevel_tui.records.text.shell import kubectl
-from bevel_tui.ui.base import BaseScreen
-from bevel_tui.ui.dashboard.action_dialog import Retry, extend_run, offer_actions
-from bevel_tui.ui.dashboard.snapshot_source import REDRAW_PERIOD, SnapshotSource
+from bevel_tui.ui.base import FILTER, BaseScreen
+from bevel_tui.ui.dashboard.action_dialog import extend_run, offer_actions
+from bevel_tui.ui.dashboard.snapshot_source import REDRAW_PERIOD, SnapshotSource, Tab
 from bevel_tui.ui.help import Hint
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
@@ -27,10 +27,7 @@ if TYPE_CHECKING:
 
     from bevel_tui.records.findings import Finding
     from bevel_tui.records.snapshot import Snapshot
-    from bevel_tui.ui.deployment.run_host import RunHost
 
-
-Tab = Literal["yaml", "events", "logs"]
 
 #: for screens with a list of objects or findings
 INSPECT = (
@@ -63,19 +60,16 @@ class SourceScreen(BaseScreen):
             "r", "checks", "Check now", show=False, id="dashboard.checks", tooltip="Run the reachability checks again"
         ),
         Binding("exclamation_mark", "shell", "Shell", show=False, id="dashboard.shell", tooltip="Open a shell"),
-        Binding("slash", "open_filter", "Filter", id="filter", tooltip="Filter the list, or search the text"),
-        Binding("colon", "go", "Go to", show=False, id="go", tooltip="Go to any object, cluster or page"),
+        FILTER,
         Binding("ctrl+o", "jump", "Jump", show=False, id="jump", tooltip="Jump to a panel by a letter"),
     ]
 
-    def __init__(self, source: SnapshotSource, *, retry: Retry | None = None) -> None:
+    def __init__(self, source: SnapshotSource) -> None:
         super().__init__()
         self.source = source
-        self.retry = retry
         self._seen = -1
 
     def on_mount(self) -> None:
-        super().on_mount()
         self.set_interval(REDRAW_PERIOD, self.redraw)
         self.redraw()
 
@@ -109,7 +103,7 @@ class SourceScreen(BaseScreen):
 
     def places(self) -> Iterable[PaletteCommand]:
         """Clusters, organizations, findings and objects."""
-        return self.source.navigator.list_places(self) if self.source.navigator is not None else ()
+        return self.source.navigator.list_places(self.app, self.source) if self.source.navigator is not None else ()
 
     def selected_subject(self) -> ScreenSubject | None:
         """The object of the selected row, for the keys of `INSPECT`."""
@@ -120,7 +114,9 @@ class SourceScreen(BaseScreen):
         subject = self.selected_subject()
         if subject is None:
             self.notify("Select an object first.")
-        elif self.source.navigator is not None and not self.source.navigator.open_object(self, subject, tab):
+        elif self.source.navigator is not None and not self.source.navigator.open_object(
+            self.app, self.source, subject, tab
+        ):
             self.notify(f"A {clean(subject.kind)} has no YAML, events or logs of its own.")
 
     def selected_finding(self) -> Finding | None:
@@ -132,28 +128,26 @@ class SourceScreen(BaseScreen):
         return not self.source.readonly if action == "act" else super().check_action(action, parameters)
 
     def action_act(self) -> None:
-        """Choose an action for the selected row."""
         about = self.selected_finding() or self.selected_subject()
         if about is None:
             self.notify("Select an object first.")
         else:
-            offer_actions(self, self.source, about, self.retry)
+            offer_actions(self, self.source, about)
 
     def action_copy(self) -> None:
         """Copy the command of the selected finding, or all of it."""
         if (finding := self.selected_finding()) is not None:
-            texts = [("Command", "", finding.command)] if finding.command else []
-            texts.append(("Finding", "", format_problem(from_finding(finding), evidence=True)))
-            self.app.push_screen(CopyDialog(texts))
+            texts = [("Command", finding.command)] if finding.command else []
+            texts.append(("Finding", format_problem(from_finding(finding), evidence=True)))
+            self.app.push_screen(CopyDialog(*texts))
 
     def commands(self) -> Iterable[PaletteCommand]:
-        """Palette commands, in addition to the keys."""
         yield PaletteCommand("Check now", "Run the reachability checks again", self.action_checks)
         yield PaletteCommand("Extend a run's time limit", "Extend a run's time limit", self.more_time)
 
     def more_time(self) -> None:
         """Ask how much more time the current run gets."""
-        extend_run(self, self.source, cast("RunHost", self.app).sessions)
+        extend_run(self, self.source, self.host.sessions)
 
     def action_checks(self) -> None:
         """Run the reachability checks of all networks again. Results appear one by one."""
@@ -164,26 +158,13 @@ class SourceScreen(BaseScreen):
         self.run_worker(watch.probe(), name="checks", exclusive=True, group="checks")
 
     def action_shell(self) -> None:
-        """Open a shell in which kubectl uses this cluster and namespace."""
-
-        place = self.where()
-        snapshot = self.source.snapshot
-        cluster = snapshot.cluster(place[0]) if snapshot is not None and place is not None else None
-        open_shell(self.app, context=cluster.context if cluster else None, namespace=place[1] if place else None)
-
-
-def open_shell(app: App[Any], *, context: str | None, namespace: str | None) -> None:
-    """Suspend the application and run the user's $SHELL. The kubeconfig does not change: a printed line names the
-    context.
-    """
-    shell = os.environ.get("SHELL") or "/bin/sh"
-    try:
-        with app.suspend():
-            hint = f"kubectl for this selection: {kubectl(context, namespace)} get pods"
-            print(f"\n{hint}\nType exit to return to the dashboard.\n")  # noqa: T201
-            subprocess.run([shell], check=False)
-    except SuspendNotSupported:
-        app.notify(
-            f"This terminal cannot open a shell. In another terminal, run: {kubectl(context, namespace)}",
-            severity="warning",
-        )
+        """Suspend the application and run the user's $SHELL. The kubeconfig does not change: a printed line names the context."""
+        name, namespace = self.where() or ("", None)
+        cluster = self.source.snapshot.cluster(name) if self.source.snapshot is not None else None
+        command = kubectl(cluster.context if cluster else None, namespace)
+        try:
+            with self.app.suspend():
+                print(f"\nkubectl for this selection: {command} get pods\nType exit to return to the dashboard.\n")  # noqa: T201
+                subprocess.run([os.environ.get("SHELL") or "/bin/sh"], check=False)
+        except SuspendNotSupported:
+            self.notify(f"This terminal cannot open a shell. In another terminal, run: {command}", severity="warning")

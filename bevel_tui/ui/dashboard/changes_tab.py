@@ -34,7 +34,6 @@ class ChangesTab(Vertical):
         return self._entries.get(self.query_one(Table).selected_key)
 
     def draw(self) -> None:
-        """Show the newest changes."""
         self._entries, rows, table = {}, [], self.query_one(Table)
         for number, entry in enumerate(self._source.timeline):
             self._entries[str(number)] = entry

@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 from textual.app import ComposeResult
 from textual.containers import Vertical
-from textual.content import Content
 from textual.widgets import Static
 
 from bevel_tui.ui.dashboard.base_screen import RowTable
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.help import with_help
-from bevel_tui.ui.widgets.facts import FactList
+from bevel_tui.ui.widgets.options import FactList
 from bevel_tui.ui.widgets.table import Row, Table, plain_cell, state_cell
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
 from bevel_tui.views.state_labels import clean, plural
@@ -27,7 +26,7 @@ class ClustersTab(Vertical):
 
     def compose(self) -> ComposeResult:
         yield with_help(
-            RowTable(id="place-table"),
+            RowTable("Cluster / organization", "State", "Pods", "Releases", "Ledger", id="place-table"),
             "Enter shows the releases and objects of an organization.\n\n"
             "Each row shows the most severe state among its findings, pods and releases. "
             "The state is unknown if you do not have permission to read these resources.",
@@ -40,19 +39,13 @@ class ClustersTab(Vertical):
         return find_row(self._source.overview, self.query_one(Table).selected_key)
 
     def draw(self) -> None:
-        """Show the newest overview."""
         if self._source.overview is not None:
-            table = self.query_one(Table)
-            table.set_columns(("Cluster / organization", "State", "Pods", "Releases", "Ledger"))
-            table.fill(_place_rows(self._source.overview))
+            self.query_one(Table).fill(_place_rows(self._source.overview))
             self.on_data_table_row_highlighted()
 
     def on_data_table_row_highlighted(self) -> None:
-        """Describe the row under the cursor."""
         row = self.selected
-        self.query_one("#about-place", Static).update(
-            FactList(Content(""), _list_facts(row) if row is not None else ())
-        )
+        self.query_one("#about-place", Static).update(FactList(_list_facts(row) if row is not None else ()))
 
 
 def find_row(overview: Overview | None, key: str | None) -> ClusterRow | OrganizationRow | None:
@@ -66,40 +59,23 @@ def find_row(overview: Overview | None, key: str | None) -> ClusterRow | Organiz
     return None
 
 
-def _format_share(pair: tuple[int, int], unit: str = "") -> str:
-    return f"{pair[0]}/{pair[1]}{unit}" if pair[1] else "-"
+def _format_share(pair: tuple[int, int]) -> str:
+    return f"{pair[0]}/{pair[1]}" if pair[1] else "-"
 
 
-def _place_rows(overview: Overview) -> list[Row]:
-    rows: list[Row] = []
+def _place_rows(overview: Overview) -> Iterator[Row]:
     for cluster in overview.clusters:
-        rows.append(
-            (
-                cluster.cluster,
-                (
-                    plain_cell(cluster.cluster, "bold"),
-                    state_cell(cluster.state),
-                    plain_cell(_format_share(_sum_pairs(org.pods for org in cluster.organizations))),
-                    plain_cell(_format_share(_sum_pairs(org.releases for org in cluster.organizations))),
-                    plain_cell(_reachability_text(cluster)),
-                ),
-            )
+        pods = _sum_pairs(row.pods for row in cluster.organizations)
+        releases = _sum_pairs(row.releases for row in cluster.organizations)
+        figures = (_format_share(pods), _format_share(releases), _reachability_text(cluster))
+        yield (
+            cluster.cluster,
+            (plain_cell(cluster.cluster, "bold"), state_cell(cluster.state), *map(plain_cell, figures)),
         )
-        for org in cluster.organizations:
-            place = org.place
-            rows.append(
-                (
-                    _place_key(org),
-                    (
-                        plain_cell(f"  {place.organization or 'gateway'}"),
-                        state_cell(org.state),
-                        plain_cell(_format_share(org.pods)),
-                        plain_cell(_format_share(org.releases)),
-                        plain_cell(org.ledger_text or "-"),
-                    ),
-                )
-            )
-    return rows
+        for row in cluster.organizations:
+            name = plain_cell(f"  {row.place.organization or 'gateway'}")
+            figures = (_format_share(row.pods), _format_share(row.releases), row.ledger_text or "-")
+            yield _place_key(row), (name, state_cell(row.state), *map(plain_cell, figures))
 
 
 def _place_key(row: OrganizationRow) -> str:

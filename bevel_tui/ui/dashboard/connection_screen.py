@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, ClassVar
 
+from textual import work
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 
@@ -15,9 +16,11 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
+from bevel_tui.ui.widgets.dialog import show_dialog
 from bevel_tui.ui.widgets.lines import Lines
+from bevel_tui.ui.wizard.file_dialog import FileDialog
 from bevel_tui.views.endpoint_commands import call, find_loopbacks
-from bevel_tui.views.problems import format_problem, from_error
+from bevel_tui.views.problems import format_error
 from bevel_tui.views.reachability import endpoints
 from bevel_tui.views.state_labels import clean
 from bevel_tui.views.text_width import Canvas, wrap
@@ -59,12 +62,9 @@ class ConnectionScreen(BaseScreen):
         self._loopbacks: dict[str, str] = {}
 
     def body(self) -> ComposeResult:
-        lines = Lines(id="endpoints", classes="panel")
-        lines.border_title = "Endpoints"
-        yield lines
+        yield Lines(id="endpoints", title="Endpoints")
 
     def on_mount(self) -> None:
-        super().on_mount()
         self.header.network, self.header.simulated = self._network.name, self._simulated
         self.set_focus(self.query_one("#endpoints"))
         if self._simulated:
@@ -76,49 +76,33 @@ class ConnectionScreen(BaseScreen):
         self.on_lines_resized()
 
     def on_lines_resized(self) -> None:
-        """Wrap the lines for the width."""
         box = self.query_one("#endpoints", Lines)
         canvas = Canvas(box.room)
         lines = endpoints(self._endpoints, self._network.platform.type, canvas, self._loopbacks)[1:]
         if self._simulated:
-            reach = (
-                "the example calls connect to them on this machine"
-                if self._loopbacks
-                else "only bevel-tui can reach these addresses"
-            )
-            note = f"The clusters are simulated: {reach}."
-            lines = [*wrap(canvas, (note, "yellow")), (), *lines]
+            reach = "only bevel-tui can reach these addresses"
+            if self._loopbacks:
+                reach = "the example calls connect to them on this machine"
+            lines = [*wrap(canvas, (f"The clusters are simulated: {reach}.", "yellow")), (), *lines]
         box.show(lines)
 
     def action_copy(self) -> None:
-        """Copy addresses or example calls."""
         outside = [endpoint for endpoint in self._endpoints if endpoint.exposed] or self._endpoints
-        kind = self._network.platform.type
-        self.app.push_screen(
-            CopyDialog(
-                [
-                    ("Addresses", "", "\n".join(endpoint.url for endpoint in outside)),
-                    ("Calls", "", "\n".join(call(endpoint, kind, self._loopbacks) for endpoint in outside)),
-                ]
-            )
-        )
+        addresses = "\n".join(endpoint.url for endpoint in outside)
+        calls = "\n".join(call(endpoint, self._network.platform.type, self._loopbacks) for endpoint in outside)
+        self.app.push_screen(CopyDialog(("Addresses", addresses), ("Calls", calls)))
 
     def action_save(self) -> None:
         """Ask for a folder, and write the files."""
-        from bevel_tui.ui.wizard.file_dialog import FileDialog
+        dialog = FileDialog("Folder for the files", f"{self._network.name}-connection", saving=True)
+        show_dialog(self.app, dialog, self._write_files)
 
-        folder = f"{self._network.name}-connection"
-        self.app.push_screen(FileDialog("Folder for the files", folder, saving=True), self._start_writing)
-
-    def _start_writing(self, folder: Path | None) -> None:
-        if folder is not None:
-            self.notify("Reading the certificates and genesis from the clusters.")
-            self.run_worker(self._write_files(folder), name="connect", exclusive=True)
-
+    @work(exclusive=True)
     async def _write_files(self, folder: Path) -> None:
+        self.notify("Reading the certificates and genesis from the clusters.")
         try:
             summary_lines = await self._tools.connect(self._network, folder)
         except BevelError as error:
-            self.notify(format_problem(from_error(error)), severity="error")
+            self.notify(format_error(error), severity="error")
             return
         self.notify("\n".join(map(clean, summary_lines)), title="Connection files", timeout=10)

@@ -13,12 +13,11 @@ from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.ui.dashboard.action_dialog import Retry
 from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, SourceScreen, subject_of
 from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.causes import describe_cause, group_by_cause, list_consequences, name_places
+from bevel_tui.views.finding_groups import describe_cause, group_by_cause, list_consequences, name_places
 from bevel_tui.views.finding_subject import name_cause, name_subject
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.problems import draw_problem
@@ -37,19 +36,17 @@ class FindingScreen(SourceScreen):
         Binding("u", "root", "Root cause", id="dashboard.root", tooltip="Show the cause of this finding"),
     ]
 
-    def __init__(self, source: SnapshotSource, finding: Finding, *, retry: Retry | None = None) -> None:
-        super().__init__(source, retry=retry)
+    def __init__(self, source: SnapshotSource, finding: Finding) -> None:
+        super().__init__(source)
         self.finding = finding
         self.over = False
 
     def body(self) -> ComposeResult:
-        box = Lines(id="finding", classes="panel")
-        box.border_title = Content(name_cause(self.finding))
+        box = Lines(id="finding", title=name_cause(self.finding))
         box.border_subtitle = Content(clean(self.finding.code))
         yield box
 
     def on_mount(self) -> None:
-        super().on_mount()
         if self.finding.kind != "Ledger":  # it has no place in one cluster
             self.header.crumbs = tuple(part for part in (self.finding.cluster, self.finding.namespace) if part)
         self.set_focus(self.query_one("#finding"))
@@ -59,15 +56,11 @@ class FindingScreen(SourceScreen):
         current = next((f for f in diagnosis.findings if f.id == self.finding.id), None)
         self.over = current is None
         self.finding = current or self.finding
-        self._show_finding()
-
-    def _show_finding(self) -> None:
-        box = self.query_one("#finding", Lines)
-        box.show(_draw_finding(self.finding, self.source.diagnosis, Canvas(min(box.room, 110)), resolved=self.over))
+        self.on_lines_resized()
 
     def on_lines_resized(self) -> None:
-        """Wrap the lines again for the new width."""
-        self._show_finding()
+        box = self.query_one("#finding", Lines)
+        box.show(_draw_finding(self.finding, self.source.diagnosis, Canvas(min(box.room, 110)), resolved=self.over))
 
     def selected_finding(self) -> Finding:
         return self.finding
@@ -87,9 +80,8 @@ class FindingScreen(SourceScreen):
         self.action_inspect("yaml")
 
     def action_root(self) -> None:
-        """Open the root cause."""
         root = self.source.diagnosis.chain(self.finding)[-1]
-        self.app.push_screen(FindingScreen(self.source, root, retry=self.retry))
+        self.app.push_screen(FindingScreen(self.source, root))
 
     def where(self) -> tuple[str, str | None] | None:
         return self.finding.cluster, self.finding.namespace
@@ -125,5 +117,4 @@ def _draw_section(canvas: Canvas, title: str, *paragraphs: str, kind: str = "") 
 
 
 def _summarize_finding(finding: Finding) -> str:
-    """A finding in one sentence."""
     return f"{name_subject(finding)} in {finding.namespace or finding.cluster}: {get_short_cause(finding)}"

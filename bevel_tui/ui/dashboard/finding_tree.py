@@ -15,9 +15,9 @@ from textual.binding import BindingType
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.ui.dashboard.base_screen import OPEN
 from bevel_tui.ui.widgets.outline import Outline, OutlineBranch
-from bevel_tui.views.causes import group_by_cause, name_places
+from bevel_tui.views.finding_groups import group_by_cause, name_places
 from bevel_tui.views.finding_subject import name_cause
-from bevel_tui.views.state_labels import glyph, style
+from bevel_tui.views.state_labels import draw_sign
 
 #: the most cells of the columns for the cause and the place
 _CAUSE_WIDTH, _PLACE_WIDTH = 60, 56
@@ -28,9 +28,7 @@ class Findings(Outline[Finding]):
 
     BINDINGS: ClassVar[list[BindingType]] = [OPEN]
 
-    def __init__(self, *, id: str) -> None:
-        super().__init__("findings", id=id)
-        self._shown: object = None
+    _shown: object = None
 
     @property
     def selected(self) -> Finding | None:
@@ -39,26 +37,13 @@ class Findings(Outline[Finding]):
 
     def show(self, diagnosis: Diagnosis, among: frozenset[str] | None = None) -> None:
         """Show a diagnosis. `among` limits the tree to root causes with these ids."""
-        roots = [f for f in diagnosis.roots if among is None or f.id in among]
-        shown_findings = tuple(f for f in diagnosis.findings if among is None or diagnosis.chain(f)[-1].id in among)
+        shown_findings = [f for f in diagnosis.findings if among is None or diagnosis.chain(f)[-1].id in among]
         room = self.app.size.width - 6
         if (shown_findings, room) == self._shown:
             return
         self._shown = (shown_findings, room)
-        groups = group_by_cause(roots)
-        widths = (
-            max((cell_len(name_cause(group[0])) for group in groups), default=0),
-            max((cell_len(name_places(group)) for group in groups), default=0),
-        )
-
-        def make_branch(group: Sequence[Finding], depth: int = 0) -> OutlineBranch[Finding]:
-            first = group[0]
-            members = group if len(group) > 1 else diagnosis.consequences(first)
-            below = tuple(make_branch([member], depth + 1) for member in members)
-            label = finding_label(group, widths, room - 2 * depth)
-            return OutlineBranch((first.id, len(group) > 1), label if below else Text("  ") + label, first, below)
-
-        self.fill([make_branch(group) for group in groups])
+        groups = group_by_cause([root for root in diagnosis.roots if among is None or root.id in among])
+        self.fill(_make_branches(diagnosis, groups, room))
         self.call_after_refresh(self.on_tree_node_highlighted)
 
     def on_tree_node_highlighted(self) -> None:
@@ -66,12 +51,28 @@ class Findings(Outline[Finding]):
         self.set_class(self.selected is not None and self.selected.severity == "error", "-on-failure")
 
 
+def _make_branches(
+    diagnosis: Diagnosis, groups: Sequence[Sequence[Finding]], room: int
+) -> list[OutlineBranch[Finding]]:
+    cause_width = max((cell_len(name_cause(group[0])) for group in groups), default=0)
+    place_width = max((cell_len(name_places(group)) for group in groups), default=0)
+
+    def make_branch(group: Sequence[Finding], depth: int = 0) -> OutlineBranch[Finding]:
+        first = group[0]
+        members = group if len(group) > 1 else diagnosis.consequences(first)
+        below = tuple(make_branch([member], depth + 1) for member in members)
+        label = finding_label(group, (cause_width, place_width), room - 2 * depth)
+        return OutlineBranch((first.id, len(group) > 1), label if below else Text("  ") + label, first, below)
+
+    return [make_branch(group) for group in groups]
+
+
 def finding_label(group: Sequence[Finding], widths: tuple[int, int] = (0, 0), room: int = 200) -> Text:
     """The row of findings with one cause. `widths` align the cause and the place with those of other rows."""
     first = group[0]
     cause = name_cause(first).ljust(min(widths[0], _CAUSE_WIDTH))
     label = Text.assemble(
-        (f"{glyph(first.severity)} ", style(first.severity)),
+        draw_sign(first.severity),
         (cause, "bold" if first.severity == "error" else ""),
         f"  {name_places(group).ljust(min(widths[1], _PLACE_WIDTH))}",
         no_wrap=True,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from textual import on
 from textual.app import ComposeResult
 from textual.containers import Vertical
 from textual.content import Content
@@ -16,8 +17,8 @@ from bevel_tui.ui.dashboard.finding_tree import Findings
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource, is_fix
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.causes import describe_cause, group_by_cause
-from bevel_tui.views.problems import draw_problem, format_problem, from_error
+from bevel_tui.views.finding_groups import describe_cause, group_by_cause
+from bevel_tui.views.problems import draw_problem, format_error
 from bevel_tui.views.state_labels import Line, clean
 from bevel_tui.views.text_width import Canvas, wrap
 
@@ -34,9 +35,7 @@ class FindingsTab(Vertical):
     def compose(self) -> ComposeResult:
         yield Static(Content("Reading the clusters..."), id="all-well")
         yield with_help(Findings(id="finding-tree"), _HELP)
-        preview = Lines(id="preview", classes="words")
-        preview.can_focus = False
-        yield preview
+        yield Lines(id="preview", classes="words", can_focus=False)
 
     def draw(self) -> None:
         """Show the newest diagnosis, or the error that keeps the dashboard from starting."""
@@ -46,17 +45,11 @@ class FindingsTab(Vertical):
         if source.snapshot is not None:
             note.update(Content(_explain_no_findings(source)))
         elif source.problem is not None:
-            note.update(Content("\n".join(map(clean, format_problem(from_error(source.problem)).splitlines()))))
+            note.update(Content("\n".join(map(clean, format_error(source.problem).splitlines()))))
         self._show_selected()
 
-    def on_tree_node_highlighted(self) -> None:
-        """Describe the finding under the cursor."""
-        self._show_selected()
-
-    def on_lines_resized(self) -> None:
-        """Wrap the lines for the new width."""
-        self._show_selected()
-
+    @on(Findings.NodeHighlighted)
+    @on(Lines.Resized)
     def _show_selected(self) -> None:
         tree, box, diagnosis = self.query_one(Findings), self.query_one("#preview", Lines), self._source.diagnosis
         finding = tree.selected

@@ -6,12 +6,14 @@ from collections.abc import Callable, Iterator
 from functools import partial
 from typing import TYPE_CHECKING
 
-from bevel_tui.records.objects import get_metadata
-from bevel_tui.ui.dashboard.base_screen import SourceScreen, Tab
+from textual.app import App
+
+from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.dashboard.kind_screen import KindScreen
 from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS, ObjectScreen
 from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
+from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource, Tab
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.state_labels import clean
@@ -43,50 +45,45 @@ _NUMEROUS = frozenset(
 )
 
 
-def open_object(screen: SourceScreen, subject: ScreenSubject, tab: Tab) -> bool:
+def open_object(app: App[int], source: SnapshotSource, subject: ScreenSubject, tab: Tab) -> bool:
     """Show a tab of an object. Return False if the object has no screen."""
     if subject.kind not in OBJECTS:
         return False
-    screen.app.push_screen(ObjectScreen(screen.source, *subject, tab=tab, retry=screen.retry))
+    app.push_screen(ObjectScreen(source, *subject, tab=tab))
     return True
 
 
-def list_places(screen: SourceScreen) -> Iterator[PaletteCommand]:
+def list_places(app: App[int], source: SnapshotSource) -> Iterator[PaletteCommand]:
     """The places, from general to specific."""
-    source, retry = screen.source, screen.retry
 
     def place(title: str, words: str, open_screen: Callable[[], Screen[None]]) -> PaletteCommand:
-        return PaletteCommand(clean(title), clean(words), lambda: screen.app.push_screen(open_screen()))
+        return PaletteCommand(clean(title), clean(words.strip()), lambda: app.push_screen(open_screen()))
 
-    for cluster in source.overview.clusters if source.overview is not None else ():
-        for organization in cluster.organizations:
-            here = organization.place
-            words = f"{'organization' if here.organization else 'shared parts'} in {', '.join(here.namespaces)}"
-            title = f"{here.organization or 'gateway'} in {cluster.cluster}"
-            yield place(title, words, partial(PlaceScreen, source, here, retry=retry))
-    for finding in source.diagnosis.roots:
-        title = f"{finding.code}: {finding.cause}"
-        yield place(title, "finding", partial(FindingScreen, source, finding, retry=retry))
-    subjects = _list_objects(screen)
-    for kind in dict.fromkeys(subject.kind for subject in subjects):
-        name = kind.lower()
-        plural = f"{name}es" if name.endswith("s") else f"{name[:-1]}ies" if name.endswith("cy") else f"{name}s"
+    if source.snapshot is None or source.overview is None:
+        return
+    for here in (row.place for cluster in source.overview.clusters for row in cluster.organizations):
+        name, kind = (here.organization, "organization") if here.organization else ("gateway", "shared parts")
         yield place(
-            plural,
-            f"all of kind {name} {_SHORT_NAMES.get(kind, '')}".strip(),
-            partial(KindScreen, source, kind, retry=retry),
+            f"{name} in {here.cluster}", f"{kind} in {', '.join(here.namespaces)}", partial(PlaceScreen, source, here)
         )
+    for finding in source.diagnosis.roots:
+        yield place(f"{finding.code}: {finding.cause}", "finding", partial(FindingScreen, source, finding))
+    subjects = _list_objects(source.snapshot)
+    for kind in dict.fromkeys(subject.kind for subject in subjects):
+        words = f"all of kind {kind.lower()} {_SHORT_NAMES.get(kind, '')}"
+        yield place(_make_plural(kind.lower()), words, partial(KindScreen, source, kind))
     for subject in subjects:
-        words = f"{_SHORT_NAMES.get(subject.kind, '')} {subject.cluster}/{subject.namespace or ''}".strip()
-        yield place(f"{subject.kind} {subject.name}", words, partial(ObjectScreen, source, *subject, retry=retry))
+        words = f"{_SHORT_NAMES.get(subject.kind, '')} {subject.cluster}/{subject.namespace or ''}"
+        yield place(f"{subject.kind} {subject.name}", words, partial(ObjectScreen, source, *subject))
 
 
-def _list_objects(screen: SourceScreen) -> list[ScreenSubject]:
-    snapshot = screen.source.snapshot
+def _make_plural(name: str) -> str:
+    return f"{name}es" if name.endswith("s") else f"{name[:-1]}ies" if name.endswith("cy") else f"{name}s"
+
+
+def _list_objects(snapshot: Snapshot) -> list[ScreenSubject]:
     subjects = []
-    for cluster in snapshot.clusters if snapshot is not None else ():
+    for cluster in snapshot.clusters:
         for kind in OBJECTS & cluster.objects.keys():
-            for observed_object in cluster.of(kind):
-                meta = get_metadata(observed_object)
-                subjects.append(ScreenSubject(cluster.cluster, kind, meta.get("namespace"), str(meta.get("name"))))
+            subjects += [ScreenSubject(cluster.cluster, kind, obj.namespace, obj.name) for obj in cluster.of(kind)]
     return sorted(subjects, key=lambda s: (s.kind in _NUMEROUS, s.kind, s.cluster, s.namespace or "", s.name))

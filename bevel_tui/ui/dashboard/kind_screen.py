@@ -9,7 +9,6 @@ from textual.binding import BindingType
 from textual.widgets import DataTable
 
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.ui.dashboard.action_dialog import Retry
 from bevel_tui.ui.dashboard.base_screen import INSPECT, RowTable, SourceScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.table import Row, Table, plain_cell, state_cell
@@ -23,16 +22,15 @@ class KindScreen(SourceScreen):
     heading = "Objects"
     BINDINGS: ClassVar[list[BindingType]] = [*INSPECT]
 
-    def __init__(self, source: SnapshotSource, kind: str, *, retry: Retry | None = None) -> None:
-        super().__init__(source, retry=retry)
+    def __init__(self, source: SnapshotSource, kind: str) -> None:
+        super().__init__(source)
         self._kind = kind
         self._subjects: dict[str, ScreenSubject] = {}
 
     def body(self) -> ComposeResult:
-        yield RowTable(id="kind", panel=True, sortable=True)
+        yield RowTable(id="kind", title=self._kind, sortable=True)
 
     def on_mount(self) -> None:
-        super().on_mount()
         self.header.crumbs = (self._kind,)
         self.set_focus(self.query_one(Table))
 
@@ -59,7 +57,6 @@ class KindScreen(SourceScreen):
         return self._subjects.get(self.query_one(Table).selected_key or "")
 
     def on_data_table_row_selected(self, _event: DataTable.RowSelected) -> None:
-        """Open the selected object."""
         self.action_inspect("events")
 
     def where(self) -> tuple[str, str | None] | None:

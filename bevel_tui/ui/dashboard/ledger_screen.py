@@ -7,8 +7,9 @@ import re
 from collections.abc import AsyncGenerator, Awaitable, Callable
 from contextlib import aclosing
 from functools import partial
-from typing import TYPE_CHECKING, ClassVar, cast
+from typing import TYPE_CHECKING, ClassVar
 
+from textual import work
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Horizontal
@@ -25,8 +26,8 @@ from bevel_tui.ui.dashboard.base_screen import RowTable
 from bevel_tui.ui.dashboard.transaction_panel import TransactionPanel
 from bevel_tui.ui.filter_line import FilterLine
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
+from bevel_tui.ui.widgets.dialog import DialogQuestion, QuestionDialog, require, show_dialog
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.ui.widgets.question_dialog import DialogQuestion, QuestionDialog
 from bevel_tui.ui.widgets.table import Row, Table, plain_cell, state_cell
 from bevel_tui.views.ledger_explorer import (
     LedgerView,
@@ -36,13 +37,12 @@ from bevel_tui.views.ledger_explorer import (
     fold_blocks,
     list_details,
 )
-from bevel_tui.views.problems import format_problem, from_error
-from bevel_tui.views.state_labels import Line, clean
+from bevel_tui.views.problems import format_error
+from bevel_tui.views.state_labels import Line, clean, strip_styles
 from bevel_tui.views.text_width import Canvas, wrap
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
-    from bevel_tui.ui.deployment.run_host import RunHost
 
 #: blocks with which the screen begins, and the most that it lists
 _FIRST, _LISTED = 100, 500
@@ -115,18 +115,11 @@ class LedgerScreen(BaseScreen):
             yield Static("  transactions/min ")
             yield Sparkline(id="transactions-plot", summary_function=max)
         yield self._sent
-        nodes = Table(id="ledger-nodes", panel=True)
-        nodes.border_title = "Nodes"
-        yield nodes
-        blocks = RowTable(id="ledger-blocks", panel=True)
-        blocks.border_title = "Blocks"
-        yield blocks
+        yield Table("Node", "Organization", "Cluster", "State", "Block", id="ledger-nodes", title="Nodes")
+        yield RowTable("Time", "Block", "From", "Content", "Result", id="ledger-blocks", title="Blocks")
 
     def on_mount(self) -> None:
-        super().on_mount()
         self.header.network, self.header.simulated = self._network.name, self._simulated
-        self.query_one("#ledger-nodes", Table).add_columns("Node", "Organization", "Cluster", "State", "Block")
-        self.query_one("#ledger-blocks", Table).add_columns("Time", "Block", "From", "Content", "Result")
         blocks = self.query_one("#ledger-blocks", Table)
         blocks.refill = lambda: blocks.fill(self._list_entries())  # a filter also sees the folded blocks
         self.set_focus(blocks)
@@ -178,7 +171,7 @@ class LedgerScreen(BaseScreen):
             self._view = LedgerView(self._organization)
 
     def _draw(self) -> None:
-        now = cast("RunHost", self.app).clock()
+        now = self.host.clock()
         state = self._problem or ("Reading the ledger..." if not self._view.heights else self._view.describe_state(now))
         self.query_one("#ledger-state", Static).update(Content(clean(state)))
         self._sent.draw(self._view.heights.values())
@@ -216,14 +209,8 @@ class LedgerScreen(BaseScreen):
             block = blocks[0]
             key = f"{block.channel}:{blocks[-1].number}"  # a folded row keeps its key while it grows
             self._entries[key] = block
-            rows.append(
-                (
-                    key,
-                    tuple(
-                        plain_cell(text, "" if block.transactions else "dim") for text in (*describe_row(blocks), "")
-                    ),
-                )
-            )
+            kind = "" if block.transactions else "dim"
+            rows.append((key, tuple(plain_cell(text, kind) for text in (*describe_row(blocks), ""))))
             for transaction in block.transactions:
                 self._entries[f"{key}/{transaction.id}"] = transaction
                 words = ("", _shorten(transaction.id), _shorten(transaction.sender), transaction.kind)
@@ -235,7 +222,6 @@ class LedgerScreen(BaseScreen):
         return self._entries.get(self.query_one("#ledger-blocks", Table).selected_key or "")
 
     def on_data_table_row_selected(self, event: DataTable.RowSelected) -> None:
-        """Open the selected block or transaction."""
         entry = self._entries.get(event.row_key.value or "")
         if event.data_table.id == "ledger-blocks" and entry is not None:
             self.app.push_screen(EntryScreen(entry, self._network.name, simulated=self._simulated))
@@ -247,39 +233,19 @@ class LedgerScreen(BaseScreen):
 
     def action_find(self) -> None:
         """Ask for a number or a hash. The filter's text is the first answer."""
-
-        def answered(answers: list[str] | None) -> None:
-            if answers is not None:
-                self.run_worker(self._open_entry(answers[0]), name="find", group="find", exclusive=True)
-
-        question = DialogQuestion(
-            "Block number, or hash of a block or transaction", self.query_one("#ledger-blocks", Table).pattern
-        )
+        question = DialogQuestion("Block number, or hash of a block or transaction", self.query_one(RowTable).pattern)
         text = "The nodes are asked for entries that are older than the list."
-        self.app.push_screen(
-            QuestionDialog(
-                "Find",
-                text,
-                [question],
-                verb="finds",
-                find_fault=lambda a: None if a[0] else "Type a number or a hash.",
-            ),
-            answered,
-        )
+        dialog = QuestionDialog("Find", text, [question], verb="finds", find_fault=require("Type a number or a hash."))
+        show_dialog(self.app, dialog, lambda answers: self._open_entry(answers[0]))
 
     def on_filter_line_unmatched(self, event: FilterLine.Unmatched) -> None:
         """Ask the nodes for a hash that the list does not have."""
         if re.fullmatch(r"(0x)?[0-9a-fA-F]{64}|[0-9]+", event.pattern):
-            self.run_worker(self._open_entry(event.pattern), name="find", group="find", exclusive=True)
+            self._open_entry(event.pattern)
 
+    @work(group="find", exclusive=True)
     async def _open_entry(self, name: str) -> None:
-        known: list[LedgerBlock | LedgerTransaction] = [
-            block for block in self._view.blocks if name in (block.hash, str(block.number))
-        ]
-        known += [
-            transaction for block in self._view.blocks for transaction in block.transactions if transaction.id == name
-        ]
-        entry = known[-1] if known else None
+        entry = self._view.find_entry(name)
         if entry is None and not self._pods:
             self.notify(
                 "With --readonly, only the listed entries can be opened: a search may start a pod.", severity="warning"
@@ -290,7 +256,7 @@ class LedgerScreen(BaseScreen):
                 self._network, name, channel=self._query.channel, kubeconfig=self._kubeconfig
             )
         except BevelError as error:
-            self.notify(format_problem(from_error(error)), severity="error")
+            self.notify(format_error(error), severity="error")
             return
         if entry is None:
             self.notify(clean(f"The ledger has no block or transaction {name}."), severity="warning")
@@ -298,12 +264,11 @@ class LedgerScreen(BaseScreen):
             self.app.push_screen(EntryScreen(entry, self._network.name, simulated=self._simulated))
 
     def action_copy(self) -> None:
-        """Copy the hash or the content of the selected entry."""
         entry = self._selected_entry()
         texts = [] if entry is None else _list_copies(entry)
-        texts += [("Command", "of your transaction", self._sent.command)] if self._sent.command else []
+        texts += [("Command", self._sent.command)] if self._sent.command else []
         if texts:
-            self.app.push_screen(CopyDialog(texts))
+            self.app.push_screen(CopyDialog(*texts))
 
 
 class EntryScreen(BaseScreen):
@@ -319,17 +284,14 @@ class EntryScreen(BaseScreen):
         self._entry, self._network_name, self._simulated = entry, network, simulated
 
     def body(self) -> ComposeResult:
-        box = Lines(id="ledger-entry", classes="panel")
-        box.border_title = f"Block {self._entry.number}" if isinstance(self._entry, LedgerBlock) else "Transaction"
-        yield box
+        title = f"Block {self._entry.number}" if isinstance(self._entry, LedgerBlock) else "Transaction"
+        yield Lines(id="ledger-entry", title=title)
 
     def on_mount(self) -> None:
-        super().on_mount()
         self.header.network, self.header.simulated = self._network_name, self._simulated
         self.set_focus(self.query_one("#ledger-entry"))
 
     def on_lines_resized(self) -> None:
-        """Wrap the lines for the width."""
         box = self.query_one("#ledger-entry", Lines)
         canvas = Canvas(box.room)
         lines: list[Line] = []
@@ -342,14 +304,13 @@ class EntryScreen(BaseScreen):
         box.show(lines)
 
     def action_copy(self) -> None:
-        """Copy the hash or the content."""
-        self.app.push_screen(CopyDialog(_list_copies(self._entry)))
+        self.app.push_screen(CopyDialog(*_list_copies(self._entry)))
 
 
-def _list_copies(entry: LedgerBlock | LedgerTransaction) -> list[tuple[str, str, str]]:
+def _list_copies(entry: LedgerBlock | LedgerTransaction) -> list[tuple[str, str]]:
     name = entry.hash or str(entry.number) if isinstance(entry, LedgerBlock) else entry.id
-    content = "\n".join("".join(text for text, _ in line) for line in list_details(entry))
-    return [("Hash" if name.startswith("0x") else "Id", "", name), ("Content", "", content)]
+    content = "\n".join(strip_styles(line) for line in list_details(entry))
+    return [("Hash" if name.startswith("0x") else "Id", name), ("Content", content)]
 
 
 def _shorten(name: str) -> str:

@@ -73,7 +73,6 @@ class _PatternHighlighter(RegexHighlighter):
         self.pattern = ""
 
     def highlight(self, text: Text) -> None:
-        """Mark them."""
         mark_level(text)
         words = [re.escape(word) for word in self.pattern.split() if not word.startswith("!")]
         if words:

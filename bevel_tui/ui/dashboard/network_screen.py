@@ -2,20 +2,23 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
+
+from textual import work
 
 from bevel_tui.api.evidence import read_secret_values
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.ui.dashboard.action_dialog import Retry
 from bevel_tui.ui.dashboard.base_screen import SourceScreen
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
-from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
+from bevel_tui.ui.widgets.dialog import NOT_NOW, DialogButton, offer_answers
 from bevel_tui.views.checks import is_closable
-from bevel_tui.views.problems import format_problem, from_error
+from bevel_tui.views.one_network import find_network_name
+from bevel_tui.views.problems import format_error
 from bevel_tui.views.report.assistant_text import write_prompt
 from bevel_tui.views.state_labels import clean
 
@@ -26,8 +29,8 @@ if TYPE_CHECKING:
 class NetworkScreen(SourceScreen):
     """A screen on which one network is selected. Subclasses bind the actions, and define `name_selected_network`."""
 
-    def __init__(self, source: SnapshotSource, *, retry: Retry | None, tools: CliCallbacks | None) -> None:
-        super().__init__(source, retry=retry)
+    def __init__(self, source: SnapshotSource, tools: CliCallbacks | None) -> None:
+        super().__init__(source)
         source.manage = self._manage_place if tools is not None and tools.setup is not None else None
         self._tools = tools
 
@@ -50,23 +53,20 @@ class NetworkScreen(SourceScreen):
             return self._tools is not None
         return super().check_action(action, parameters)
 
-    def action_prompt(self) -> None:
+    @work(group="prompt", exclusive=True)
+    async def action_prompt(self) -> None:
         """Show the findings as a prompt, so that the user can read it before copying it. Nothing is sent."""
-        self.run_worker(self._offer_prompt(), name="prompt", group="prompt", exclusive=True)
-
-    async def _offer_prompt(self) -> None:
         snapshot, diagnosis = self.source.snapshot, self.source.diagnosis
         if snapshot is None:
             return
         try:
             secret_values = await read_secret_values(snapshot, self.source.kubeconfig)
         except BevelError as error:
-            self.notify(format_problem(from_error(error)), title="The secrets to mask cannot be read", severity="error")
+            self.notify(format_error(error), title="The secrets to mask cannot be read", severity="error")
             return
-        self.app.push_screen(CopyDialog([("Prompt", "", write_prompt(snapshot, diagnosis, secret_values))]))
+        self.app.push_screen(CopyDialog(("Prompt", write_prompt(snapshot, diagnosis, secret_values))))
 
     def action_menu(self) -> None:
-        """List the actions on the selected network."""
         name, snapshot = self.name_selected_network(), self.source.snapshot
         if snapshot is not None and (actions := self._make_actions(name)) is not None:
             actions.offer_menu(self.source.states[name], can_close=is_closable(snapshot.checks))
@@ -85,8 +85,8 @@ class NetworkScreen(SourceScreen):
         return NetworkActions(self.app, setup, network, simulated=overview.simulated)
 
     def _manage_place(self, verb: str, cluster: str, namespace: str | None) -> None:
-        networks = self.source.snapshot.networks if self.source.snapshot is not None else ()
-        self.action_manage(verb, next((n.name for n in networks if namespace in n.namespaces.get(cluster, ())), None))
+        if self.source.snapshot is not None:
+            self.action_manage(verb, find_network_name(self.source.snapshot, cluster, namespace))
 
     def _selected_network(self, name: str | None = None) -> Network | None:
         network = self.source.network(name or self.name_selected_network())
@@ -96,56 +96,34 @@ class NetworkScreen(SourceScreen):
 
     def action_test_paths(self) -> None:
         """Test the connections between the clusters, after a question: the test starts pods."""
-        overview = self.source.overview
-        if self._tools is None or overview is None:
-            return
         if self.source.readonly:
             self.notify("The dashboard was started with --readonly and cannot start pods.", severity="warning")
-            return
-        tools, network = self._tools, self._selected_network()
-        if network is None:
-            return
+        elif self._tools is not None and (network := self._selected_network()) is not None:
+            text = f"This starts a short-lived pod in each cluster that hosts network {clean(network.name)}."
+            test = DialogButton("t", "Test", partial(self._test_paths, self._tools, network))
+            offer_answers(self.app, "Test the connections between the clusters?", text, NOT_NOW, test)
 
-        async def run_test() -> None:
-            try:
-                self.source.add_checks(await tools.test_paths(network))
-            except BevelError as error:
-                self.notify(format_problem(from_error(error)), severity="error")
-
-        def answered(answer: str | None) -> None:
-            if answer == "test":
-                self.notify("Testing the connections. This takes a few seconds.")
-                self.run_worker(run_test(), name="paths", group="paths", exclusive=True)
-
-        text = f"This starts a short-lived pod in each cluster that hosts network {clean(network.name)}."
-        answers = (DialogButton("not", "Not now", "n"), DialogButton("test", "Test", "t"))
-        self.app.push_screen(Dialog("Test the connections between the clusters?", text, answers), answered)
+    @work(group="paths", exclusive=True, description="paths")
+    async def _test_paths(self, tools: CliCallbacks, network: Network) -> None:
+        self.notify("Testing the connections. This takes a few seconds.")
+        try:
+            self.source.add_checks(await tools.test_paths(network))
+        except BevelError as error:
+            self.notify(format_error(error), severity="error")
 
     def action_ledger(self) -> None:
-        """Follow the ledger of the selected network."""
         from bevel_tui.ui.dashboard.ledger_screen import LedgerScreen
 
-        overview = self.source.overview
-        network = self._selected_network() if overview is not None else None
-        if overview is not None and network is not None:
-            self.app.push_screen(
-                LedgerScreen(
-                    network,
-                    kubeconfig=self.source.kubeconfig,
-                    simulated=overview.simulated,
-                    pods=not self.source.readonly,
-                )
-            )
+        source = self.source
+        if source.overview is not None and (network := self._selected_network()) is not None:
+            simulated, pods = source.overview.simulated, not source.readonly
+            self.app.push_screen(LedgerScreen(network, kubeconfig=source.kubeconfig, simulated=simulated, pods=pods))
 
     def action_connect(self) -> None:
-        """Show the connection data of the selected network."""
         from bevel_tui.ui.dashboard.connection_screen import ConnectionScreen
 
         overview = self.source.overview
-        if self._tools is None or overview is None:
-            return
-        network = self._selected_network()
-        if network is None:
+        if self._tools is None or overview is None or (network := self._selected_network()) is None:
             return
         gateways = {row.cluster: row.addresses for row in overview.clusters}
         screen = ConnectionScreen(

@@ -7,7 +7,7 @@ from collections import deque
 from contextlib import aclosing
 
 from rich.text import Text
-from textual import work
+from textual import on, work
 from textual.app import ComposeResult
 from textual.containers import Horizontal, Vertical
 
@@ -49,12 +49,10 @@ class NodesTab(Horizontal):
         self._has_new_lines = False
 
     def compose(self) -> ComposeResult:
-        words, log = Lines(id="node", classes="words"), Lines(id="node-log")
-        words.can_focus = log.can_focus = False
         with Vertical():
             yield with_help(RowTable(id="node-table", sortable=True), _HELP)
-            yield words
-        yield log
+            yield Lines(id="node", classes="words", can_focus=False)
+        yield Lines(id="node-log", can_focus=False)
 
     def on_mount(self) -> None:
         self.set_interval(REDRAW_PERIOD, self._show_new_lines)
@@ -65,7 +63,6 @@ class NodesTab(Horizontal):
         return self.rows.get(self.query_one(Table).selected_key)
 
     def draw(self) -> None:
-        """Show the newest snapshot."""
         source, table = self._source, self.query_one(Table)
         if source.snapshot is None or source.overview is None:
             return
@@ -112,15 +109,11 @@ class NodesTab(Horizontal):
         usage = self._source.usage.find(workload.cluster, workload.namespace or "", row.pod) if workload else None
         return (format_cpu(usage.millicores), format_memory(usage.memory)) if usage else ("", "")
 
-    def on_data_table_row_highlighted(self) -> None:
-        """Describe the node under the cursor."""
-        self._show_selected()
-
     def on_lines_resized(self) -> None:
-        """Wrap the lines for the new width."""
         self._show_selected()
         self._has_new_lines = True
 
+    @on(Table.RowHighlighted)
     def _show_selected(self) -> None:
         box, row = self.query_one("#node", Lines), self.selected
         canvas = Canvas(box.room)
@@ -192,11 +185,11 @@ def _describe_node(row: NodeRow, cpu: str, memory: str, canvas: Canvas) -> list[
     """What the table has no room for."""
     state, words, reason = row.condition
     lines = wrap(canvas, (words.capitalize(), style(state)), f": {reason}", hang=0) if reason else []
-    facts = (
-        ("Address", row.addresses[0] if row.addresses else ""),
-        ("Pod", f"{row.workload.namespace}/{row.pod}" if row.workload and row.pod else ""),
-        ("Machine", f"{row.machine} in {row.organization.place.cluster}" if row.machine else ""),
-        ("Version", row.version),
-        ("Usage", f"CPU {cpu}, memory {memory}" if cpu else ""),
-    )
-    return [*lines, *(canvas.fit((f"{label:<9}", "dim"), text) for label, text in facts if text)]
+    facts = {
+        "Address": row.addresses[0] if row.addresses else "",
+        "Pod": f"{row.workload.namespace}/{row.pod}" if row.workload and row.pod else "",
+        "Machine": f"{row.machine} in {row.organization.place.cluster}" if row.machine else "",
+        "Version": row.version,
+        "Usage": f"CPU {cpu}, memory {memory}" if cpu else "",
+    }
+    return [*lines, *(canvas.fit((f"{label:<9}", "dim"), text) for label, text in facts.items() if text)]

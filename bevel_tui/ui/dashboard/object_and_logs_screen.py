@@ -5,9 +5,10 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator
 from functools import partial
-from typing import Any, ClassVar
+from typing import ClassVar
 
 import yaml
+from textual import on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.widgets import ContentSwitcher
@@ -15,12 +16,11 @@ from textual.widgets import ContentSwitcher
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import FindingRaised
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
-from bevel_tui.records.objects import get_mutable
+from bevel_tui.records.objects import MutableObject, get_mutable
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.ui.dashboard.action_dialog import Retry
-from bevel_tui.ui.dashboard.base_screen import SourceScreen, Tab
+from bevel_tui.ui.dashboard.base_screen import SourceScreen
 from bevel_tui.ui.dashboard.log_box import LogBox
-from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
+from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource, Tab
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
@@ -59,17 +59,9 @@ class ObjectScreen(SourceScreen):
     ]
 
     def __init__(
-        self,
-        source: SnapshotSource,
-        cluster: str,
-        kind: str,
-        namespace: str | None,
-        name: str,
-        *,
-        tab: Tab = "yaml",
-        retry: Retry | None = None,
+        self, source: SnapshotSource, cluster: str, kind: str, namespace: str | None, name: str, *, tab: Tab = "yaml"
     ) -> None:
-        super().__init__(source, retry=retry)
+        super().__init__(source)
         self.subject = ScreenSubject(cluster, kind, namespace, name)
         self.previous = False
         self._tab: Tab = tab
@@ -83,17 +75,11 @@ class ObjectScreen(SourceScreen):
             yield with_help(
                 Lines(id="yaml"), "The current state of the object in the cluster. Secret values are hidden."
             )
-            yield with_help(
-                Lines(id="events"),
-                "Conditions, containers and events. Clusters keep events for an hour.",
-            )
-            yield with_help(
-                LogBox(id="log"),
-                "Live logs from all containers. / filters them.",
-            )
+            yield with_help(Lines(id="events"), "Conditions, containers and events. Clusters keep events for an hour.")
+            yield with_help(LogBox(id="log"), "Live logs from all containers. / filters them.")
 
     def on_mount(self) -> None:
-        super().on_mount()
+        self.redraw()  # the first tab depends on whether the object has logs
         subject = self.subject
         title = f"{subject.kind} {subject.name}"
         self.header.crumbs = tuple(part for part in (subject.cluster, subject.namespace, title) if part)
@@ -114,10 +100,7 @@ class ObjectScreen(SourceScreen):
             self._yaml = object_yaml(document) if document is not None else "This object does not exist."
         self._show_texts()
 
-    def on_lines_resized(self) -> None:
-        """Wrap the lines again for the new width."""
-        self._show_texts()
-
+    @on(Lines.Resized)
     def _show_texts(self) -> None:
         yaml_box, state_box = self.query_one("#yaml", Lines), self.query_one("#events", Lines)
         yaml_box.show(yaml_lines(self._yaml, Canvas(yaml_box.room)))
@@ -150,9 +133,8 @@ class ObjectScreen(SourceScreen):
             return
         log, source = self.query_one("#log", LogBox), (self.subject.name, "recorded")
         log.restart()
-        log.receive(
-            source, f"(The pod was deleted. These lines were recorded during a deployment at {_clock(self._recorded)}.)"
-        )
+        time = time_of_day(self._recorded.time, None)
+        log.receive(source, f"(The pod was deleted. These lines were recorded during a deployment at {time}.)")
         for line in self._recorded.finding.evidence[1:]:
             log.receive(source, line)
 
@@ -188,7 +170,6 @@ class ObjectScreen(SourceScreen):
         self._restart_logs()
 
     def action_stamps(self) -> None:
-        """Show or hide log timestamps."""
         log = self.query_one("#log", LogBox)
         log.stamped = not log.stamped
         log.redraw()
@@ -218,7 +199,6 @@ class ObjectScreen(SourceScreen):
     # ------------------------------------------------------------ keys
 
     def action_tab(self, name: Tab) -> None:
-        """Show a tab and focus it."""
         if name == "logs" and not self._has_logs:
             pod_text = (
                 "This Job's pod was deleted, and" if self.subject.kind == "Job" else "This object has no containers;"
@@ -238,7 +218,6 @@ class ObjectScreen(SourceScreen):
         self.query_one("#below", TabbedBox).show_tabs(names, _TABS.index(self._tab))
 
     def on_tab_chosen(self, event: TabChosen) -> None:
-        """A click on a tab."""
         self.action_tab(_TABS[event.index])
 
     def selected_subject(self) -> ScreenSubject:
@@ -246,10 +225,6 @@ class ObjectScreen(SourceScreen):
 
     def where(self) -> tuple[str, str | None] | None:
         return self.subject.cluster, self.subject.namespace
-
-
-def _clock(event: FindingRaised) -> str:
-    return time_of_day(event.time, None)
 
 
 async def _pause_between_bursts(lines: AsyncIterator[str]) -> AsyncIterator[str]:
@@ -264,7 +239,7 @@ async def _pause_between_bursts(lines: AsyncIterator[str]) -> AsyncIterator[str]
             await asyncio.sleep(0.01)
 
 
-def object_yaml(obj: dict[str, Any]) -> str:
+def object_yaml(obj: MutableObject) -> str:
     """The object as YAML, without `managedFields`. Control characters are escaped."""
     get_mutable(obj, "metadata").pop("managedFields", None)
     return yaml.dump(obj, Dumper=getattr(yaml, "CSafeDumper", yaml.SafeDumper), sort_keys=False, width=110)

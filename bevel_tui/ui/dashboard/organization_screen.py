@@ -10,7 +10,7 @@ from textual.binding import BindingType
 from textual.widgets import Tree
 
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.ui.dashboard.action_dialog import Retry, offer_actions
+from bevel_tui.ui.dashboard.action_dialog import offer_actions
 from bevel_tui.ui.dashboard.base_screen import INSPECT, SourceScreen, subject_of
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.dashboard.finding_tree import Findings
@@ -21,9 +21,10 @@ from bevel_tui.ui.widgets.outline import Outline, OutlineBranch
 from bevel_tui.views.deployment.release_tree import ObjectRow, ReleaseRow, releases
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.overview import OverviewPlace, belongs
-from bevel_tui.views.state_labels import clean, glyph, style, word
+from bevel_tui.views.state_labels import clean, draw_sign, style, word
 
 _WORKLOADS = ("StatefulSet", "Deployment", "DaemonSet", "Job", "Pod")
+_RANKS = {kind: rank for rank, kind in enumerate(_WORKLOADS)}
 
 
 class PlaceScreen(SourceScreen):
@@ -32,27 +33,21 @@ class PlaceScreen(SourceScreen):
     heading = "Organization"
     BINDINGS: ClassVar[list[BindingType]] = [*INSPECT]
 
-    def __init__(self, source: SnapshotSource, place: OverviewPlace, *, retry: Retry | None = None) -> None:
-        super().__init__(source, retry=retry)
+    def __init__(self, source: SnapshotSource, place: OverviewPlace) -> None:
+        super().__init__(source)
         self.place = place
         self._shown: tuple[ReleaseRow, ...] | None = None
 
     def body(self) -> ComposeResult:
-        tree: Outline[ScreenSubject] = Outline("releases", id="releases")
-        tree.add_class("panel")
-        tree.border_title = "Releases and objects"
         yield with_help(
-            tree,
+            Outline[ScreenSubject](id="releases", title="Releases and objects"),
             "Space shows the objects of a release. Enter opens an object.\n\n"
             "Required objects that do not exist are marked `missing`.",
         )
-        findings = Findings(id="place-findings")
-        findings.add_class("panel")
-        findings.border_title = "Findings here"
+        findings = Findings(id="place-findings", title="Findings here")
         yield with_help(findings, "Problems in these namespaces, with their root causes.")
 
     def on_mount(self) -> None:
-        super().on_mount()
         self.header.crumbs = (self.place.cluster, self.place.organization or "gateway", *self.place.namespaces)
         self.set_focus(self.query_one("#releases"))
 
@@ -86,32 +81,30 @@ class PlaceScreen(SourceScreen):
         self.query_one("#releases", Outline).fill(branches)
 
     def on_tree_node_selected(self, event: Tree.NodeSelected) -> None:  # type: ignore[type-arg]
-        """Enter on an object or a finding."""
         data = event.node.data
         if event.control.id == "place-findings" and data is not None:
-            self.app.push_screen(FindingScreen(self.source, data, retry=self.retry))
+            self.app.push_screen(FindingScreen(self.source, data))
         elif isinstance(data, ScreenSubject) and data.kind in OBJECTS:
-            self.app.push_screen(ObjectScreen(self.source, *data, retry=self.retry))
+            self.app.push_screen(ObjectScreen(self.source, *data))
 
     def selected_subject(self) -> ScreenSubject | None:
         """The selected object. For a release, its first workload; for a finding, its object."""
-        tree = self.query_one("#releases", Tree)
-        findings = self.query_one("#place-findings", Findings)
-        if findings.has_focus and findings.cursor_node is not None and findings.cursor_node.data is not None:
-            return subject_of(findings.cursor_node.data)
-        node = tree.cursor_node
-        if node is None or not isinstance(node.data, ScreenSubject) or node.data.kind != "Release":
-            return node.data if node is not None else None
-        objects = [child.data for child in node.children if isinstance(child.data, ScreenSubject)]
-        workloads = [subject for kind in _WORKLOADS for subject in objects if subject.kind == kind]
-        return next(iter([*workloads, *objects]), None)
+        findings, node = self.query_one(Findings), self.query_one("#releases", Tree).cursor_node
+        if findings.has_focus and findings.selected is not None:
+            return subject_of(findings.selected)
+        if node is None or node.data is None:
+            return None
+        subjects: list[ScreenSubject] = [child.data for child in node.children if child.data]
+        if node.data.kind != "Release":
+            subjects = [node.data]
+        return min(subjects, key=lambda subject: _RANKS.get(subject.kind, len(_RANKS)), default=None)
 
     def action_act(self) -> None:
         """Choose an action for the selected finding, object or release."""
         findings, node = self.query_one(Findings), self.query_one("#releases", Tree).cursor_node
         about = findings.selected if findings.has_focus else node.data if node is not None else None
         if about is not None:
-            offer_actions(self, self.source, about, self.retry)
+            offer_actions(self, self.source, about)
 
     def where(self) -> tuple[str, str | None] | None:
         return self.place.cluster, self.place.namespaces[0] if self.place.namespaces else None
@@ -120,7 +113,7 @@ class PlaceScreen(SourceScreen):
 def _row_text(state: str, name: str, note: str, width: int, bold: bool = False) -> Text:
     """One row: sign, name, state and note, in the columns of the deployment tree."""
     return Text.assemble(
-        (f"{glyph(state)} ", style(state)),
+        draw_sign(state),
         (f"{clean(name):<{width}}", "bold" if bold else ""),
         (f"  {word(state):<9}", style(state)),
         (f" {clean(note)}" if note and note != word(state) else "", "dim"),

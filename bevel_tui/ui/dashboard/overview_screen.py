@@ -20,7 +20,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard import jump_targets
-from bevel_tui.ui.dashboard.action_dialog import Retry, offer_actions
+from bevel_tui.ui.dashboard.action_dialog import offer_actions
 from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, subject_of
 from bevel_tui.ui.dashboard.changes_tab import ChangesTab
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
@@ -33,7 +33,7 @@ from bevel_tui.ui.dashboard.nodes_tab import NodesTab
 from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS
 from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
 from bevel_tui.ui.dashboard.overview_tabs import TABS, OverviewTabs
-from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
+from bevel_tui.ui.dashboard.snapshot_source import Retry, SnapshotSource
 from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
 from bevel_tui.ui.help import Hint
@@ -103,15 +103,13 @@ class DashboardScreen(NetworkScreen):
     def __init__(
         self, source: SnapshotSource, *, retry: Retry | None = None, tools: CliCallbacks | None = None
     ) -> None:
-        super().__init__(source, retry=retry, tools=tools)
-        source.navigator = jump_targets
+        super().__init__(source, tools)
+        source.navigator, source.retry = jump_targets, retry
         #: what the keys in the footer depend on
         self._offers: object = None
 
     def body(self) -> ComposeResult:
-        states = Lines(id="ledgers")
-        states.can_focus = False
-        yield states
+        yield Lines(id="ledgers", can_focus=False)
         yield NetworkMap()
         yield OverviewTabs(self.source)
 
@@ -120,7 +118,6 @@ class DashboardScreen(NetworkScreen):
         return self.query_one(OverviewTabs)
 
     def on_mount(self) -> None:
-        super().on_mount()
         self.run_worker(self.source.run(), name="source", group="source")
         self.run_worker(self.source.follow_usage(), name="usage", group="source")
 
@@ -157,7 +154,6 @@ class DashboardScreen(NetworkScreen):
         self.query_one(NetworkMap).show_drawing(drawing, low_room if height < 30 else height * 3 // 10)
 
     def on_resize(self) -> None:
-        """Fit everything to the new size."""
         if self.source.snapshot is not None:
             self.call_after_refresh(self.draw, self.source.snapshot)
 
@@ -220,7 +216,7 @@ class DashboardScreen(NetworkScreen):
     def _select_host(self, row: HostRow) -> _Selection:
         """The logs of a host name are those of its node. Its action is that of its cause, or else a new check."""
         diagnosis, nodes = self.source.diagnosis, self.query_one(NodesTab).rows.values()
-        workloads = (node.workload for node in nodes if row.host in node.hosts)
+        workloads = (node.workload for node in nodes for each in node.endpoints if each.host == row.host != "")
         causes = (diagnosis.chain(finding)[-1] for finding in diagnosis.findings if finding.name == row.host)
         texts = (row.host, row.problem.command if row.problem is not None else None)
         target = next(causes, ScreenSubject(row.cluster, "Host", None, row.host))
@@ -252,7 +248,6 @@ class DashboardScreen(NetworkScreen):
     # ------------------------------------------------------------ going deeper
 
     def on_network_map_selected(self) -> None:
-        """Describe the selected part of the drawing."""
         if (row := self._find_selected_row()) is not None:
             self.query_one(Hint).show(describe_place(row))
 
@@ -264,7 +259,7 @@ class DashboardScreen(NetworkScreen):
         if isinstance(row, ClusterRow) and row.organizations:
             row = next((own for own in row.organizations if namespace in own.place.namespaces), row.organizations[-1])
         if isinstance(row, OrganizationRow):
-            self.app.push_screen(PlaceScreen(self.source, row.place, retry=self.retry))
+            self.app.push_screen(PlaceScreen(self.source, row.place))
 
     def on_data_table_row_selected(self) -> None:
         """Open what the selected row is about. For a broken node, that is its cause."""
@@ -273,7 +268,7 @@ class DashboardScreen(NetworkScreen):
         if self._tabs.current == "places":
             self.on_network_map_opened()
         elif isinstance(target, Finding):
-            self.app.push_screen(FindingScreen(self.source, target, retry=self.retry))
+            self.app.push_screen(FindingScreen(self.source, target))
         elif change is not None and isinstance(change.about, CheckResult):
             self.app.push_screen(CheckScreen(change.about))
         elif subject is not None and subject.kind not in OBJECTS:
@@ -282,9 +277,8 @@ class DashboardScreen(NetworkScreen):
             self.action_inspect("events")
 
     def on_tree_node_selected(self, event: Findings.NodeSelected) -> None:  # type: ignore[type-arg]
-        """Open the selected finding."""
         if event.node.data is not None:
-            self.app.push_screen(FindingScreen(self.source, event.node.data, retry=self.retry))
+            self.app.push_screen(FindingScreen(self.source, event.node.data))
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Offer the keys of a row only while one is selected. Ledgers and clusters have no logs."""
@@ -307,7 +301,7 @@ class DashboardScreen(NetworkScreen):
         """Choose an action for the selected row. Those of a cluster or an organization are about the network."""
         target = self._read_selection().target
         if target is not None and (isinstance(target, Finding) or self.source.actions(target)):
-            offer_actions(self, self.source, target, self.retry)
+            offer_actions(self, self.source, target)
         elif self.check_action("menu", ()):
             self.action_menu()
         else:
@@ -316,7 +310,7 @@ class DashboardScreen(NetworkScreen):
     def action_copy(self) -> None:
         """Copy the names and addresses of the selected row, or the command of its finding."""
         if texts := self._read_selection().texts:
-            self.app.push_screen(CopyDialog([(text, "", text) for text in texts]))
+            self.app.push_screen(CopyDialog(*((text, text) for text in texts)))
         else:
             super().action_copy()
 
@@ -324,11 +318,7 @@ class DashboardScreen(NetworkScreen):
         """The tabs and pages of the dashboard, then its clusters, organizations, findings and objects."""
         for tab, title in TABS.items():
             yield PaletteCommand(title, "tab", partial(self.action_tab, tab))
-        for action, title in (
-            ("ledger", "Ledger"),
-            ("connect", "Connection data"),
-            ("adopt", "Adopt a network"),
-        ):
+        for action, title in {"ledger": "Ledger", "connect": "Connection data", "adopt": "Adopt a network"}.items():
             if self.check_action(action, ()):
                 yield PaletteCommand(title, "page", getattr(self, f"action_{action}"))
         yield from super().places()

@@ -17,7 +17,7 @@ from bevel_tui.ui.dashboard.nodes_tab import NodesTab
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
 from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
-from bevel_tui.views.causes import group_by_cause
+from bevel_tui.views.finding_groups import group_by_cause
 from bevel_tui.views.state_labels import glyph
 from bevel_tui.views.time_formats import duration
 
@@ -55,7 +55,6 @@ class OverviewTabs(TabbedBox):
         self._draw_titles()
 
     def draw(self, snapshot: Snapshot) -> None:
-        """Show the newest snapshot in all tabs."""
         self.query_one(FindingsTab).draw()
         self.query_one(ClustersTab).draw()
         self.query_one(NodesTab).draw()
@@ -105,5 +104,4 @@ class OverviewTabs(TabbedBox):
             self.screen.set_focus(next((widget for widget in widgets if widget.can_focus and widget.display), None))
 
     def on_tab_chosen(self, event: TabChosen) -> None:
-        """Show the clicked tab."""
         self.choose_tab(list(TABS)[event.index])

@@ -13,7 +13,9 @@ from contextlib import AbstractAsyncContextManager
 from dataclasses import replace
 from functools import lru_cache
 from pathlib import Path
-from typing import Any, Protocol
+from typing import Literal, Protocol
+
+from textual.app import App
 
 from bevel_tui import api
 from bevel_tui.api.repairs import add_deployment
@@ -24,8 +26,10 @@ from bevel_tui.records.actions import Action, ActionDone, Subject
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.shell import quoted
+from bevel_tui.tasks import gather_all
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.views import objects
 from bevel_tui.views.dashboard.changes import ChangeEntry, list_changes
@@ -51,6 +55,9 @@ ACTION_KINDS = {
     "put-back": ("Release", "Undo manual changes"),
     "rerun-checks": ("Ledger", "Run the checks again"),
 }
+Tab = Literal["yaml", "events", "logs"]
+#: deploys the network of this name again, on a screen of its own
+Retry = Callable[[str], None]
 
 
 @lru_cache(maxsize=1)
@@ -73,8 +80,8 @@ class Watch(Protocol):
     def snapshots(self) -> AsyncIterator[Snapshot]: ...
     def networks(self) -> tuple[Network, ...]: ...
     async def probe(self, network: str | None = None) -> None: ...
-    async def object(self, cluster: str, kind: str, namespace: str | None, name: str) -> dict[str, Any] | None: ...
-    async def read_pod_metrics(self, cluster: str, namespace: str) -> list[dict[str, Any]]: ...
+    async def object(self, cluster: str, kind: str, namespace: str | None, name: str) -> MutableObject | None: ...
+    async def read_pod_metrics(self, cluster: str, namespace: str) -> Sequence[Object]: ...
     async def logs(
         self,
         cluster: str,
@@ -94,10 +101,10 @@ class Watch(Protocol):
 class Navigator(Protocol):
     """Opens screens of the dashboard for other ones, which do not import them."""
 
-    def list_places(self, screen: Any) -> Iterable[PaletteCommand]:
+    def list_places(self, app: App[int], source: SnapshotSource) -> Iterable[PaletteCommand]:
         """Return the places that `:` offers on a screen."""
 
-    def open_object(self, screen: Any, subject: objects.ScreenSubject, tab: Any) -> bool:
+    def open_object(self, app: App[int], source: SnapshotSource, subject: objects.ScreenSubject, tab: Tab) -> bool:
         """Show a tab of an object. Return False if the object has no screen."""
 
 
@@ -129,6 +136,8 @@ class SnapshotSource:
         self.has_undeployed_edits = False
         #: returns what a repair of the network of this name would do, one line for each effect
         self.preview: Callable[[str], Awaitable[list[str]]] | None = None
+        #: None if the dashboard cannot deploy
+        self.retry: Retry | None = None
         self.snapshot: Snapshot | None = None
         self.diagnosis = Diagnosis()
         self.overview: Overview | None = None
@@ -172,7 +181,7 @@ class SnapshotSource:
         while self.watch is not None and self.overview is not None:
             places = [row.place for cluster in self.overview.clusters for row in cluster.organizations]
             keys = [(place.cluster, name) for place in places if place.organization for name in place.namespaces]
-            answers = await asyncio.gather(*(self.watch.read_pod_metrics(*key) for key in keys))
+            answers = await gather_all(self.watch.read_pod_metrics(*key) for key in keys)
             for key, pod_metrics in zip(keys, answers, strict=True):
                 self.usage.record(*key, pod_metrics)
             self.usage_revision += any(answers)
@@ -236,9 +245,9 @@ class SnapshotSource:
         if self.snapshot is None:
             return ()
         actions = api.actions(self.snapshot, about, kubeconfig=self.kubeconfig)
-        if isinstance(about, Finding) and read_verb(about.command) in {"deploy", "plan"}:
-            actions = add_deployment(actions, self.snapshot, about, self.kubeconfig)
         if isinstance(about, Finding):
+            if read_verb(about.command) in {"deploy", "plan"}:
+                actions = add_deployment(actions, self.snapshot, about, self.kubeconfig)
             actions = tuple(sorted(actions, key=lambda action: not is_fix(action, about)))
         return tuple(
             action.model_copy(update={"command": use_own_preset(action.command, self.snapshot, self._preset_option)})
@@ -247,11 +256,8 @@ class SnapshotSource:
 
     def advice(self, about: Subject) -> str | None:
         """What to do about an object that another program applies. None if there is none."""
-        return (
-            None
-            if self.snapshot is None
-            else advise_on_argocd(self.snapshot, about.cluster, about.kind, about.namespace, about.name)
-        )
+        place = (about.cluster, about.kind, about.namespace, about.name)
+        return None if self.snapshot is None else advise_on_argocd(self.snapshot, *place)
 
     async def act(self, action: Action) -> ActionDone:
         """Carry out a confirmed action. Errors of the cluster are part of the result and are not raised."""

@@ -14,9 +14,8 @@ from bevel_tui.records.contracts import Contract, ContractCall, ContractResult
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.ledger import NodeHeight
 from bevel_tui.records.text.shell import quoted
-from bevel_tui.ui.widgets.dialog import show_error
+from bevel_tui.ui.widgets.dialog import DialogQuestion, QuestionDialog, show_error
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.ui.widgets.question_dialog import DialogQuestion, QuestionDialog
 from bevel_tui.views import text_width
 from bevel_tui.views.ledger_explorer import count_arrivals, format_json_value
 from bevel_tui.views.state_labels import Line, clean, glyph, style
@@ -33,8 +32,7 @@ class TransactionPanel(Lines):
 
     def __init__(self, network: Network, kubeconfig: str | None, channel: str, options: str) -> None:
         """`options` are those with which a command finds the network, with a leading space."""
-        super().__init__(id="ledger-sent", classes="panel")
-        self.border_title, self.can_focus = "Your transaction", False
+        super().__init__(id="ledger-sent", title="Your transaction", can_focus=False)
         self.border_subtitle = "y copies the command, Esc closes"
         self._network, self._kubeconfig, self._channel, self._options = network, kubeconfig, channel, options
         #: the headless command of the last call; empty before the first one
@@ -80,11 +78,8 @@ class TransactionPanel(Lines):
             return f"bevel-tui check --transaction{self._options}"
         options = self._options + (f" --channel {quoted(self._channel)}" if self._channel else "")
         command, call = f"bevel-tui contract {'query' if is_query else 'invoke'}", " ".join(map(quoted, words))
-        return (
-            f"{command}{options} -- {call}"
-            if any(word.startswith("-") for word in words)
-            else f"{command} {call}{options}"
-        )
+        has_dash = any(word.startswith("-") for word in words)
+        return f"{command}{options} -- {call}" if has_dash else f"{command} {call}{options}"
 
     def draw(self, heights: Iterable[NodeHeight]) -> None:
         """Show the state of the last call. `heights` tell which clusters have its block."""

@@ -13,11 +13,11 @@ from textual.screen import ModalScreen
 from textual.widgets import Static
 
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.ui.themes import content_spans
+from bevel_tui.ui.themes import join_lines
 from bevel_tui.views.checks import about, format_phases
 from bevel_tui.views.host_rows import is_bad
 from bevel_tui.views.problems import draw_problem, from_check
-from bevel_tui.views.state_labels import Line, clean, glyph, style
+from bevel_tui.views.state_labels import Line, clean, draw_sign
 from bevel_tui.views.text_width import Canvas, wrap
 
 _WIDEST = 110
@@ -39,7 +39,7 @@ class CheckScreen(ModalScreen[None]):
         with VerticalScroll(classes="dialog", id="check") as box:
             box.styles.width = width
             box.border_title, box.border_subtitle = Content(clean(self._title)), "Esc closes"
-            yield Static(Content("\n").join(Content.assemble(*content_spans(line)) for line in lines))
+            yield Static(join_lines(lines))
 
     def on_click(self, event: events.Click) -> None:
         """Close the dialog after a click beside it."""
@@ -52,7 +52,7 @@ def draw_check(check: CheckResult, canvas: Canvas) -> list[Line]:
     if is_bad(check.status):
         lines = draw_problem(from_check(check), canvas)
     else:
-        lines = wrap(canvas, (f"{glyph(check.status)} ", style(check.status)), about(check))
+        lines = wrap(canvas, draw_sign(check.status), about(check))
     origin = "" if check.vantage == "here" else f"from a pod in {check.vantage}"
     facts = canvas.dot.join(filter(None, (check.id, origin, format_phases(check.phases))))
     return [*lines, *wrap(canvas, (f"  {facts}", "dim")), *([()] if is_bad(check.status) else [])]

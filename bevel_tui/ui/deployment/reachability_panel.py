@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import ClassVar
 
 from rich.cells import cell_len
-from textual import events
+from textual import events, on
 from textual.binding import Binding, BindingType
 from textual.strip import Strip
 
@@ -27,6 +27,11 @@ from bevel_tui.views.text_width import Canvas, measure
 _SIDE_BY_SIDE, _TABLE_WIDTH = 126, 84
 #: lines from which the words below the table list each link on the way to a name
 _TALL = 22
+
+
+def _count_hidden(**sides: Sequence[host_table.TableLine]) -> str:
+    counts = {side: sum(entry.row is not None for entry in entries) for side, entries in sides.items()}
+    return ", ".join(f"{count} more {side}" for side, count in counts.items() if count)
 
 
 class ReachabilityPanel(Lines):
@@ -57,8 +62,8 @@ class ReachabilityPanel(Lines):
         Binding("end", "move(1000000)", show=False, id="hosts.last"),
     ]
 
-    def __init__(self, *, id: str | None = None, classes: str | None = None) -> None:
-        super().__init__(id=id, classes=classes)
+    def __init__(self, *, id: str, title: str = "") -> None:
+        super().__init__(id=id, title=title)
         self.rows_by_origin: dict[str, list[HostRow]] = {}
         self._source: tuple[tuple[CheckResult, ...], bool] | None = None
         self._only_problems = False
@@ -92,12 +97,6 @@ class ReachabilityPanel(Lines):
         self._only_problems = not self._only_problems
         if self._only_problems and not self.rows:  # another origin may have some
             self._origin = None
-        self._draw()
-
-    def show_from_pods(self) -> None:
-        """Show the checks from a cluster: the first one with a failure, else the first one."""
-        clusters = [origin for origin in self.rows_by_origin if origin != HERE]
-        self._origin = min(clusters, key=lambda origin: not self._has_failure(origin), default=None)
         self._draw()
 
     def filter_by(self, pattern: str) -> str:
@@ -146,10 +145,7 @@ class ReachabilityPanel(Lines):
 
     # ------------------------------------------------------------ drawing
 
-    def on_resize(self) -> None:
-        """Lay out the table for the new size."""
-        self._draw()
-
+    @on(events.Resize)
     def _draw(self) -> None:
         canvas, selected = Canvas(self.room, self.content_region.height), self.selected
         self._row_at, self._beside, self._shown_key = {}, [], selected.key if selected else None
@@ -184,18 +180,14 @@ class ReachabilityPanel(Lines):
         titles, *table = host_table.draw_table(self.rows, Canvas(self._table_width))
         lines = [self._draw_origins(canvas), *([()] if self._table_width < canvas.width else []), titles.line]
         room = max(1, min(len(table), height - len(lines) - 1))
-        cursor = next(
-            number for number, entry in enumerate(table) if entry.row is not None and entry.row.key == selected.key
-        )
+        cursor = [entry.row for entry in table].index(selected)
         self._top = max(0, min(self._top, cursor - 1, len(table) - room), cursor - room + 1)
         for line, row in table[self._top : self._top + room]:
             if row is not None:
                 self._row_at[len(lines)] = row
             (sign, kind), *rest = line
-            lines.append(((">" + sign[1:], kind), *rest) if row is not None and row.key == selected.key else line)
-        hidden = {"above": table[: self._top], "below": table[self._top + room :]}
-        counts = {side: sum(entry.row is not None for entry in entries) for side, entries in hidden.items()}
-        more = ", ".join(f"{count} more {side}" for side, count in counts.items() if count)
+            lines.append(((">" + sign[1:], kind), *rest) if row == selected else line)
+        more = _count_hidden(above=table[: self._top], below=table[self._top + room :])
         if more or self._table_width == canvas.width:
             lines.append(((" " + (f" {more} ──" if more else "").rjust(self._table_width - 1, "─"), "dim"),))
         return lines
@@ -205,11 +197,8 @@ class ReachabilityPanel(Lines):
             return "No host name matches the filter."
         if self._only_problems and self.rows_by_origin:
             return f"No problems from {host_table.name_origin(self.origin)}."
-        return (
-            "Host names appear here when their nodes have started."
-            if self._source and self._source[1]
-            else "No host name was checked."
-        )
+        is_running = self._source is not None and self._source[1]
+        return "Host names appear here when their nodes have started." if is_running else "No host name was checked."
 
     def _draw_origins(self, canvas: Canvas) -> Line:
         """The origins as tabs. If they do not fit, the line starts near the selected one."""
@@ -227,7 +216,7 @@ class ReachabilityPanel(Lines):
         self._origin_at = {}
         for name in names[first:]:
             text, kind = tabs[name]
-            start = sum(cell_len(shown) for shown, _ in spans)
+            start = measure(spans)
             spans.append((f" {text} ", "match" if name == current else kind))
             self._origin_at[name] = range(start, start + cell_len(text) + 2)
         is_partial = any(row.answer == GATEWAY_ONLY for rows in self.rows_by_origin.values() for row in rows)
@@ -256,7 +245,6 @@ class ReachabilityPanel(Lines):
         return action != "match" and super().check_action(action, parameters)
 
     def action_move(self, by: int) -> None:
-        """Select another row."""
         rows, selected = self.rows, self.selected
         if selected is not None:
             self._origin = self.origin
@@ -299,9 +287,7 @@ class ReachabilityPanel(Lines):
             self._draw()
 
     def on_mouse_scroll_down(self) -> None:
-        """The wheel moves the selection."""
         self.action_move(1)
 
     def on_mouse_scroll_up(self) -> None:
-        """The wheel moves the selection."""
         self.action_move(-1)

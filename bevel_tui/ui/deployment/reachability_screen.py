@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, ClassVar, cast
+from typing import TYPE_CHECKING, ClassVar
 
+from textual import on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 
@@ -12,6 +13,7 @@ from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
 from bevel_tui.ui.palette import PaletteCommand
+from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.checks import cells, ledger, ordered
 from bevel_tui.views.deployment.run_drawing import describe_reachability
@@ -23,15 +25,26 @@ from bevel_tui.views.host_table import draw_paths, state_answer
 from bevel_tui.views.problems import draw_problem
 from bevel_tui.views.reachability import draw_connection_help
 from bevel_tui.views.run_parts import DONE
+from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas, draw_headline, wrap
 
 if TYPE_CHECKING:
-    from bevel_tui.ui.deployment.run_host import RunHost
     from bevel_tui.ui.deployment.session import Session
 
 _REDRAW_EVERY = 0.2
 _COPY = Binding("y", "copy", "Copy", id="reach.copy", tooltip="Copy endpoints, calls or suggested commands")
+_BADGES = {"ok": "Reachable", "running": "Running", "failed": "Failed"}
+#: by whether the ledger takes transactions: the dashboard has the same words for the same fault
+_FAULT_BADGES = {"yes": ("warning", "Degraded"), "no": ("failed", "Down")}
+
+
+def _count_started_nodes(view: RunView, canvas: Canvas) -> list[Line]:
+    nodes = [step for step in view.steps.values() if step.is_node]
+    if view.finished is not None or not nodes:
+        return []
+    started = f"  {sum(step.state in DONE for step in nodes)} of {len(nodes)} nodes have started."
+    return wrap(canvas, (f"{started} Then a pod in each cluster repeats the checks.", "dim"))
 
 
 class _SessionScreen(BaseScreen):
@@ -45,9 +58,6 @@ class _SessionScreen(BaseScreen):
         self.header.network, self.header.simulated = self.session.network, bool(self.session.view.simulated)
 
     def action_copy(self) -> None:
-        """Copy addresses, example calls or commands."""
-        from bevel_tui.ui.widgets.copy_dialog import CopyDialog
-
         session = self.session
         outside = [endpoint for endpoint in session.view.endpoints if endpoint.exposed]
         texts = {
@@ -55,7 +65,7 @@ class _SessionScreen(BaseScreen):
             "Calls": [call(endpoint, session.view.platform, session.loopbacks) for endpoint in outside],
             "Next commands": [step.command for step in session.next_steps()],
         }
-        self.app.push_screen(CopyDialog([(title, "", "\n".join(lines)) for title, lines in texts.items()]))
+        self.app.push_screen(CopyDialog(*((title, "\n".join(lines)) for title, lines in texts.items())))
 
 
 class ReachScreen(_SessionScreen):
@@ -86,20 +96,15 @@ class ReachScreen(_SessionScreen):
         self._available: tuple[object, ...] = ()
 
     def body(self) -> ComposeResult:
-        yield Lines(id="answer")
-        yield ReachabilityPanel(id="hosts", classes="panel")
+        yield Lines(id="answer", can_focus=False)
+        yield ReachabilityPanel(id="hosts", title="Host names")
 
     def on_mount(self) -> None:
-        self.query_one("#answer").can_focus = False
-        self.query_one(ReachabilityPanel).border_title = "Host names"
         self.query_one(ReachabilityPanel).focus()
         self.set_interval(_REDRAW_EVERY, self.redraw)
         self.redraw()
 
-    def on_lines_resized(self) -> None:
-        """Wrap the lines again for the new width."""
-        self.redraw()
-
+    @on(Lines.Resized)
     def redraw(self) -> None:
         """Draw the current state, if it has changed."""
         view = self._checked.view
@@ -119,34 +124,31 @@ class ReachScreen(_SessionScreen):
 
     def _draw_answer(self) -> list[Line]:
         """The answer and the Ledger line. A large terminal also has room for the drawing of the network."""
-        view, (width, height) = self._checked.view, self.app.size
-        canvas = Canvas(max(20, width - 2))
-        rows_by_origin = self.query_one(ReachabilityPanel).rows_by_origin
+        view, canvas = self._checked.view, Canvas(max(20, self.app.size.width - 2))
+        rows_by_origin, line = self.query_one(ReachabilityPanel).rows_by_origin, ledger(view.checks)
         state, sentence = state_answer(rows_by_origin, is_running=view.finished is None)
-        answer = line.facts.get("answer") if (line := ledger(view.checks)) is not None else None
-        badge = {"ok": "Reachable", "running": "Running", "failed": "Failed"}.get(state, "")
-        if state == "failed" and answer in ("yes", "no"):  # the dashboard has the same words for the same fault
-            state, badge = ("warning", "Degraded") if answer == "yes" else ("failed", "Down")
-        lines = draw_headline(canvas, state, sentence, badge=badge)
+        badge = _BADGES.get(state, "")
+        if state == "failed" and line is not None:
+            state, badge = _FAULT_BADGES.get(line.facts.get("answer", ""), (state, badge))
         has_failed = any(row.state == "failed" for rows in rows_by_origin.values() for row in rows)
-        lines += ledger_line(line, canvas, is_explained=has_failed)
+        lines = draw_headline(canvas, state, sentence, badge=badge) + ledger_line(line, canvas, is_explained=has_failed)
         for problem in list_run_problems(view)[:1]:  # the drawing marks its nodes
             lines += draw_problem(problem, canvas, evidence=False)
-        if view.finished is None and (nodes := [step for step in view.steps.values() if step.is_node]):
-            started = f"  {sum(step.state in DONE for step in nodes)} of {len(nodes)} nodes have started."
-            lines += wrap(canvas, (f"{started} Then a pod in each cluster repeats the checks.", "dim"))
+        return lines + _count_started_nodes(view, canvas) + self._draw_links(canvas, has_failed=has_failed)
+
+    def _draw_links(self, canvas: Canvas, *, has_failed: bool) -> list[Line]:
+        view, height = self._checked.view, self.app.size.height
         if self.has_class("-tall") and len(view.clusters) == 2:
             drawing = describe_reachability(self.session.view, view.checks)
-            lines += [(), *draw(drawing, Canvas(canvas.width, max(5, height // 7))).lines]
-        elif 2 < len(view.clusters) < height // 3 - 2 and (paths := draw_paths(view.checks, canvas)):
-            is_path_broken = any("failed" in row.values() for row in cells(view.checks).values())
-            lines += [(), *paths] if is_path_broken or not has_failed else []  # ticks would contradict the answer
-        return lines
+            return [(), *draw(drawing, Canvas(canvas.width, max(5, height // 7))).lines]
+        if has_failed and not any("failed" in row.values() for row in cells(view.checks).values()):
+            return []  # ticks would contradict the answer
+        paths = draw_paths(view.checks, canvas) if 2 < len(view.clusters) < height // 3 - 2 else []
+        return [(), *paths] if paths else []
 
     # ------------------------------------------------------------ actions
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Hide keys that do nothing now."""
         deployment, view = self.session.deployment, self.session.view
         if action == "recheck":
             return deployment is not None and self._checked.view.finished is not None
@@ -159,33 +161,26 @@ class ReachScreen(_SessionScreen):
         return super().check_action(action, parameters)
 
     def action_problems(self) -> None:
-        """Switch between problems and all names."""
         self.query_one(ReachabilityPanel).toggle_problems()
 
     def action_every(self) -> None:
-        """List every check."""
         self.app.push_screen(CheckScreen(*ordered(self._checked.view.checks), title="All checks"))
 
     def action_recheck(self) -> None:
-        """Run all checks again."""
         self._checked = self.session.checked_again()
-        cast("RunHost", self.app).sessions.append(self._checked)
+        self.host.sessions.append(self._checked)
         self.redraw()
 
     def action_connect(self) -> None:
-        """Show the endpoints with example calls."""
         self.app.push_screen(EndpointsScreen(self.session))
 
     def action_watch(self) -> None:
-        """Open the dashboard."""
         deployment = self.session.deployment
         if deployment is not None and deployment.watch is not None:
             deployment.watch(self.app)
 
     def commands(self) -> Iterable[PaletteCommand]:
-        """Palette commands, in addition to the keys."""
-        host = cast("RunHost", self.app)
-        yield PaletteCommand("Show the steps", "The deployment's steps", lambda: host.show_run(self.session))
+        yield PaletteCommand("Show the steps", "The deployment's steps", lambda: self.host.show_run(self.session))
 
 
 class EndpointsScreen(_SessionScreen):
@@ -201,7 +196,6 @@ class EndpointsScreen(_SessionScreen):
         self.query_one("#endpoints").focus()
 
     def on_lines_resized(self) -> None:
-        """Wrap the lines for the width."""
         box, session = self.query_one("#endpoints", Lines), self.session
         files = [("preset", session.deployment.preset)] if session.deployment and session.deployment.preset else []
         files += [("report", str(session.report / "report.html"))] if session.report is not None else []

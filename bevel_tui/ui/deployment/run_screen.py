@@ -9,9 +9,9 @@ from collections.abc import Awaitable, Callable, Iterable
 from datetime import tzinfo
 from functools import partial
 from time import monotonic
-from typing import TYPE_CHECKING, Any, ClassVar, cast
+from typing import TYPE_CHECKING, ClassVar
 
-from textual.app import ComposeResult
+from textual.app import App, ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Container, Vertical
 
@@ -20,34 +20,42 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.base import BaseScreen
+from bevel_tui.ui.deployment.reachability_screen import ReachScreen
 from bevel_tui.ui.deployment.run_tree import RunTree
+from bevel_tui.ui.deployment.session import Deployment
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.palette import PaletteCommand
-from bevel_tui.ui.widgets.dialog import Dialog, DialogButton, ask_minutes
+from bevel_tui.ui.widgets.copy_dialog import CopyDialog
+from bevel_tui.ui.widgets.dialog import DialogButton, ask_minutes, offer_answers
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.widgets.tabs import TabbedLines, TabChosen
 from bevel_tui.views.deployment import run_panels
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_outline import list_activity
-from bevel_tui.views.deployment.run_problems import list_failed_checks, list_record_texts, list_run_problems
+from bevel_tui.views.deployment.run_problems import (
+    list_failed_checks,
+    list_open_domains,
+    list_record_texts,
+    list_run_problems,
+)
 from bevel_tui.views.deployment.run_progress import draw_progress
 from bevel_tui.views.deployment.run_topics import name_place
 from bevel_tui.views.endpoint_commands import call
-from bevel_tui.views.problems import format_problem, from_error
+from bevel_tui.views.problems import format_error, format_problem
 from bevel_tui.views.run_parts import BAD, StepView
 from bevel_tui.views.state_labels import Line, clean
 from bevel_tui.views.text_width import Canvas
 
 if TYPE_CHECKING:
-    from bevel_tui.records.events import DnsWaiting
     from bevel_tui.records.problem import Problem
-    from bevel_tui.ui.deployment.run_host import RunHost
-    from bevel_tui.ui.deployment.session import Deployment, Session
+    from bevel_tui.ui.deployment.session import Session
 
 #: seconds between two drawings of the run
 REDRAW_EVERY = 0.1
 _TABS = ("step", "events", "logs")
+#: the actions that depend on the state of the run
+_RUN_ACTIONS = ("pause", "extend", "cancel", "retry", "reach", "copy", "practise", "watch", "send")
 _NEEDS = (
     "What the run needs from you, or its result. "
     "DNS records can be copied in your provider's format, and the run continues when they exist."
@@ -126,47 +134,37 @@ class DeployScreen(BaseScreen):
     @property
     def session(self) -> Session:
         """The run that this screen shows."""
-        from bevel_tui.ui.deployment.session import Deployment
-
         if isinstance(self._run, Deployment):
-            self._run = cast("RunHost", self.app).begin(self._run)
+            self._run = self.host.begin(self._run)
         return self._run
 
     def body(self) -> ComposeResult:
-        yield Lines(id="progress")
+        yield Lines(id="progress", can_focus=False)
         yield NetworkMap()
         with Container(id="panels"):
-            yield RunTree(id="tree", classes="panel")
+            yield RunTree()
             with Vertical(id="side"):
                 yield with_help(Lines(id="needs"), f"\n\n{_NEEDS}")
                 yield with_help(Lines(id="activity"), "\n\nThe steps that run now, then those that come next.")
                 yield with_help(TabbedLines(id="detail", classes="panel"), _DETAIL)
 
     def on_mount(self) -> None:
-        super().on_mount()
-        self.query_one("#progress").can_focus = False
-        self.query_one(RunTree).border_title = "Steps"
         self.query_one(NetworkMap).focus()
         if self.session.deployment is not None and self.session.deployment.destroy:
-            self.heading = self.header.heading = "Destroy"
+            self.heading = "Destroy"
         self.set_interval(REDRAW_EVERY, self._redraw_in_time)
         self.redraw()
 
     def on_screen_resume(self) -> None:
-        """Draw again when the user returns to the screen."""
         self._drawn = ()
         self._rest = 0.0
         self.redraw()
 
     def on_lines_resized(self) -> None:
-        """Wrap the lines again for the new width."""
         self._drawn = ()
         self.redraw()
 
     # ------------------------------------------------------------ drawing
-
-    def _current_time(self) -> float:
-        return cast("RunHost", self.app).clock()
 
     def _redraw_in_time(self) -> None:
         """Draw, unless the last drawing was slow. Drawing takes at most a quarter of the time, so that keys respond
@@ -187,15 +185,10 @@ class DeployScreen(BaseScreen):
         """Draw the run, if it has changed or a second has passed."""
         if not self.is_current or not self.is_mounted:
             return
-        view, current_time = self.session.view, self._current_time()
+        view, current_time = self.session.view, self.host.clock()
         tree = self.query_one(RunTree)
-        state = (
-            view.revision,
-            int(current_time) if view.finished is None else 0,
-            self._tab,
-            self._shows_steps,
-            tree.chosen and tree.chosen.key,
-        )
+        second = int(current_time) if view.finished is None else 0
+        state = (view.revision, second, self._tab, self._shows_steps, tree.chosen and tree.chosen.key)
         if state == self._drawn:
             return
         self._drawn = state
@@ -213,10 +206,7 @@ class DeployScreen(BaseScreen):
             self._draw_step()
         else:
             self._draw_network(len(lines) + needed_lines)
-        can = tuple(
-            self.check_action(action, ())
-            for action in ("pause", "retry", "reach", "copy", "cancel", "practise", "watch", "send")
-        )
+        can = tuple(self.check_action(action, ()) for action in _RUN_ACTIONS)
         if can != self._can:  # drawing the footer is slow: only do it after a change
             self._can = can
             self.refresh_bindings()
@@ -243,16 +233,17 @@ class DeployScreen(BaseScreen):
         result = run_panels.draw_result(view, canvas, example=self._write_example_call())
         is_deployed = view.finished is not None and view.finished.outcome == "ok"
         lines = [*result, *problems] if is_deployed else [*problems, *result]
-        self.set_class(bool(lines), "-needed")
-        self.set_class(bool(lines) and (self._tab == "needs" or not self._chose_tab), "-needs-first")
-        is_idle = view.finished is not None or bool(view.held)
-        self.set_class(is_idle, "-ended")
-        is_alone = not self._shows_steps and (is_idle or self.has_class("-low"))
-        is_sized_by_styles = is_alone or (self.has_class("-narrow") and self._shows_steps)
-        room = self.query_one("#side").size.height * 3 // (5 if self._shows_steps else 4)
-        needs.styles.height = None if is_sized_by_styles else min(len(lines), room)
+        self._lay_out_needs(len(lines), is_idle=view.finished is not None or bool(view.held))
         needs.show(lines)
         return len(lines)
+
+    def _lay_out_needs(self, line_count: int, *, is_idle: bool) -> None:
+        self.set_class(line_count > 0, "-needed")
+        self.set_class(line_count > 0 and not self._chose_tab, "-needs-first")
+        self.set_class(is_idle, "-ended")
+        is_sized_by_styles = self.has_class("-narrow") if self._shows_steps else is_idle or self.has_class("-low")
+        room = self.query_one("#side").size.height * 3 // (5 if self._shows_steps else 4)
+        self.query_one("#needs").styles.height = None if is_sized_by_styles else min(line_count, room)
 
     def _name_key(self, action: str) -> str:
         """The key of an action, which the user's keymap may have changed."""
@@ -264,15 +255,13 @@ class DeployScreen(BaseScreen):
         view, loopbacks = self.session.view, self.session.loopbacks
         reachable = (e for e in view.endpoints if e.exposed and (e.url in loopbacks or not view.simulated))
         endpoint = min(reachable, key=lambda each: not each.is_main, default=None)
-        if view.finished is None or view.finished.exit_code != 0:
+        if endpoint is None or not self.session.has_succeeded:
             return ""
-        if endpoint is not None and endpoint.needs_token:  # a call needs the files that this command writes
-            deployed = self.session.deployed
-            kubeconfig = (
-                f" --kubeconfig {quoted(deployed[1].kubeconfig)}" if deployed and deployed[1].kubeconfig else ""
-            )
-            return f"bevel-tui connect {view.network}{kubeconfig}"
-        return call(endpoint, view.platform, loopbacks) if endpoint is not None else ""
+        if not endpoint.needs_token:
+            return call(endpoint, view.platform, loopbacks)
+        # a call needs the files that this command writes
+        kubeconfig = self.session.deployed[1].kubeconfig if self.session.deployed else None
+        return f"bevel-tui connect {view.network}" + (f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else "")
 
     def _draw_network(self, used_lines: int) -> None:
         """The drawing gets the lines that the answer and the problems leave, but always enough for a small table."""
@@ -284,7 +273,7 @@ class DeployScreen(BaseScreen):
         self.session.control.watched = None
         activity = self.query_one("#activity", Lines)
         if activity.region.area:
-            lines = list_activity(view, self._current_time(), Canvas(activity.room, activity.content_region.height))
+            lines = list_activity(view, self.host.clock(), Canvas(activity.room, activity.content_region.height))
             activity.show(lines)
 
     def action_steps(self) -> None:
@@ -315,10 +304,8 @@ class DeployScreen(BaseScreen):
         detail = self.query_one("#detail", TabbedLines)
         row = self.query_one(RunTree).chosen
         step = row.step if row is not None else None
-        crumbs: tuple[str, ...] = ()
-        if row is not None:
-            namespace = step.namespace if step is not None else None
-            crumbs = tuple(filter(None, (row.cluster.name, namespace)))
+        names = (row.cluster.name if row else None, step.namespace if step else None)
+        crumbs = tuple(name for name in names if name)
         self.header.crumbs = crumbs
         tab = self._tab if self._tab in _TABS else "step"
         detail.show_tabs(("State", "Events", "Logs"), _TABS.index(tab))
@@ -328,29 +315,26 @@ class DeployScreen(BaseScreen):
         self.session.control.watched = step.id if step is not None and tab == "logs" else None
 
     def _detail_lines(self, step: StepView | None, tab: str, canvas: Canvas) -> list[Line]:
-        view, current_time = self.session.view, self._current_time()
+        view, current_time = self.session.view, self.host.clock()
         if step is None:
             row = self.query_one(RunTree).chosen
-            return run_panels.about_cluster(row.cluster, canvas) if row is not None else []
+            return run_panels.describe_cluster(row.cluster, canvas) if row is not None else []
         if tab == "events":
             return run_panels.history(step, canvas, self._zone) or [(("No events yet.", "dim"),)]
         if tab == "logs":
             return run_panels.logs(step, canvas, self._zone) or [(("No logs yet.", "dim"),)]
-        return run_panels.about(
+        return run_panels.describe_step(
             view, step, current_time, canvas, self._zone, problems=not self.query_one("#needs").region.area
         )
 
     def on_run_tree_chosen(self) -> None:
-        """Another row."""
         if self._shows_steps:
             self._draw_step()
 
     def on_tab_chosen(self, event: TabChosen) -> None:
-        """A click on a tab."""
         self.action_tab(_TABS[event.index])
 
     def action_tab(self, name: str) -> None:
-        """Show another tab of the step, or the problems."""
         self._tab = name
         self._chose_tab = name != "needs"
         self._show_steps(self._shows_steps or self._chose_tab)
@@ -361,37 +345,37 @@ class DeployScreen(BaseScreen):
         row = self.query_one(RunTree).chosen
         return row.step if row is not None else None
 
-    def _list_retried_steps(self) -> list[StepView]:
-        """The steps that `t` retries: the one selected in the tree if it has failed, else all failed steps."""
-        step = self._selected_step()
-        if self._shows_steps and step is not None and step.state in BAD:
-            return [step]
-        return [step for step in self.session.view.steps.values() if step.state in BAD]
-
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Hide keys that do nothing now."""
-        view = self.session.view if self.is_mounted else None
-        going = view is not None and view.finished is None and self.session.running and not view.interrupted
-        if action in ("pause", "extend", "cancel"):
-            is_working = going and view is not None and not view.held
-            return is_working or (action == "cancel" and view is not None and view.finished is None)
-        if action == "retry":
-            return going and bool(self._list_retried_steps())
-        if action in ("practise", "watch"):
-            deployment = self.session.deployment if self.is_mounted else None
-            ended = view is not None and view.finished is not None and view.finished.exit_code == 0
-            return ended and deployment is not None and getattr(deployment, action) is not None
-        if action == "send":
-            deployed = self.session.deployed if self.is_mounted else None
-            return deployed is not None and has_contracts(deployed[0])
-        if action == "reach":
-            return view is None or (view.command != "destroy" and bool(view.steps))
+        if action not in _RUN_ACTIONS:
+            return super().check_action(action, parameters)
+        if not self.is_mounted:  # the run may not exist yet
+            return False
+        view = self.session.view
         if action == "copy":
-            return view is not None and self._may_copy()
-        return super().check_action(action, parameters)
+            return bool(self._list_problems() or list_open_domains(view) or self._write_example_call())
+        if action == "reach":
+            return view.command != "destroy" and bool(view.steps)
+        return self._can_steer(action) if view.finished is None else self._can_go_on(action)
+
+    def _can_steer(self, action: str) -> bool:
+        view = self.session.view
+        if action == "cancel":
+            return True
+        if not self.session.running or view.interrupted:
+            return False
+        return bool(view.list_steps(*BAD)) if action == "retry" else action in ("pause", "extend") and not view.held
+
+    def _can_go_on(self, action: str) -> bool:
+        session = self.session
+        if action == "send":
+            return session.deployed is not None and has_contracts(session.deployed[0])
+        return (
+            action in ("practise", "watch")
+            and session.has_succeeded
+            and bool(getattr(session.deployment, action, None))
+        )
 
     def action_pause(self) -> None:
-        """Pause or continue the run."""
         control = self.session.control
         if control.paused:
             control.resume()
@@ -400,54 +384,45 @@ class DeployScreen(BaseScreen):
             self.notify("Running steps continue. Press p again to start new steps.", title="Paused")
 
     def action_retry(self) -> None:
-        """Retry the failed steps."""
-        steps = self._list_retried_steps()
+        """Retry the step that is selected in the tree if it has failed, else all failed steps."""
+        steps, selected = self.session.view.list_steps(*BAD), self._selected_step()
+        if self._shows_steps and selected is not None and selected.state in BAD:
+            steps = [selected]
         for step in steps:
             self.session.control.retry(step.id)
-        self.notify(clean(f"Retrying {join_names([name_place(step) for step in steps])}."))
+        self.notify(clean(f"Retrying {join_names(map(name_place, steps))}."))
 
     def action_extend(self) -> None:
-        """Ask how much more time the step or the run gets."""
-        step = self._selected_step()
-        is_for_step = step is not None and step.state == "running" and step.budget is not None
-        subject = f"step {step.label}" if step is not None and is_for_step else "the whole run"
+        step, step_id, subject = self._selected_step(), None, "the whole run"
+        advice = "\n\nTo give one step more time, select a running step that has a time limit."
+        if step is not None and step.state == "running" and step.budget is not None:
+            step_id, subject, advice = step.id, f"step {step.label}", ""
 
-        def answered(answer: str | None) -> None:
-            if answer is not None:
-                self.session.control.extend(step.id if step is not None and is_for_step else None, 60.0 * int(answer))
-                self.notify(f"Added {answer} minutes for {subject}.")
+        def extend(minutes: int) -> None:
+            self.session.control.extend(step_id, 60.0 * minutes)
+            self.notify(f"Added {minutes} minutes for {subject}.")
 
-        text = f"More time for {subject}."
-        if not is_for_step:
-            text += "\n\nTo give one step more time, select a running step that has a time limit."
-        self.app.push_screen(ask_minutes(text, self.session.ended), answered)
+        ask_minutes(self.app, f"More time for {subject}.{advice}", extend, self.session.ended)
 
     def action_cancel(self) -> None:
-        """Ask how to cancel the run."""
         control, view = self.session.control, self.session.view
-
-        def answered(answer: str | None) -> None:
-            if answer in ("keep", "back"):
-                control.stop(rollback=answer == "back")
-            elif answer == "now":
-                control.stop()
-                control.stop()
-            elif answer == "finish":
-                control.finish()
-
-        answers = [
-            DialogButton("keep", "Stop and keep everything; the next run resumes", "k"),
-            DialogButton("back", "Stop and remove what this run created", "r", danger=True),
-            DialogButton("now", "Stop within two seconds, without waiting for steps", "n", danger=True),
-        ]
         text = "Running steps finish first."
+        answers = [
+            DialogButton("k", "Stop and keep everything; the next run resumes", control.stop),
+            DialogButton(
+                "r", "Stop and remove what this run created", partial(control.stop, rollback=True), danger=True
+            ),
+        ]
         if view.command == "destroy":
-            answers = [DialogButton("keep", "Stop; the next run removes the rest", "k"), answers[2]]
+            answers = [DialogButton("k", "Stop; the next run removes the rest", control.stop)]
         if view.interrupted:
-            answers, text = answers[-1:], "The run is already stopping."
+            answers, text = [], "The run is already stopping."
         elif view.held:
-            answers.insert(0, DialogButton("finish", "End the run and mark it as failed", "e"))
-        self.app.push_screen(Dialog("Cancel the run?", text, answers, until=self.session.ended), answered)
+            answers.insert(0, DialogButton("e", "End the run and mark it as failed", control.finish))
+        now = DialogButton(
+            "n", "Stop within two seconds, without waiting for steps", self.session.stop_now, danger=True
+        )
+        offer_answers(self.app, "Cancel the run?", text, *answers, now, until=self.session.ended)
 
     # ------------------------------------------------------------ copying
 
@@ -455,29 +430,14 @@ class DeployScreen(BaseScreen):
         view = self.session.view
         return [*list_run_problems(view), *(problem for _, problem in list_failed_checks(view))]
 
-    def _may_copy(self) -> bool:
-        return bool(self._list_problems() or self._list_missing_domains() or self._write_example_call())
-
-    def _list_missing_domains(self) -> list[DnsWaiting]:
-        view = self.session.view
-        return view.list_awaited_domains() if view.finished is None else view.list_missing_domains()
-
-    def _copyable_texts(self) -> list[tuple[str, str, str]]:
-        """The texts that can be copied now, as (title, help, text)."""
-        texts = list_record_texts(self._list_missing_domains())
+    def action_copy(self) -> None:
+        texts = list_record_texts(list_open_domains(self.session.view))
         if example := self._write_example_call():
             texts.append(("Example call", example))
         if problems := self._list_problems():
             texts.append(("Problems and remedies", "\n\n".join(format_problem(p, evidence=True) for p in problems)))
-        return [(title, "", text) for title, text in texts]
-
-    def action_copy(self) -> None:
-        """Copy. If there are several texts, ask which one."""
-        from bevel_tui.ui.widgets.copy_dialog import CopyDialog
-
-        texts = self._copyable_texts()
         if texts:
-            self.app.push_screen(CopyDialog(texts))
+            self.app.push_screen(CopyDialog(*texts))
 
     def action_practise(self) -> None:
         """Break something in the simulated clusters."""
@@ -485,26 +445,23 @@ class DeployScreen(BaseScreen):
         if deployment is not None and deployment.practise is not None:
             self.run_worker(self._run_practice(deployment.practise), name="practise", exclusive=True)
 
-    async def _run_practice(self, practise: Callable[[Any], Awaitable[None]]) -> None:
+    async def _run_practice(self, practise: Callable[[App[int]], Awaitable[None]]) -> None:
         try:
             await practise(self.app)
         except BevelError as error:
-            self.notify(format_problem(from_error(error)), severity="error")
+            self.notify(format_error(error), severity="error")
 
     def action_watch(self) -> None:
-        """Open the dashboard."""
         deployment = self.session.deployment
         if deployment is not None and deployment.watch is not None:
             deployment.watch(self.app)
 
     def action_send(self) -> None:
         """Open the explorer with the question for a transaction."""
-        cast("RunHost", self.app).offer_transaction(self.session)
+        self.host.offer_transaction(self.session)
 
     def action_reach(self) -> None:
         """Open the checks and the summary."""
-        from bevel_tui.ui.deployment.reachability_screen import ReachScreen
-
         self.app.push_screen(ReachScreen(self.session))
 
     def places(self) -> Iterable[PaletteCommand]:

@@ -43,12 +43,8 @@ class RunTree(Lines):
     class Chosen(Message):
         """Another row is selected."""
 
-        def __init__(self, row: OutlineRow | None) -> None:
-            super().__init__()
-            self.row = row
-
-    def __init__(self, *, id: str | None = None, classes: str | None = None) -> None:
-        super().__init__(id=id, classes=classes)
+    def __init__(self) -> None:
+        super().__init__(id="tree", title="Steps")
         self.following = True
         self._view = RunView()
         self._now = 0.0
@@ -110,7 +106,7 @@ class RunTree(Lines):
         key = row.key if row is not None else None
         if key != self._key:
             self._key = key
-            self.post_message(self.Chosen(row))
+            self.post_message(self.Chosen())
 
     def go_to(self, key: str) -> None:
         """Select a row and stop following."""
@@ -135,7 +131,6 @@ class RunTree(Lines):
 
     def on_resize(self) -> None:
         """Keep the selected row visible."""
-        super().on_resize()
         self.call_after_refresh(lambda: self._put_cursor(self._cursor))
 
     def render_line(self, y: int) -> Strip:
@@ -153,12 +148,10 @@ class RunTree(Lines):
     # ------------------------------------------------------------ keys and mouse
 
     def action_move(self, rows: int) -> None:
-        """Move the cursor and stop following."""
         self.following = False
         self._put_cursor(self._cursor + rows)
 
     def action_turn(self) -> None:
-        """Open or close the row."""
         row = self.chosen
         if row is not None and row.open is not None:
             self._set_row_open(row, not row.open)
@@ -186,7 +179,6 @@ class RunTree(Lines):
                 return
 
     def action_follow(self) -> None:
-        """Follow the most urgent step again."""
         self.following = True
         self.show_run(self._view, self._now)
 

@@ -16,19 +16,23 @@ from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
 from contextlib import AbstractAsyncContextManager, AsyncExitStack, aclosing, suppress
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Protocol
 
+from bevel_tui import api
 from bevel_tui.api.simulation import read_loopback_routes
 from bevel_tui.records.errors import BevelError, Code, ExitCode
-from bevel_tui.records.events import AnyEvent, RunFinished, RunOutcome
+from bevel_tui.records.events import AnyEvent, RunFinished
 from bevel_tui.records.steps import CheckStep
 from bevel_tui.records.text.address_names import is_placeholder
 from bevel_tui.views.deployment.preparation import Preparation
 from bevel_tui.views.endpoint_commands import find_loopbacks
 from bevel_tui.views.next_steps import NextStep, after
+from bevel_tui.views.run_parts import make_last_event
 from bevel_tui.views.state import RunView
 
 if TYPE_CHECKING:
+    from textual.app import App
+
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.clusters.stop_pause_retry import RunControl
     from bevel_tui.network.model import Network
@@ -62,8 +66,8 @@ class Deployment:
     destroy: bool = False
     #: whether the preset that the clusters store is deployed. Of `network`, only its name and contexts count
     is_stored: bool = False
-    practise: Callable[[Any], Awaitable[None]] | None = None
-    watch: Callable[[Any], None] | None = None
+    practise: Callable[[App[int]], Awaitable[None]] | None = None
+    watch: Callable[[App[int]], None] | None = None
 
     def session(self, clock: Callable[[], float]) -> Session:
         """Start the run."""
@@ -76,8 +80,6 @@ class Deployment:
         self, control: RunControl, stack: AsyncExitStack, used: list[tuple[Network, RunOptions]]
     ) -> AsyncGenerator[AnyEvent, None]:
         """Yield the events of the run. `stack` keeps its clusters; `used` gets the network and the options of the run."""
-        from bevel_tui import api
-
         network, options = self.network, self.options
         if self.start_clusters is not None:
             preparation = Preparation(partial(self.start_clusters, network), control.cancel)
@@ -110,6 +112,13 @@ async def _read_stored(network: Network, kubeconfig: str | None) -> Network:
             remedy="In the dashboard, press E to see what your preset would change, and deploy it from there.",
         )
     return deployed
+
+
+def _list_hosts(network: Network) -> list[tuple[str, str]]:
+    named = {cluster.name for cluster in network.clusters if cluster.domain and not is_placeholder(cluster.domain)}
+    steps = [step for step in api.plan(network).steps if isinstance(step, CheckStep)]
+    endpoints = [endpoint for step in steps if step.managed and step.cluster in named for endpoint in step.endpoints]
+    return list(dict.fromkeys((each.cluster, each.host) for each in endpoints if each.exposed and each.address is None))
 
 
 class Session:
@@ -157,32 +166,28 @@ class Session:
         return f"{noun} of {self.network or 'a network'}"
 
     @property
+    def has_succeeded(self) -> bool:
+        """Whether the run has ended with exit code 0."""
+        return self.view.finished is not None and self.view.finished.exit_code == 0
+
+    @property
     def deployed(self) -> tuple[Network, RunOptions] | None:
         """The network and the options with which a deployment has succeeded."""
-        has_succeeded = (
-            self.view.command == "deploy" and self.view.finished is not None and self.view.finished.exit_code == 0
-        )
-        return self._used[-1] if has_succeeded and self._used else None
+        return self._used[-1] if self.view.command == "deploy" and self.has_succeeded and self._used else None
+
+    def stop_now(self) -> None:
+        """Stop without waiting for the running steps, as after a second Ctrl+C."""
+        self.control.stop()
+        self.control.stop()
 
     def list_planned_hosts(self) -> list[tuple[str, str]]:
         """The names that this machine will check, as (cluster, host). Names that depend on an address are left out."""
-        from bevel_tui import api
-
         if self.deployment is None or not self.view.steps or (self.deployment.is_stored and not self._used):
             return []
         if self._planned_hosts is None:
             self._planned_hosts = []
             with suppress(BevelError):  # the run reports it
-                network = self._used[-1][0] if self._used else self.deployment.network
-                named = {each.name for each in network.clusters if each.domain and not is_placeholder(each.domain)}
-                hosts = (
-                    (endpoint.cluster, endpoint.host)
-                    for step in api.plan(network).steps
-                    if isinstance(step, CheckStep) and step.managed and step.cluster in named
-                    for endpoint in step.endpoints
-                    if endpoint.exposed and endpoint.address is None
-                )
-                self._planned_hosts = list(dict.fromkeys(hosts))
+                self._planned_hosts = _list_hosts(self._used[-1][0] if self._used else self.deployment.network)
         return self._planned_hosts
 
     def checked_again(self) -> Session:
@@ -191,16 +196,8 @@ class Session:
             raise ValueError("the run has not reported what it deployed")
         network, options = self._used[-1] if self._used else (self.deployment.network, self.deployment.options)
         options = dataclasses.replace(options, vantage="both", shown=None)
-        repetition = dataclasses.replace(
-            self.deployment,
-            network=network,
-            options=options,
-            clusters=None,
-            start_clusters=None,
-            check=True,
-            destroy=False,
-        )
-        return repetition.session(self._clock)
+        repetition = dataclasses.replace(self.deployment, network=network, options=options, check=True, destroy=False)
+        return dataclasses.replace(repetition, clusters=None, start_clusters=None).session(self._clock)
 
     def next_steps(self) -> tuple[NextStep, ...]:
         """Commands to run next, after the run has ended. They work in a shell."""
@@ -258,18 +255,27 @@ class Session:
         except Exception as error:
             message = f"internal error: {type(error).__name__}: {error}"
         finally:
-            if self.view.finished is None:
-                outcome: RunOutcome = "unusable" if code in (ExitCode.USAGE, ExitCode.CLUSTER) else "failed"
-                self.view.apply(
-                    RunFinished(
-                        time=self._clock(),
-                        outcome="interrupted" if code == ExitCode.INTERRUPTED else outcome,
-                        exit_code=int(code),
-                        duration=self.view.elapsed(self._clock()),
-                        error=message,
-                        remedy=remedy,
-                    )
-                )
             from bevel_tui.views.report.saved_runs import save
 
+            if self.view.finished is None:
+                now = self._clock()
+                self.view.apply(make_last_event(code, message, remedy, time=now, duration=self.view.elapsed(now)))
             self.report = save(self.view)
+
+
+class RunHost(Protocol):
+    """The application, for screens that start or show runs."""
+
+    #: runs that screens have started. They continue when their screen closes
+    sessions: list[Session]
+    #: seconds since the epoch
+    clock: Callable[[], float]
+
+    def begin(self, deployment: Deployment) -> Session:
+        """Start a run that outlives its screen."""
+
+    def show_run(self, session: Session) -> None:
+        """Show the deployment screen of a run: the open one if it exists, else a new one."""
+
+    def offer_transaction(self, session: Session) -> None:
+        """Show the ledger that a run has deployed, with the question for a transaction."""

@@ -7,6 +7,7 @@ only the chosen one, and Enter opens the list.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
 from typing import ClassVar
 
 from rich.cells import cell_len
@@ -22,6 +23,7 @@ from textual.widgets import OptionList
 from textual.widgets.option_list import Option
 
 from bevel_tui.network.wizard.labels import Label
+from bevel_tui.ui.widgets.dialog import show_dialog
 from bevel_tui.ui.widgets.key_links import link_keys
 from bevel_tui.ui.widgets.options import DescribedOptions
 
@@ -48,25 +50,18 @@ class Choice(Widget, can_focus=True):
         Binding("backspace,delete", "clear", "Nothing", show=False, id="choice.clear"),
     ]
 
+    @dataclass
     class Changed(Message):
         """The user chose a value; None removes the answer."""
 
-        def __init__(self, choice: Choice, value: str | None) -> None:
-            super().__init__()
-            self.choice = choice
-            self.value = value
+        choice: Choice
+        value: str | None
 
-        @property
-        def control(self) -> Choice:
-            """The widget."""
-            return self.choice
-
+    @dataclass
     class Accepted(Message):
         """The user pressed Enter to keep the value."""
 
-        def __init__(self, choice: Choice) -> None:
-            super().__init__()
-            self.choice = choice
+        choice: Choice
 
     def __init__(
         self,
@@ -92,27 +87,23 @@ class Choice(Widget, can_focus=True):
 
     def render(self) -> Content:
         """Draw all values, or only the chosen one."""
-        here = self.has_focus
-        self._spans = []
-        parts: list[tuple[str, str] | str] = []
-        column = 0
+        chosen_style = f"bold {_CURSOR}" if self.has_focus else "bold"
+        line, self._spans = Content(""), []
         for choice in self.choices:
-            chosen = choice == self.value
-            text = f"{'●' if chosen else '○'} {self.describe(choice).title}"
-            style = (f"bold {_CURSOR}" if here else "bold") if chosen else ""
-            self._spans.append((column, column + cell_len(text), choice))
-            mark_style = "bold $primary" if chosen and not here else style or "$text-muted"
-            parts += [(text[0], mark_style), (text[1:], style), "  "]
-            column += cell_len(text) + 2
-        if column - 2 <= self.size.width:
-            return Content.assemble(*parts)
+            title = f" {self.describe(choice).title}"
+            self._spans.append((line.cell_length, line.cell_length + 1 + cell_len(title), choice))
+            if choice == self.value:
+                line += Content.assemble(
+                    ("●", chosen_style if self.has_focus else "bold $primary"), (title, chosen_style), "  "
+                )
+            else:
+                line += Content.assemble(("○", "$text-muted"), title, "  ")
+        if line.cell_length - 2 <= self.size.width:
+            return line
         self._spans = []
-        value_text = f"{self.describe(self.value).title or 'Choose'} ▾"
-        style = f"bold {_CURSOR}" if here else "bold"
-        return Content.styled(value_text, style)
+        return Content.styled(f"{self.describe(self.value).title or 'Choose'} ▾", chosen_style)
 
     def on_click(self, event: events.Click) -> None:
-        """Choose the clicked value."""
         for start, end, choice in self._spans:
             if start <= event.x - self.gutter.left < end:
                 self._choose_value(choice)
@@ -130,13 +121,8 @@ class Choice(Widget, can_focus=True):
         """Open the list if not all values are visible; otherwise accept the value."""
         if self._spans:
             self.post_message(self.Accepted(self))
-            return
-
-        def chosen(value: str | None) -> None:
-            if value is not None:
-                self._choose_value(value)
-
-        self.app.push_screen(ChoiceList(self.choices, self.value, describe=self.describe), chosen)
+        else:
+            show_dialog(self.app, ChoiceList(self.choices, self.value, describe=self.describe), self._choose_value)
 
     def action_clear(self) -> None:
         """Remove the answer, so that the default applies."""
@@ -201,7 +187,6 @@ class ListedChoice(Choice):
         return lines
 
     def render(self) -> Content:
-        """Draw a line for each value."""
         return Content("\n").join(line for _, line in self._list_lines())
 
     def action_move(self, by: int) -> None:
@@ -219,7 +204,6 @@ class ListedChoice(Choice):
         self._pointed = None
 
     def on_click(self, event: events.Click) -> None:
-        """Choose the clicked value."""
         event.prevent_default()
         for choice, _ in self._list_lines()[event.y : event.y + 1]:
             if choice is not None:
@@ -268,5 +252,4 @@ class ChoiceList(ModalScreen[str | None]):
         options.focus()
 
     def on_option_list_option_selected(self, event: OptionList.OptionSelected) -> None:
-        """Return the selected value."""
         self.dismiss(self._choices[event.option_index])

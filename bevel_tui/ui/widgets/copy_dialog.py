@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import re
+from pathlib import Path
 from typing import ClassVar
 
 from textual.app import ComposeResult
@@ -26,14 +27,14 @@ class CopyDialog(ModalScreen[None]):
         Binding("s", "save", "Save to a file", id="copy.save"),
     ]
 
-    def __init__(self, found: Sequence[tuple[str, str, str]]) -> None:
-        """`found` are tuples of title, help and text."""
+    def __init__(self, *texts: tuple[str, str]) -> None:
+        """Each text comes after its title."""
         super().__init__()
-        self._found = list(found)
+        self._texts = texts
 
     def compose(self) -> ComposeResult:
         with Vertical(id="copying", classes="dialog"):
-            options = (Option(title, id=str(number)) for number, (title, _, _) in enumerate(self._found))
+            options = (Option(title) for title, _ in self._texts)
             yield with_help(DescribedOptions(*options, id="copy-what"), "Press Enter to copy the text.")
             with VerticalScroll(id="copy-box", can_focus=False):
                 yield Static(id="copy-text")
@@ -46,12 +47,10 @@ class CopyDialog(ModalScreen[None]):
         self.query_one(OptionList).highlighted = 0
 
     def on_option_list_option_highlighted(self, event: OptionList.OptionHighlighted) -> None:
-        """Show the selected text."""
-        self.query_one("#copy-text", Static).update(Content(self._found[event.option_index][2]))
+        self.query_one("#copy-text", Static).update(Content(self._texts[event.option_index][1]))
 
     def on_option_list_option_selected(self, event: OptionList.OptionSelected) -> None:
-        """Copy the selected text."""
-        title, _, text = self._found[event.option_index]
+        title, text = self._texts[event.option_index]
         self.app.copy_to_clipboard(text)
         self.dismiss()
         self.app.notify(
@@ -60,11 +59,8 @@ class CopyDialog(ModalScreen[None]):
 
     def action_save(self) -> None:
         """Save the text to the current folder, for terminals that refuse OSC 52."""
-        import re
-        from pathlib import Path
-
         number = self.query_one(OptionList).highlighted or 0
-        title, _, text = self._found[number]
+        title, text = self._texts[number]
         path = Path(f"{re.sub(r'[^A-Za-z0-9.-]+', '-', title).strip('-')}.txt")
         try:
             path.write_text(text + "\n", encoding="utf-8")

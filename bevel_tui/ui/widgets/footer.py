@@ -16,18 +16,7 @@ from textual.widget import Widget
 from bevel_tui.key_bindings import NO_KEY
 
 #: actions that are left out first if there is no room: all screens have them or they are rare, and F1 lists them
-_GIVE_WAY = (
-    "jump",
-    "shell",
-    "adopt",
-    "go",
-    "review",
-    "again",
-    "move",
-    "prompt",
-    "filter",
-    "checks",
-)
+_GIVE_WAY = ("jump", "shell", "adopt", "go", "review", "again", "move", "prompt", "filter", "checks")
 #: the action that leads on comes first and is highlighted
 _MAIN = "next"
 #: every footer has room for these actions
@@ -50,6 +39,24 @@ class _Key(NamedTuple):
     @property
     def width(self) -> int:
         return cell_len(self.shown) + cell_len(self.words) + 3
+
+
+def _sort_bindings(screen: Screen[object]) -> list[ActiveBinding]:
+    """First the keys of the focused widget, then those of the screen as it declares them, then those of the application."""
+    declared = [binding for base in reversed(type(screen).__mro__) for binding in vars(base).get("BINDINGS", ())]
+    ids = [binding.id for binding in declared]
+
+    def place(active: ActiveBinding) -> int:
+        action = active.binding.action.rpartition(".")[2]
+        if action == _MAIN:
+            return -2
+        if action in _LAST:  # of two keys for one action, the footer shows the first
+            return len(ids) + 1 + _LAST.index(action) + (active.binding.key == "ctrl+q")
+        if active.node is screen:
+            return ids.index(active.binding.id)
+        return len(ids) if active.node is screen.app else -1
+
+    return sorted(screen.active_bindings.values(), key=place)
 
 
 class KeyFooter(Widget):
@@ -77,45 +84,25 @@ class KeyFooter(Widget):
         if not self.app.app_focus or not self.is_attached:
             return
         keys: dict[str, _Key] = {}
-        palette = None
-        screen_actions = [binding.id for _, binding in screen._bindings]
-
-        def place(active: ActiveBinding) -> int:
-            """Sort keys: first those of the focused widget, then of the screen, then of the application."""
-            action = active.binding.action.rpartition(".")[2]
-            if action == _MAIN:
-                return -2
-            if action in _LAST:  # of two keys for one action, the footer shows the first
-                return len(screen_actions) + 1 + _LAST.index(action) + (active.binding.key == "ctrl+q")
-            if active.node is screen:
-                return screen_actions.index(active.binding.id)
-            return len(screen_actions) if active.node is self.app else -1
-
-        for _, binding, enabled, tooltip in sorted(screen.active_bindings.values(), key=place):
+        for _, binding, enabled, tooltip in _sort_bindings(screen):
             action = binding.action.rpartition(".")[2]
-            if binding.key == NO_KEY or (not binding.show and action != _PALETTE):
-                continue
-            key_name = self.app.get_key_display(binding)
-            key = _Key(binding.key, key_name, binding.description, action, enabled, tooltip or binding.description)
-            if action == _PALETTE:
-                palette = palette or key
-            else:
-                keys.setdefault(action, key)
-        if (new_keys := tuple(keys.values())) != self._keys or palette != self._palette:
-            self._keys, self._palette = new_keys, palette
+            if binding.key != NO_KEY and (binding.show or action == _PALETTE):
+                name, words = self.app.get_key_display(binding), binding.description
+                keys.setdefault(action, _Key(binding.key, name, words, action, enabled, tooltip or words))
+        palette = keys.pop(_PALETTE, None)
+        if (tuple(keys.values()), palette) != (self._keys, self._palette):
+            self._keys, self._palette = tuple(keys.values()), palette
             self.refresh()
 
     def _fitting_keys(self, room: int) -> list[_Key]:
-        """The keys that fit side by side."""
-        fitting = list(self._keys)
-        givers = [key for name in _GIVE_WAY for key in self._keys if key.action.partition("(")[0] == name]
-        while sum(key.width for key in fitting) > room and fitting:
-            last = next((key for key in reversed(fitting) if key.action not in _KEPT), fitting[-1])
-            fitting.remove(next((key for key in givers if key in fitting), last))
+        fitting, last_first = list(self._keys), self._keys[::-1]
+        rare = [key for name in _GIVE_WAY for key in self._keys if key.action.partition("(")[0] == name]
+        for key in dict.fromkeys((*rare, *sorted(last_first, key=lambda key: key.action in _KEPT))):
+            if sum(each.width for each in fitting) > room:
+                fitting.remove(key)
         return fitting
 
     def render(self) -> Content:
-        """One line."""
         palette = self._palette if self.size.width >= _PALETTE_FROM else None
         right = palette.width if palette is not None else 0
         room = self.size.width - right
@@ -152,7 +139,6 @@ class KeyFooter(Widget):
         self._highlight_key(self._key_at(event.x))
 
     def on_leave(self) -> None:
-        """Remove the tooltip."""
         self._highlight_key(None)
 
     def _highlight_key(self, key: _Key | None) -> None:
@@ -162,7 +148,6 @@ class KeyFooter(Widget):
             self.refresh()
 
     def on_mouse_down(self, event: events.MouseDown) -> None:
-        """Press the clicked key."""
         key = self._key_at(event.x)
         if key is None:
             return

@@ -8,10 +8,10 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Sequence
-from dataclasses import replace
-from typing import Any, ClassVar
+from dataclasses import dataclass, replace
+from typing import ClassVar
 
-from textual import events
+from textual import events, on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import VerticalScroll
@@ -34,6 +34,13 @@ from bevel_tui.views.state_labels import glyph, style
 _LABEL_WIDTH = 28
 #: without a first paragraph, the line above the keys stays empty
 CHOICE_HELP = "\n\nClick an answer, or move to it and press Space or Enter. Enter on the chosen answer continues."
+#: how to fill in a field of each kind
+_INSTRUCTIONS = {
+    "secret": "Presets contain no secrets. Type env:NAME for an environment variable, or file:/path for a file. "
+    "bevel-tui reads the secret from that source during deployment. Press Ctrl+T to check that the secret exists.",
+    "list": "Separate multiple values with commas.",
+    "map": "Type key=value. Separate multiple pairs with commas.",
+}
 #: a state of `state_labels`, and a text
 Note = tuple[str, str]
 _PLACEHOLDERS = {
@@ -57,7 +64,6 @@ class More(Widget, can_focus=True):
         with_help(self, "The defaults of these settings suit most test networks.")
 
     def render(self) -> Content:
-        """One line."""
         label = "Hide advanced settings" if self.opened else f"Advanced settings ({self.count})"
         kind = "bold $block-cursor-foreground on $block-cursor-background" if self.has_focus else "$primary"
         return Content.styled(f"{'▾' if self.opened else '▸'} {label}", kind)
@@ -67,7 +73,6 @@ class More(Widget, can_focus=True):
         self.post_message(self.Toggled())
 
     def on_click(self) -> None:
-        """Work like Enter."""
         self.action_more()
 
 
@@ -137,13 +142,12 @@ class FieldRow(Widget):
         self._problem: Static | None = None
         self.control: TypedField | Choice
         name = f"field-{field.id}"
+        answer = show_answer(draft, field)
         if field.question:
-            self.control = ListedChoice(field.choices, self._effective_answer(), describe=field.describe, id=name)
+            self.control = ListedChoice(field.choices, answer, describe=field.describe, id=name)
         elif field.kind in ("choice", "flag"):
             choices = field.choices if field.kind == "choice" else ("yes", "no")
-            self.control = Choice(
-                choices, self._effective_answer(), describe=field.describe, optional=field.default is None, id=name
-            )
+            self.control = Choice(choices, answer, describe=field.describe, optional=field.default is None, id=name)
         else:
             self.control = TypedField(lambda text: answered(self, text), name)
             self._fill(self.control)
@@ -171,27 +175,20 @@ class FieldRow(Widget):
         """Focus the control after a click on its label."""
         self.screen.set_focus(self.control)
 
-    def on_descendant_focus(self) -> None:
-        """Make the label bold while the field has the focus."""
-        self.refresh()
-
-    def on_descendant_blur(self) -> None:
-        """Make the label normal again."""
+    @on(events.DescendantFocus)
+    @on(events.DescendantBlur)
+    def _follow_focus(self) -> None:
+        """The label is bold while the field has the focus."""
         self.refresh()
 
     def shown(self) -> str:
         """The user's answer as text."""
         return self.field.show(self._draft.find_answer(self.field.path))
 
-    def _effective_answer(self) -> str:
-        """The answer, else the proposal, else the default of the model, as text."""
-        value = self._draft.get(self.field.path)
-        return self.field.show(self.field.default if value is None else value)
-
     def _fill(self, control: TypedField) -> None:
         answer = self.shown()
         example = f"such as {self.field.example}" if self.field.example else _PLACEHOLDERS.get(self.field.kind, "")
-        control.propose("" if answer else self._effective_answer(), example)
+        control.propose("" if answer else show_answer(self._draft, self.field), example)
         if not control.has_focus:
             control.put(answer)
 
@@ -204,7 +201,7 @@ class FieldRow(Widget):
     def follow(self) -> None:
         """Show the current answer. Text that the user is typing stays."""
         if isinstance(self.control, Choice):
-            self.control.show(self._effective_answer())
+            self.control.show(show_answer(self._draft, self.field))
         else:
             self._fill(self.control)
 
@@ -228,13 +225,12 @@ class FieldRow(Widget):
             return
         self._complaint = (first_problem, note, self._explain_choice)
         if first_problem is not None:
-            error = first_problem.severity == "error"
-            self._show_message(f"{'✗' if error else '!'} {first_problem.message}", "$error" if error else "$warning")
+            self._show_message(draw_complaint(first_problem))
         elif note is not None:
             state, note_text = note
-            self._show_message(f"{glyph(state)} {note_text}", theme_style(style(state)))
+            self._show_message(Content.styled(f"{glyph(state)} {note_text}", theme_style(style(state))))
         elif self._explain_choice:
-            self._show_message(self._explain_choice, "$text-muted")
+            self._show_message(Content.styled(self._explain_choice, "$text-muted"))
         elif self._problem is not None:
             self._problem.display = False
         self.set_class(
@@ -242,8 +238,7 @@ class FieldRow(Widget):
         )
         self.refresh()
 
-    def _show_message(self, message: str, kind: str) -> None:
-        content = Content.styled(message, kind)
+    def _show_message(self, content: Content) -> None:
         if self._problem is None:
             self._problem = Static(content, classes="problem")
             if self.is_mounted:
@@ -251,6 +246,18 @@ class FieldRow(Widget):
             return
         self._problem.update(content)
         self._problem.display = True
+
+
+def show_answer(draft: Draft, field: Field) -> str:
+    """The answer, else the proposal, else the default of the model, as text."""
+    value = draft.get(field.path)
+    return field.show(field.default if value is None else value)
+
+
+def draw_complaint(problem: PresetProblem, place: str = "") -> Content:
+    """An error or a warning about an answer, after its sign and `place`."""
+    text = f"{glyph(problem.severity)} {place}{problem.message}"
+    return Content.styled(text, "$error" if problem.severity == "error" else "$warning")
 
 
 def _resume_typing(widget: Widget) -> None:
@@ -269,22 +276,14 @@ def help_text(field: Field) -> str:
         values = "\n".join(f"{field.describe(choice).title}: {choice}" for choice in field.choices)
         paragraphs = [CHOICE_HELP]
         paragraphs += [field.help, values] if field.path[0] != "~" else []
-    if field.kind == "secret":
-        paragraphs.append(
-            "Presets contain no secrets. Type env:NAME for an environment variable, or file:/path for a file. "
-            "bevel-tui reads the secret from that source during deployment. Press Ctrl+T to check that the secret exists."
-        )
-    elif field.kind == "list":
-        paragraphs.append("Separate multiple values with commas.")
-    elif field.kind == "map":
-        paragraphs.append("Type key=value. Separate multiple pairs with commas.")
+    if field.kind in _INSTRUCTIONS:
+        paragraphs.append(_INSTRUCTIONS[field.kind])
     if field.default not in (None, "", False):
         paragraphs.append(f"Default: {field.describe(field.show(field.default)).title}.")
     if field.kind not in ("choice", "flag"):
         paragraphs.append("Type to replace a suggestion, or press Right to edit it.")
     if field.path[0] != "~":
-        dotted = ".".join(str(part) for part in field.path)
-        paragraphs.append(f"In the preset: {dotted}")
+        paragraphs.append(f"In the preset: {'.'.join(map(str, field.path))}")
     return "\n\n".join(paragraphs)
 
 
@@ -296,12 +295,11 @@ class Form(VerticalScroll, can_focus=False):
         Binding("down", "move(1)", show=False, id="form.down"),
     ]
 
+    @dataclass
     class Changed(Message):
         """An answer has changed."""
 
-        def __init__(self, path: YamlPath) -> None:
-            super().__init__()
-            self.path = path
+        path: YamlPath
 
     class Completed(Message):
         """The user pressed Enter in the last field."""
@@ -321,7 +319,7 @@ class Form(VerticalScroll, can_focus=False):
         self._opened = False
         #: the id of the widget that had the focus before the advanced settings appeared
         self._former_focus: str | None = None
-        self._shown: Any = None
+        self._shown: object = None
         self._showing = asyncio.Lock()
         #: fields that the user has changed or left; before Next is pressed, only these show errors
         self._touched: set[YamlPath] = set()
@@ -392,7 +390,7 @@ class Form(VerticalScroll, can_focus=False):
         self._revealed.update(f.path for f in fields if self._draft.find_answer(f.path) is not None)
         return [f for f in fields if self._opened or not f.advanced or f.path in self._revealed]
 
-    def _form_shape(self) -> Any:
+    def _form_shape(self) -> object:
         """Decides whether rows can be reused: the kinds and labels of the visible fields."""
         return [[(f.kind, f.label, f.question and f.choices) for f in fields] for _, fields in self._deal_cards()]
 
@@ -413,7 +411,6 @@ class Form(VerticalScroll, can_focus=False):
                 _resume_typing(widget)
 
     async def on_more_toggled(self, event: More.Toggled) -> None:
-        """Show or hide advanced settings."""
         event.stop()
         await self.toggle()
 
@@ -437,12 +434,10 @@ class Form(VerticalScroll, can_focus=False):
         self.post_message(self.Changed(row.field.path))
 
     def on_input_submitted(self, event: Input.Submitted) -> None:
-        """Go to the next field after Enter."""
         event.stop()
         self.go_on(self._row_of(event.input))
 
     def on_choice_accepted(self, event: Choice.Accepted) -> None:
-        """Go to the next field after Enter."""
         event.stop()
         self.go_on(self._row_of(event.choice))
 
@@ -486,7 +481,7 @@ class Form(VerticalScroll, can_focus=False):
         problems = sorted(judgement.at(path), key=lambda p: p.severity != "error")
         if self.strict or path in self._touched or self._draft.find_answer(path) is not None:
             return problems
-        return [p for p in problems if p.code != "missing" and "missing" not in p.code]
+        return [p for p in problems if "missing" not in p.code]
 
     def note(self, path: YamlPath, state: str, words: str) -> None:
         """Show a note below a field until its answer changes."""
@@ -494,7 +489,7 @@ class Form(VerticalScroll, can_focus=False):
 
     def wrong(self) -> FieldRow | None:
         """The first field with an error."""
-        return next(iter(row for row in self.query(FieldRow) if row.has_class("-wrong")), None)
+        return next((row for row in self.query(FieldRow) if row.has_class("-wrong")), None)
 
     def focus_first(self, path: YamlPath | None = None) -> None:
         """Focus the field with this path, or the first one."""

@@ -13,12 +13,13 @@ from rich.segment import Segment
 from rich.style import Style
 from textual.binding import Binding, BindingType
 from textual.color import Color
+from textual.content import Content
 from textual.geometry import Size
 from textual.message import Message
 from textual.scroll_view import ScrollView
 from textual.strip import Strip
 
-from bevel_tui.views.state_labels import Line
+from bevel_tui.views.state_labels import Line, strip_styles
 from bevel_tui.views.text_filter import is_match, mark_matches
 
 #: styles of `views.state_labels`, and their component classes
@@ -35,10 +36,7 @@ _CLASSES = {
 
 
 class Lines(ScrollView, can_focus=True):
-    """Shows lines that were wrapped to its width (`room`). It only scrolls vertically.
-
-    With `filtered`, its screen leaves out lines that do not match `pattern`: it gets `Resized` and draws again.
-    """
+    """Shows lines that were wrapped to its width (`room`). It only scrolls vertically."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("n", "match(1)", "Next match", show=False, id="lines.next"),
@@ -65,10 +63,14 @@ class Lines(ScrollView, can_focus=True):
     Lines .lines--cursor-blurred { background: $block-cursor-blurred-background; color: $foreground; }
     """
 
-    def __init__(self, *, id: str | None = None, classes: str | None = None, filtered: bool = False) -> None:
-        super().__init__(id=id, classes=classes)
-        self.pattern = ""
-        self._filtered = filtered
+    def __init__(
+        self, *, id: str | None = None, classes: str | None = None, title: str = "", can_focus: bool = True
+    ) -> None:
+        """With a `title`, the lines are in a panel."""
+        super().__init__(id=id, classes="panel" if title else classes)
+        self.can_focus, self.pattern = can_focus, ""
+        if title:
+            self.border_title = Content(title)
         self._match: int | None = None
         self._shown: Sequence[Line] = ()
         self._about: object = None
@@ -116,20 +118,15 @@ class Lines(ScrollView, can_focus=True):
         super().notify_style_update()
 
     def render_line(self, y: int) -> Strip:
-        """Draw one visible line."""
         number = y + self.scroll_offset.y
         line = self._shown[number] if 0 <= number < len(self._shown) else ()
         return self.strip(mark_matches(line, self.pattern) if self.pattern else line)
 
     def strip(self, line: Line, over: Style | None = None) -> Strip:
         """A line in the theme's colours, as wide as the widget. `over` is added to the style of all its text."""
-        width = self.scrollable_content_region.width
         base = self._base_style()
-        segments = [
-            Segment(text, base + self.style_of(kind) + over if over else base + self.style_of(kind))
-            for text, kind in line
-        ]
-        return Strip(segments).adjust_cell_length(width, base + over if over else base)
+        segments = [Segment(text, base + self.style_of(kind) + over) for text, kind in line]
+        return Strip(segments).adjust_cell_length(self.scrollable_content_region.width, base + over)
 
     # ------------------------------------------------------------ searching
 
@@ -138,9 +135,6 @@ class Lines(ScrollView, can_focus=True):
         self.pattern = pattern
         self._match = None
         self.refresh()
-        if self._filtered:
-            self.post_message(self.Resized())
-            return ""
         matching = self._matching_lines()
         if pattern and matching:
             following = next((number for number in matching if number >= self.scroll_offset.y), matching[0])
@@ -148,7 +142,7 @@ class Lines(ScrollView, can_focus=True):
         return "no match"
 
     def _matching_lines(self) -> list[int]:
-        return [n for n, line in enumerate(self._shown) if is_match("".join(text for text, _ in line), self.pattern)]
+        return [n for n, line in enumerate(self._shown) if is_match(strip_styles(line), self.pattern)]
 
     def _go_to_match(self, number: int) -> str:
         self._match = number

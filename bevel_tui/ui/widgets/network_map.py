@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import ClassVar
 
 from textual import events
@@ -10,16 +11,12 @@ from textual.message import Message
 
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.drawing import Drawing, DrawingPart, RenderedDrawing, draw
-from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_filter import is_match
 from bevel_tui.views.text_width import Canvas
 
 
 class NetworkMap(Lines):
-    """Shows a `Drawing` in at most the given number of lines. With `steady`, it always takes all of them, so that the
-    widgets below it stay in place while the drawing grows. `placeholder` stands in for an empty drawing. Without
-    `marks_first`, no part is marked until the user selects one.
-    """
+    """Shows a `Drawing` in at most the given number of lines. `placeholder` stands in for an empty drawing."""
 
     help_text = (
         "Select a cluster or an organization with the arrow keys. Enter opens it.\n\n"
@@ -40,18 +37,15 @@ class NetworkMap(Lines):
     class Selected(Message):
         """The user has selected another part."""
 
+    @dataclass
     class Opened(Message):
         """The user wants to see a part."""
 
-        def __init__(self, part: DrawingPart) -> None:
-            super().__init__()
-            self.part = part
+        part: DrawingPart
 
-    def __init__(self, *, steady: bool = False, placeholder: str = "", marks_first: bool = True) -> None:
+    def __init__(self, *, placeholder: str = "") -> None:
         super().__init__(id="map")
-        self._steady, self._placeholder, self._marks_first = steady, placeholder, marks_first
-        #: empty lines above the drawing
-        self._top = 0
+        self._placeholder = placeholder
         self._drawing, self._most_lines = Drawing(), 1
         self._picture = RenderedDrawing([], {})
         self._chosen: DrawingPart | None = None
@@ -74,18 +68,16 @@ class NetworkMap(Lines):
         canvas = self._make_canvas()
         is_marked = self.has_focus if has_focus is None else has_focus
         first = DrawingPart(self._drawing.clusters[0].name) if self._drawing.clusters else None
-        marked = (self.selected or first) if is_marked and (self._marks_first or self._chosen) else None
+        marked = (self.selected or first) if is_marked else None
         if (self._drawing, canvas, marked) == self._drawn:
             return
         self._drawn = (self._drawing, canvas, marked)
         self._picture = self._lay_out(canvas, marked)
-        placeholder: list[Line] = (
-            [canvas.fit((self._placeholder.center(canvas.width), "dim"))] if self._placeholder else []
-        )
-        lines = self._picture.lines or placeholder
-        self._top = (canvas.height - len(lines)) // 2 if self._steady else 0
-        self._take_height(canvas.height if self._steady else len(lines))
-        self.show([*[()] * self._top, *lines])
+        lines = self._picture.lines
+        if not lines and self._placeholder:
+            lines = [canvas.fit((self._placeholder.center(canvas.width), "dim"))]
+        self._take_height(len(lines))
+        self.show(lines)
 
     def _make_canvas(self) -> Canvas:
         return Canvas(max(20, (self.outer_size.width or self.app.size.width) - 2), self._most_lines)
@@ -97,15 +89,12 @@ class NetworkMap(Lines):
         self.styles.height = lines
 
     def on_resize(self) -> None:
-        """Lay out the drawing for the new width."""
         self._draw()
 
     def on_focus(self) -> None:
-        """Mark the selected part."""
         self._draw(has_focus=True)
 
     def on_blur(self) -> None:
-        """Remove the mark."""
         self._draw(has_focus=False)
 
     def filter_by(self, pattern: str) -> str:
@@ -122,17 +111,12 @@ class NetworkMap(Lines):
         self.post_message(self.Selected())
 
     def action_move(self, by: int) -> None:
-        """Select the next or previous part."""
         self._step(list(self._picture.places), self.selected, by)
 
     def action_move_across(self, by: int) -> None:
-        """Select the next or previous cluster."""
         if self.selected is not None:
-            self._step(
-                [part for part in self._picture.places if part.organization is None],
-                DrawingPart(self.selected.cluster),
-                by,
-            )
+            clusters = [part for part in self._picture.places if part.organization is None]
+            self._step(clusters, DrawingPart(self.selected.cluster), by)
 
     def _step(self, parts: list[DrawingPart], current: DrawingPart | None, by: int) -> None:
         if parts:
@@ -140,14 +124,12 @@ class NetworkMap(Lines):
             self._select(parts[max(0, min(index, len(parts) - 1))])
 
     def action_open(self) -> None:
-        """Open the selected part."""
         if self.selected is not None:
             self.post_message(self.Opened(self.selected))
 
     def on_click(self, event: events.Click) -> None:
-        """Open the clicked part."""
         offset = event.get_content_offset(self)
-        part = self._picture.find_part(offset.x, offset.y - self._top) if offset is not None else None
+        part = self._picture.find_part(offset.x, offset.y) if offset is not None else None
         if part is not None:
             self._select(part)
             self.action_open()

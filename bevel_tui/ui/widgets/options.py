@@ -1,6 +1,8 @@
-"""A list of options whose selected entry is readable in every theme."""
+"""A list of options whose selected entry is readable in every theme, and entries that keep their indent when they wrap."""
 
 from __future__ import annotations
+
+from collections.abc import Sequence
 
 from rich.segment import Segment
 from rich.style import Style as RichStyle
@@ -37,16 +39,13 @@ class OptionEntry(Visual):
         return self._wrapped[1]
 
     def render_strips(self, width: int, height: int | None, style: Style, options: RenderOptions) -> list[Strip]:
-        """Draw the entry in this width."""
         return self._whole(width).render_strips(width, height, style, options)
 
     def get_optimal_width(self, rules: RulesMap, container_width: int) -> int:
-        """The width that title and description need."""
         longest = max(self._title.cell_length, self._words.cell_length + self._indent)
         return min(container_width, longest)
 
     def get_height(self, rules: RulesMap, width: int) -> int:
-        """The number of lines in this width."""
         return self._whole(width).get_height(rules, width)
 
 
@@ -71,7 +70,6 @@ class DescribedOptions(OptionList):
     _was_resized = False
 
     def render_lines(self, crop: Region) -> list[Strip]:
-        """Draw a part of the list."""
         if self._first_size is None:
             self._first_size = self.scrollable_content_region.size
         return super().render_lines(crop)
@@ -106,3 +104,24 @@ class DescribedOptions(OptionList):
         if bar.bgcolor is None or not any(s.style and s.style.bgcolor == bar.bgcolor for s in strip):
             return strip
         return Strip(Segment.apply_style(strip, post_style=RichStyle(color=bar.color)), strip.cell_length)
+
+
+class FactList(OptionEntry):
+    """Labels and texts in two columns. `heading` stands at the top unless it is empty."""
+
+    def __init__(self, facts: Sequence[tuple[str, str]], heading: Content | None = None) -> None:
+        column = max((len(label) for label, _ in facts), default=0) + 2
+        super().__init__(heading or Content(""), Content(""), column)
+        self._facts = tuple(facts)
+
+    def _whole(self, width: int) -> Content:
+        lines = [self._title] if self._title.plain else []
+        for label, text in self._facts:
+            first, *following = Content(text).wrap(max(1, width - self._indent)) or [Content("")]
+            lines.append(Content.styled(f"{label:<{self._indent}}", "$text-muted") + first)
+            lines += [Content(" " * self._indent) + line for line in following]
+        return Content("\n").join(lines)
+
+    def get_optimal_width(self, rules: RulesMap, container_width: int) -> int:
+        """Take the whole width; texts wrap to it."""
+        return container_width

@@ -33,8 +33,10 @@ class Outline(Tree[T]):
     ICON_NODE = "▸ "
     ICON_NODE_EXPANDED = "▾ "
 
-    def __init__(self, label: str, *, id: str) -> None:
-        super().__init__(label, id=id)
+    def __init__(self, *, id: str, title: str = "") -> None:
+        """With a `title`, the tree is a panel."""
+        super().__init__(id, id=id, classes="panel" if title else None)
+        self.border_title = title or None
         self.show_root = False
         self.show_guides = False
         self.guide_depth = 2
@@ -46,7 +48,7 @@ class Outline(Tree[T]):
     def fill(self, branches: Sequence[OutlineBranch[T]]) -> None:
         """Show these rows. The cursor stays on its row, and rows stay open or closed."""
         self._branches = tuple(branches)
-        open_states = {self._keys[node.id]: node.is_expanded for node in self._list_nodes() if node.id in self._keys}
+        open_states = {self._keys[node.id]: node.is_expanded for node in self._list_nodes()}
         current = self._keys.get(self.cursor_node.id) if self.cursor_node is not None else None
         cursor_line = self.cursor_line
         self.clear()
@@ -54,12 +56,13 @@ class Outline(Tree[T]):
         for branch in _keep_matching(self._branches, self._pattern):
             self._add_branch(self.root, branch, {} if self._pattern else open_states)
         self.root.expand()
-        nodes = list(self._list_nodes())
-        current_node = next((node for node in nodes if current is not None and self._keys[node.id] == current), None)
-        if current_node is not None or cursor_line <= 0:
-            self.move_cursor(current_node or (nodes[0] if nodes else None))
-        else:
+        nodes = {self._keys[node.id]: node for node in self._list_nodes()}
+        if current in nodes:
+            self.move_cursor(nodes[current])
+        elif cursor_line > 0:
             self.cursor_line = cursor_line
+        else:
+            self.move_cursor(next(iter(nodes.values()), None))
 
     def render_label(self, node: TreeNode[T], base_style: Style, style: Style) -> Text:
         """Draw a row. In the selected one no text is dim, because it would be hard to read."""

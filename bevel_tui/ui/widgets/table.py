@@ -13,7 +13,9 @@ from typing import ClassVar
 from rich.segment import Segment
 from rich.style import Style
 from rich.text import Text
+from textual import on
 from textual.binding import Binding, BindingType
+from textual.content import Content
 from textual.strip import Strip
 from textual.widgets import DataTable
 
@@ -37,7 +39,7 @@ def state_cell(name: str) -> Text:
 
 
 class Table(DataTable[Text]):
-    """A table with rows of styled text. `/` filters rows that `fill` has set; in other tables it moves the cursor.
+    """A table with rows of styled text. `/` filters the rows that `fill` has set. With a `title`, it is a panel.
 
     `refill` is for screens that set rows without `fill`: it is called after a change of `pattern`.
     """
@@ -50,8 +52,10 @@ class Table(DataTable[Text]):
         Binding("I", "invert", "Invert", show=False, id="table.invert", tooltip="Reverse the sort order"),
     ]
 
-    def __init__(self, *, id: str, panel: bool = False, sortable: bool = False) -> None:
-        super().__init__(id=id, cursor_type="row", classes="panel" if panel else None)
+    def __init__(self, *columns: str, id: str, title: str | Content = "", sortable: bool = False) -> None:
+        super().__init__(id=id, cursor_type="row", classes="panel" if title else None)
+        self.border_title = title or None
+        self.add_columns(*map(plain_cell, columns))
         self.pattern = ""
         self.refill: Callable[[], None] | None = None
         self._sortable = sortable
@@ -78,7 +82,7 @@ class Table(DataTable[Text]):
 
     def show_cursor_row(self) -> None:
         """Scroll until the cursor is visible."""
-        self._scroll_cursor_into_view()
+        self.move_cursor(row=self.cursor_row)
 
     # ------------------------------------------------------------ rows
 
@@ -97,10 +101,7 @@ class Table(DataTable[Text]):
         self._show_rows(self._sort_rows(_keep_matching(self._all_rows, self.pattern)))
         self._mark_failure()
 
-    def on_data_table_row_highlighted(self) -> None:
-        """Colour the cursor for its new row."""
-        self._mark_failure()
-
+    @on(DataTable.RowHighlighted)
     def _mark_failure(self) -> None:
         """The cursor's colours replace those of its row, so a failure gets a cursor in its colour."""
         is_on_row = 0 <= self.cursor_row < self.row_count
@@ -108,7 +109,6 @@ class Table(DataTable[Text]):
         self.set_class(any(str(cell).startswith(glyph("failed")) for cell in cells), "-on-failure")
 
     def on_resize(self) -> None:
-        """Fit the columns to the new width."""
         if self._all_rows is not None and self._measure_room() != self._room:
             self.fill(self._all_rows)
 
@@ -151,21 +151,9 @@ class Table(DataTable[Text]):
         self.pattern = pattern
         if self.refill is not None:
             self.refill()
-            return f"{self.row_count} rows" if self._all_rows is None else f"{self.row_count} of {len(self._all_rows)}"
-        if self._all_rows is None:
-            return self._go_to_match(pattern)
-        self.fill(self._all_rows)
-        return f"{self.row_count} of {len(self._all_rows)}"
-
-    def _go_to_match(self, pattern: str) -> str:
-        matching = [
-            number
-            for number in range(self.row_count)
-            if is_match(" ".join(cell.plain for cell in self.get_row_at(number)), pattern)
-        ]
-        if pattern and matching:
-            self.move_cursor(row=matching[0])
-        return f"{len(matching)} of {self.row_count}"
+        else:
+            self.fill(self._all_rows or ())
+        return f"{self.row_count} rows" if self._all_rows is None else f"{self.row_count} of {len(self._all_rows)}"
 
     # ------------------------------------------------------------ order
 
@@ -181,7 +169,6 @@ class Table(DataTable[Text]):
         self._sort_by(following if following < len(self.columns) else None, inverted=False)
 
     def action_invert(self) -> None:
-        """Invert the order."""
         self._sort_by(self._sorted_column, inverted=not self._inverted)
 
     def on_data_table_header_selected(self, event: DataTable.HeaderSelected) -> None:
@@ -195,9 +182,9 @@ class Table(DataTable[Text]):
         for number, column in enumerate(self.ordered_columns):
             label = column.label.plain.rstrip(" ↑↓")
             column.label = Text(f"{label} {'↓' if inverted else '↑'}" if number == column_number else label)
+        self._former_cursor = (self.cursor_row, self.selected_key)
+        self.clear()  # otherwise Textual would keep the old titles
         self.fill(self._all_rows or ())
-        self._clear_caches()
-        self.refresh()
 
     def _sort_rows(self, rows: tuple[Row, ...]) -> tuple[Row, ...]:
         column = self._sorted_column

@@ -42,7 +42,6 @@ class _Tabs(Widget):
             self.border_title = title
 
     def on_click(self, event: events.Click) -> None:
-        """Select the clicked tab."""
         column = _START
         for index, title in enumerate(self._titles if event.y == 0 else ()):
             if column <= event.x < column + cell_len(title):

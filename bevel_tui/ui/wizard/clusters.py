@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from contextlib import aclosing
 from dataclasses import replace
 from typing import ClassVar
 
 from rich.text import Text
-from textual import events, work
+from textual import events, on, work
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Vertical
 from textual.content import Content
-from textual.coordinate import Coordinate
 from textual.message import Message
 from textual.widgets import DataTable, Static
 
@@ -27,7 +27,7 @@ from bevel_tui.ui.wizard.context_rows import column_widths, context_cells, conte
 from bevel_tui.ui.wizard.preview import BESIDE_FROM
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen
-from bevel_tui.views.problems import format_problem, from_error
+from bevel_tui.views.problems import format_error
 from bevel_tui.views.text_filter import is_match
 
 #: seconds for which answers are collected before they are drawn
@@ -61,13 +61,7 @@ class ClustersScreen(StepScreen):
     section_id = "clusters"
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("space", "use", "Select", id="clusters.use", tooltip="Select or deselect the cluster under the cursor"),
-        Binding(
-            "L",
-            "login",
-            "Log in",
-            id="clusters.login",
-            tooltip="Log in with this context's credential plugin",
-        ),
+        Binding("L", "login", "Log in", id="clusters.login", tooltip="Log in with this context's credential plugin"),
         Binding("slash", "open_filter", "Filter", id="filter", tooltip="Filter the contexts"),
         Binding("ctrl+s", "save", "Save", show=False, id="wizard.save", tooltip="Save the answers as a preset"),
         Binding("ctrl+l", "again", "Refresh", id="clusters.again", tooltip="Query all clusters again"),
@@ -83,10 +77,8 @@ class ClustersScreen(StepScreen):
 
     def content(self) -> ComposeResult:
         with Vertical(id="split"):
-            table = ContextTable(id="contexts", panel=True)
-            table.border_title = Content.styled(self.section.sentence, "bold")
             yield with_help(
-                table,
+                ContextTable(id="contexts", title=Content.styled(self.section.sentence, "bold")),
                 "\n\nClick a cluster, or press Space, to select it.\n\n"
                 "bevel-tui reads all contexts in your kubeconfig in parallel. It changes nothing in the clusters and never "
                 "writes kubeconfig files.",
@@ -98,24 +90,27 @@ class ClustersScreen(StepScreen):
         table.refill = self._filter_contexts
         refused = _NOTHING
         try:
-            for row in api.contexts(self.setup.kubeconfig):
-                earlier_row = self.setup.rows.get(row.context)
-                if earlier_row is None or earlier_row.server != row.server or not earlier_row.complete:
-                    self.setup.learn(row)
+            self._learn_contexts()
         except BevelError as error:
-            refused = Content(format_problem(from_error(error)))
+            refused = Content(format_error(error))
         self.setup.add_unknown()
         if len(self.setup.rows) == 1 and not self.draft.contexts:
             self.draft.pick(list(self.setup.rows))
         self._sunk = self._find_dead_contexts()
-        self._fill_table(column_widths(self._table_width(), self.setup.rows.values()))
-        super().on_mount()
+        self._fill_table(self._choose_columns())
         self.set_focus(table)
         if self.draft.contexts:
             self.select_entry(self._focus if self._focus is not None and len(self._focus) > 1 else ("clusters", 0))
         if not table.row_count:
             self.query_one("#about", Static).update(refused)
         self.call_after_refresh(self._survey_if_needed)
+
+    def _learn_contexts(self) -> None:
+        """Keep what an earlier survey has found out about the same servers."""
+        for row in api.contexts(self.setup.kubeconfig):
+            earlier_row = self.setup.rows.get(row.context)
+            if earlier_row is None or earlier_row.server != row.server or not earlier_row.complete:
+                self.setup.learn(row)
 
     def select_entry(self, root: YamlPath) -> None:
         """Put the cursor on the context of a cluster."""
@@ -124,7 +119,6 @@ class ClustersScreen(StepScreen):
             self.table.move_cursor(row=self._context_order().index(context))
 
     def _fill_table(self, columns: dict[str, int]) -> None:
-        """Fill the table with these columns."""
         table = self.table
         self._widths = columns
         with self.prevent(DataTable.RowHighlighted):
@@ -146,14 +140,13 @@ class ClustersScreen(StepScreen):
         self._fill_table(self._widths)
         self.call_later(self._show_fields)
 
-    def _table_width(self) -> int:
-        """The table's width in cells, without border and scrollbar."""
+    def _choose_columns(self) -> dict[str, int]:
         width = min(self.app.size.width, _PAGE)
-        return width - 6 - (_PREVIEW if width >= BESIDE_FROM else 0)
+        room = width - 6 - (_PREVIEW if width >= BESIDE_FROM else 0)  # without the border and the scrollbar
+        return column_widths(room, self.setup.rows.values())
 
     def on_resize(self) -> None:
-        """Choose the columns again for the new width."""
-        columns = column_widths(self._table_width(), self.setup.rows.values())
+        columns = self._choose_columns()
         if columns != self._widths:
             self._fill_table(columns)
         self._show_context()
@@ -195,21 +188,22 @@ class ClustersScreen(StepScreen):
         if not self.query("#contexts"):  # the wizard is closing
             return
         news, self._news = self._news, set()
-        table = self.table
-        columns = column_widths(self._table_width(), self.setup.rows.values())
-        sunk, self._sunk = self._sunk, self._find_dead_contexts()
+        columns, sunk, self._sunk = self._choose_columns(), self._sunk, self._find_dead_contexts()
         if columns != self._widths or sunk != self._sunk:
             self._fill_table(columns)
             self.call_later(self._show_fields)
-        for context in news & {str(key.value) for key in table.rows}:
-            shown_cells = table.get_row(context)
-            for name, old_cell, cell in zip(self._widths, shown_cells, self._cells_of(context), strict=True):
-                if cell != old_cell:
-                    table.update_cell(context, name, cell)
+        self._update_rows(news)
         if self.current in news:
             self._show_context()
         if any(self.setup.rows[context].complete and context in self.draft.contexts for context in news):
             self.call_later(self.answered, ())
+
+    def _update_rows(self, contexts: Iterable[str]) -> None:
+        table = self.table
+        for context in (context for context in contexts if context in table.rows):
+            for name, old_cell, cell in zip(self._widths, table.get_row(context), self._cells_of(context), strict=True):
+                if cell != old_cell:
+                    table.update_cell(context, name, cell)
 
     def _cells_of(self, context: str) -> tuple[Text, ...]:
         return context_cells(self.setup.rows[context], self._widths, used=context in self.draft.contexts)
@@ -219,15 +213,7 @@ class ClustersScreen(StepScreen):
     @property
     def current(self) -> str | None:
         """The context under the cursor."""
-        table = self.table
-        if not table.row_count:
-            return None
-        key = table.coordinate_to_cell_key(Coordinate(table.cursor_row, 0)).row_key.value
-        return str(key)
-
-    async def on_data_table_row_highlighted(self, _event: DataTable.RowHighlighted) -> None:
-        """Show details of the selected context, and its fields if the network uses it."""
-        await self._show_fields()
+        return self.table.selected_key
 
     async def on_data_table_row_selected(self, _event: DataTable.RowSelected) -> None:
         """Go to the next step. If no cluster is selected yet, select this one."""
@@ -235,10 +221,6 @@ class ClustersScreen(StepScreen):
             self.action_next()
         else:
             await self.action_use()
-
-    async def on_context_table_ticked(self) -> None:
-        """Select or deselect the clicked cluster."""
-        await self.action_use()
 
     async def on_form_completed(self, event: Form.Completed) -> None:  # type: ignore[override]
         """Go to the next selected cluster; after the last one, to the next step."""
@@ -255,6 +237,7 @@ class ClustersScreen(StepScreen):
         await self._show_fields()
         self.query_one(Form).focus_first()
 
+    @on(DataTable.RowHighlighted)
     async def _show_fields(self) -> None:
         self._show_context()
         index = self._cluster_index()
@@ -292,6 +275,7 @@ class ClustersScreen(StepScreen):
 
     # ------------------------------------------------------------ actions
 
+    @on(ContextTable.Ticked)
     async def action_use(self) -> None:
         """Select or deselect the cluster."""
         current = self.current
@@ -333,18 +317,13 @@ class ClustersScreen(StepScreen):
         self.survey(current)
 
     def action_again(self) -> None:
-        """Ask all clusters again."""
         self.notify("Asking all clusters again.", timeout=2)
         self.survey()
 
     def complaint(self) -> str | None:
         """Require at least one cluster, and valid answers for all selected ones."""
         if not self.draft.clusters:
-            return (
-                "Select at least one cluster: click its box, or press Space on its row."
-                if self.table.row_count
-                else _PLAIN_NOTHING
-            )
+            return _NONE_SELECTED if self.table.row_count else _PLAIN_NOTHING
         message = super().complaint()
         if message:
             self._show_wrong()
@@ -353,18 +332,15 @@ class ClustersScreen(StepScreen):
     def _show_wrong(self) -> None:
         """Select the first cluster with an error, so that its field is visible."""
         for problem in self.draft.judge().errors:
-            if (
-                problem.path[:1] == ("clusters",)
-                and len(problem.path) > 1
-                and "domain" not in problem.path
-                and problem.code != "domain-missing"
-            ):
+            is_about_domain = "domain" in problem.path or problem.code == "domain-missing"
+            if problem.path[:1] == ("clusters",) and problem.path[1:] and not is_about_domain:
                 context = self.draft.contexts[int(problem.path[1])]
                 if context != self.current and context in self._context_order():
-                    self.table.move_cursor(row=self._context_order().index(context))
+                    self.select_entry(problem.path)
                     return
 
 
+_NONE_SELECTED = "Select at least one cluster: click its box, or press Space on its row."
 _PLAIN_NOTHING = "Your kubeconfig has no contexts. Set KUBECONFIG, or go back (Esc) and try simulated clusters."
 _NOTHING = Content.assemble(
     ("No clusters were found.\n\n", "bold"),

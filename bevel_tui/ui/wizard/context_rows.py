@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping, Sequence
 
 from rich.text import Text
-from textual.content import Content
 
 from bevel_tui.network.wizard.choices import name_gateway
 from bevel_tui.records.survey import SurveyRow
-from bevel_tui.ui.widgets.facts import FactList
+from bevel_tui.ui.widgets.options import FactList
 from bevel_tui.views.state_labels import few
 
 _STATES = {
@@ -21,41 +20,35 @@ _STATES = {
     "dead": "- unreachable",
 }
 _STATE_STYLES = {"reachable": "green", "login": "yellow"}
-#: columns and their usual widths; numbered columns are left out if there is no room, the highest number first (the
-#: details below the table repeat them)
-_COLUMNS: tuple[tuple[str, int, int], ...] = (
-    ("Use", 3, 0),
-    ("Context", 22, 0),
-    ("State", 14, 0),
-    ("Version", 8, 4),
-    ("Provider", 9, 0),
-    ("Nodes", 5, 0),
-    ("Storage", 12, 3),
-    ("Balancer", 8, 1),
-    ("Rights", 10, 2),
-    ("Installed", 14, 5),
-)
+#: columns and their usual widths
+_COLUMNS = {
+    "Use": 3,
+    "Context": 22,
+    "State": 14,
+    "Version": 8,
+    "Provider": 9,
+    "Nodes": 5,
+    "Storage": 12,
+    "Balancer": 8,
+    "Rights": 10,
+    "Installed": 14,
+}
+#: the columns that are left out if there is no room, in this order. The details below the table repeat them
+_DISPENSABLE = ("Installed", "Version", "Storage", "Rights", "Balancer")
 
 
 def context_cells(row: SurveyRow, columns: dict[str, int], *, used: bool) -> tuple[Text, ...]:
     """The cells of a context in these columns."""
-    grey = "dim" if row.state in ("dead", "waiting") else ""
-    mark = Text("[x]" if used else "[ ]", style="bold green" if used else grey)
-    state = Text(_state_text(row), style="yellow" if _find_lack(row) else _STATE_STYLES.get(row.state, grey))
-    context = shortened(row.context, columns["Context"])
-    if row.state == "dead":
-        cells_by_column = {"Use": mark, "Context": Text(context, style=grey), "State": state}
-        return tuple(cells_by_column.get(name, Text("")) for name in columns)
-    cells_by_column = {
-        "Use": mark,
-        "Context": Text(context, style="bold" if used else ""),
-        "State": state,
-        **{
-            name: Text(_cut_text(value, columns.get(name, 0)), style=grey)
-            for name, value in _context_facts(row).items()
-        },
+    grey, is_dead = "dim" if row.state in ("dead", "waiting") else "", row.state == "dead"
+    cells = {
+        "Use": Text("[x]", "bold green") if used else Text("[ ]", grey),
+        "Context": Text(shortened(row.context, columns["Context"]), grey if is_dead else "bold" if used else ""),
+        "State": Text(_state_text(row), "yellow" if _find_lack(row) else _STATE_STYLES.get(row.state, grey)),
     }
-    return tuple(cells_by_column[name] for name in columns)
+    facts = {} if is_dead else _context_facts(row)
+    return tuple(
+        cells.get(name) or Text(_cut_text(facts.get(name, ""), width), grey) for name, width in columns.items()
+    )
 
 
 def _state_text(row: SurveyRow) -> str:
@@ -75,7 +68,6 @@ def _find_lack(row: SurveyRow) -> str:
 
 
 def _context_facts(row: SurveyRow) -> dict[str, str]:
-    """The facts of a context by column."""
     return {
         "Version": re.split(r"[-+]", row.version, maxsplit=1)[0],
         "Provider": "simulated" if row.simulated else {"plain": "other"}.get(row.provider or "", row.provider or ""),
@@ -91,22 +83,27 @@ def _context_facts(row: SurveyRow) -> dict[str, str]:
 
 def column_widths(room: int, rows: Iterable[SurveyRow] = ()) -> dict[str, int]:
     """The columns that fit into `room` cells, with their widths. Context names get the remaining width."""
-    row_facts = [{**_context_facts(row), "Context": row.context, "State": _state_text(row)} for row in rows]
-    chosen_widths = {name: width for name, width, _ in _COLUMNS}
-    longest = max((len(facts["Context"]) for facts in row_facts), default=64)
-    for name in chosen_widths.keys() - {"Use"} if row_facts else ():
-        chosen_widths[name] = min(chosen_widths[name], max(len(name), *(len(facts[name]) for facts in row_facts)))
-    if row_facts and not any(facts["Installed"] for facts in row_facts):
-        del chosen_widths["Installed"]
-    for name, _, _ in sorted((c for c in _COLUMNS if c[2]), key=lambda column: -column[2]):
-        if sum(chosen_widths.values()) + 2 * len(chosen_widths) > room:
-            chosen_widths.pop(name, None)
-    spare_width = max(0, room - sum(chosen_widths.values()) - 2 * len(chosen_widths))
-    context = min(64, max(longest, 7), chosen_widths["Context"] + spare_width)
-    if "Installed" in chosen_widths:
-        chosen_widths["Installed"] += spare_width - max(0, context - chosen_widths["Context"])
-    chosen_widths["Context"] = context
-    return chosen_widths
+    texts = [{**_context_facts(row), "Context": row.context, "State": _state_text(row)} for row in rows]
+    widths = _narrow_columns(texts) if texts else dict(_COLUMNS)
+    for name in _DISPENSABLE:
+        if sum(widths.values()) + 2 * len(widths) > room:
+            widths.pop(name, None)
+    spare_width = max(0, room - sum(widths.values()) - 2 * len(widths))
+    longest = max((len(row["Context"]) for row in texts), default=64)
+    context = min(64, max(longest, 7), widths["Context"] + spare_width)
+    if "Installed" in widths:
+        widths["Installed"] += spare_width - max(0, context - widths["Context"])
+    return widths | {"Context": context}
+
+
+def _narrow_columns(texts: Sequence[Mapping[str, str]]) -> dict[str, int]:
+    """No column is wider than its title and its texts."""
+    widths = {
+        name: min(width, max(len(name), *(len(row.get(name, "")) for row in texts))) for name, width in _COLUMNS.items()
+    }
+    if not any(row["Installed"] for row in texts):
+        del widths["Installed"]
+    return widths
 
 
 def shortened(context: str, room: int) -> str:
@@ -144,7 +141,7 @@ def context_details(row: SurveyRow, *, low: bool) -> FactList:
         lines = [("Server", row.server or "none"), *lines, *_list_contents(row)]
     elif not lines:
         lines = _list_contents(row)[:1]
-    return FactList(Content(""), [(label.ljust(26), text) for label, text in lines])
+    return FactList([(label.ljust(26), text) for label, text in lines])
 
 
 def _list_concerns(row: SurveyRow) -> list[tuple[str, str]]:

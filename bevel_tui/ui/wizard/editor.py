@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from textual.app import SuspendNotSupported
 
 from bevel_tui.records.errors import BevelError
-from bevel_tui.ui.widgets.dialog import Dialog, DialogButton, show_error
+from bevel_tui.ui.widgets.dialog import Dialog, DialogButton, show_errors
 from bevel_tui.ui.wizard.preset_file import PresetFile, write_preset
 
 if TYPE_CHECKING:
@@ -28,19 +28,17 @@ def edit_preset(screen: StepScreen, network: Network) -> None:
         path = setup.saved
         screen.save(lambda: _run_editor(screen, path))
         return
-    folder = tempfile.TemporaryDirectory(prefix="bevel-tui-")
-    try:
+    with show_errors(screen.app):
         text = setup.file.merge(network)[0] if setup.file is not None else None
-    except BevelError as error:
-        folder.cleanup()
-        show_error(screen.app, error)
-        return
-    _run_editor(screen, write_preset(Path(folder.name) / f"{network.name}.yaml", network, text).path, folder)
+        folder = tempfile.TemporaryDirectory(prefix="bevel-tui-")
+        _run_editor(screen, write_preset(Path(folder.name) / f"{network.name}.yaml", network, text).path, folder)
 
 
 def _run_editor(screen: StepScreen, path: Path, folder: tempfile.TemporaryDirectory[str] | None = None) -> None:
-    def answered(answer: str | None) -> None:
-        if answer == "again":
+    again = DialogButton("e", "Edit it again")
+
+    def answered(answer: DialogButton | None) -> None:
+        if answer == again:
             _run_editor(screen, path, folder)
         elif folder is not None:
             folder.cleanup()
@@ -60,10 +58,7 @@ def _run_editor(screen: StepScreen, path: Path, folder: tempfile.TemporaryDirect
     try:
         edited = PresetFile.read(path)
     except BevelError as error:
-        answers = (
-            DialogButton("again", "Edit it again", "e"),
-            DialogButton("keep", "Continue with my earlier answers", "c"),
-        )
+        answers = (again, DialogButton("c", "Continue with my earlier answers"))
         screen.app.push_screen(
             Dialog("The preset has errors", "\n".join((error.message, *error.details)), answers), answered
         )

@@ -20,6 +20,18 @@ from bevel_tui.ui.widgets.key_links import link_keys
 from bevel_tui.ui.widgets.options import DescribedOptions, OptionEntry
 
 
+def _match_files(text: str) -> tuple[str, list[str]]:
+    """The folder of a typed path as it was typed, and the names in it that match the rest. A lone folder ends in a slash."""
+    typed = Path(os.path.expanduser(text))  # noqa: PTH111 - pathlib raises an error for an unknown user
+    folder, start = (typed, "") if text.endswith(os.sep) else (typed.parent, typed.name)
+    try:
+        paths = sorted(path for path in folder.iterdir() if path.name.startswith(start))
+    except OSError:
+        paths = []
+    end = os.sep if len(paths) == 1 and paths[0].is_dir() else ""
+    return text[: len(text) - len(start)], [path.name + end for path in paths]
+
+
 class FileDialog(ModalScreen[Path | None]):
     """Returns the path, or None for Esc. When opening, the file must exist, or the text must name a shipped preset."""
 
@@ -71,7 +83,6 @@ class FileDialog(ModalScreen[Path | None]):
             examples.add_options(self._options(event.value) or self._options(""))
 
     def on_option_list_option_selected(self, event: DescribedOptions.OptionSelected) -> None:
-        """Return the selected example."""
         self.dismiss(Path(event.option.id or ""))
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
@@ -79,7 +90,6 @@ class FileDialog(ModalScreen[Path | None]):
         return isinstance(self.focused, Input) if action == "list" else super().check_action(action, parameters)
 
     def action_list(self) -> None:
-        """Focus the list."""
         for examples in self.query("#examples").results(DescribedOptions):
             examples.highlighted = 0
             self.set_focus(examples)
@@ -111,19 +121,12 @@ class FileDialog(ModalScreen[Path | None]):
     def action_complete(self) -> None:
         """Complete the path as far as it is unambiguous."""
         entry = self.query_one(Input)
-        typed = Path(os.path.expanduser(entry.value))  # noqa: PTH111 - pathlib raises an error for an unknown user
-        folder, start = (typed, "") if entry.value.endswith(os.sep) else (typed.parent, typed.name)
-        try:
-            matching_paths = sorted(p for p in folder.iterdir() if p.name.startswith(start))
-        except OSError:
-            matching_paths = []
-        names = [p.name for p in matching_paths] or [name for name in self._names if name.startswith(entry.value)]
+        stem, names = _match_files(entry.value)
+        if not names:
+            stem, names = "", [name for name in self._names if name.startswith(entry.value)]
         if not names:
             return
-        common = os.path.commonprefix(names)  # noqa: RUF071 - letter by letter, as shells complete
-        stem = entry.value[: len(entry.value) - len(start)] if matching_paths else ""
-        end = os.sep if len(matching_paths) == 1 and matching_paths[0].is_dir() else ""
-        entry.value = f"{stem}{common}{end}"
+        entry.value = stem + os.path.commonprefix(names)  # noqa: RUF071 - letter by letter, as shells complete
         entry.cursor_position = len(entry.value)
         if len(names) > 1:
             name_list = ", ".join(names[:12]) + (" ..." if len(names) > 12 else "")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from textual.app import ComposeResult
 from textual.content import Content
 from textual.widgets import Static
@@ -23,6 +25,14 @@ from bevel_tui.ui.wizard.step import StepScreen
 _TYPE: YamlPath = ("gateway", "type")
 _EDITION: YamlPath = ("gateway", "edition")
 _EXISTING = "existing"
+
+
+def _list_editions(gateway: str) -> Iterator[tuple[str, str, str]]:
+    for edition in field(_EDITION).choices if gateway == "ambassador" else ("",):
+        title, sentence = (
+            field(_EDITION).describe(edition) if edition == "edge-stack" else choices.GATEWAYS[gateway][:2]
+        )
+        yield f"{gateway}:{edition}".rstrip(":"), title, sentence
 
 
 class GatewayScreen(StepScreen):
@@ -64,16 +74,14 @@ class GatewayScreen(StepScreen):
         new: list[tuple[str, str, str]] = []
         existing: list[tuple[str, str, str]] = []
         for name in (name for name in possible if name != "none"):
-            about, is_installable = choices.GATEWAYS[name], GATEWAYS[name].is_installable
-            editions = field(_EDITION).choices if name == "ambassador" else ("",)
-            for edition in editions if is_installable else ():
-                title, sentence = field(_EDITION).describe(edition) if edition == "edge-stack" else about[:2]
-                new.append((f"{name}:{edition}".rstrip(":"), title, sentence))
+            about, sentence = choices.GATEWAYS[name], choices.GATEWAYS[name].sentence
+            if GATEWAYS[name].is_installable:
+                new += _list_editions(name)
+                sentence = "You enter the name of its Service"
             if found := self._list_found(name):
                 scope = "Found in" if len(found) >= len(self.draft.clusters) else "Only in"
                 existing.insert(0, (f"{name}:{_EXISTING}", about.title, f"{scope} {', '.join(found)}"))
             else:
-                sentence = "You enter the name of its Service" if is_installable else about.sentence
                 existing.append((f"{name}:{_EXISTING}", about.title, sentence))
         groups = {"Install a new one": new, "Use one that your clusters have": existing}
         if any(map(self._list_found, possible)):
@@ -98,14 +106,9 @@ class GatewayScreen(StepScreen):
         return f"{name}:{self.draft.get(_EDITION) or field(_EDITION).default}" if name == "ambassador" else name
 
     def on_mount(self) -> None:
-        super().on_mount()
-        if self._focus is not None and self._focus != _TYPE:
-            self.query_one(Form).focus_first(self._focus)
-        else:
-            self.query_one("#gateways").focus()
+        self.focus_question("#gateways", _TYPE)
 
     def on_choice_changed(self, event: Choice.Changed) -> None:
-        """Choose the gateway."""
         name, _, variant = str(event.value).partition(":")
         self.draft.set(_TYPE, name)
         if variant not in ("", _EXISTING):
@@ -113,10 +116,6 @@ class GatewayScreen(StepScreen):
         for index in range(len(self.draft.clusters)):
             self.draft.set((SWITCH, "edge", index), _EXISTING if variant == _EXISTING else "install")
         self.call_later(self.answered, _TYPE)
-
-    def on_choice_accepted(self) -> None:
-        """Focus the first field."""
-        self.query_one(Form).focus_first()
 
     def show_answers(self) -> None:
         """Update the ports."""

@@ -5,11 +5,12 @@ No preset file is needed, because the clusters store the preset. Each action sho
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import aclosing, suppress
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, Literal, cast
 
 from bevel_tui import api
 from bevel_tui.api import backup_files
@@ -24,8 +25,17 @@ from bevel_tui.ui.deployment.session import Deployment
 from bevel_tui.ui.network_keys import MENU
 from bevel_tui.ui.typed_path import read_typed_path
 from bevel_tui.ui.widgets.choice import ChoiceList
-from bevel_tui.ui.widgets.dialog import Dialog, DialogButton, show_error
-from bevel_tui.ui.widgets.question_dialog import DialogQuestion, QuestionDialog, ask_consent
+from bevel_tui.ui.widgets.dialog import (
+    NOT_NOW,
+    DialogButton,
+    DialogQuestion,
+    QuestionDialog,
+    ask_consent,
+    offer_answers,
+    require,
+    show_dialog,
+    show_errors,
+)
 from bevel_tui.ui.wizard.settings import SettingsScreen
 from bevel_tui.ui.wizard.step import screen_of
 from bevel_tui.ui.wizard.task_screen import TaskScreen
@@ -33,7 +43,7 @@ from bevel_tui.views.confirmation_text import targets
 from bevel_tui.views.effects import list_effect_lines
 from bevel_tui.views.network_state import RESUME, NetworkState
 from bevel_tui.views.renewal import describe_renewal, list_next_steps
-from bevel_tui.views.state_labels import clean, few, plural
+from bevel_tui.views.state_labels import clean, few, plural, strip_styles
 
 if TYPE_CHECKING:
     from textual.app import App
@@ -42,38 +52,28 @@ if TYPE_CHECKING:
     from bevel_tui.network.model import Network
     from bevel_tui.operations.backup.backup_file import Backup
     from bevel_tui.records.renewal import Renewal
-    from bevel_tui.ui.deployment.run_host import RunHost
+    from bevel_tui.ui.deployment.session import RunHost
     from bevel_tui.ui.wizard.session import Setup
 
 _DAY = 86400
 
 
-def confirm_discard(app: App[Any], setup: Setup, go_on: Callable[[], None]) -> None:
+def confirm_discard(app: App[int], setup: Setup, go_on: Callable[[], None]) -> None:
     """Call `go_on`, which replaces the wizard's answers. Ask first if they are neither saved nor deployed."""
     runs = [session.view for session in cast("RunHost", app).sessions if session.view.command == "deploy"]
     has_failed = bool(runs) and (runs[-1].finished is None or runs[-1].finished.outcome not in ("ok", "unreachable"))
     if not setup.dirty or (setup.draft.judge().network in setup.deployed.values() and not has_failed):
         go_on()
         return
-    answers = (
-        DialogButton("keep", "Keep them, and return to them", "k"),
-        DialogButton("discard", "Discard them", "d", danger=True),
-    )
     text = f"The wizard has unsaved answers for {setup.draft.get(('name',))}."
-
-    def answered(answer: str | None) -> None:
-        if answer == "discard":
-            go_on()
-        elif answer == "keep":
-            app.push_screen(screen_of("review", setup))
-
-    app.push_screen(Dialog("Discard your answers?", text, answers), answered)
+    keep = DialogButton("k", "Keep them, and return to them", lambda: app.push_screen(screen_of("review", setup)))
+    offer_answers(app, "Discard your answers?", text, keep, DialogButton("d", "Discard them", go_on, danger=True))
 
 
 class NetworkActions:
     """The actions on one network, as its clusters have stored it."""
 
-    def __init__(self, app: App[Any], setup: Setup, network: Network, *, simulated: bool = False) -> None:
+    def __init__(self, app: App[int], setup: Setup, network: Network, *, simulated: bool = False) -> None:
         self._app, self._setup, self._network, self._simulated = app, setup, setup.aim(network), simulated
 
     def _find_preset(self) -> Path | None:
@@ -85,8 +85,7 @@ class NetworkActions:
         return None
 
     def _write_command(self, verb: str, *options: str) -> str:
-        kubeconfig = ("--kubeconfig", self._setup.kubeconfig) if self._setup.kubeconfig else ()
-        return " ".join(map(quoted, ("bevel-tui", verb, self._network.name, *options, *kubeconfig)))
+        return _join_command(self._setup.kubeconfig, verb, self._network.name, *options)
 
     def _describe_places(self) -> str:
         return ", ".join(f"{name} (context {context})" for name, context in targets(self._network))
@@ -128,26 +127,22 @@ class NetworkActions:
 
             self._load_answers(add_entry)
 
-        def chosen(answer: str | None) -> None:
-            if answer is None:
-                return
-            table = offered[int(answer)]
+        def choose_owner(table: tables.ListTable) -> None:
             if table.is_by_organization:
                 choice = ChoiceList(organizations, "", title=f"Add a {table.noun} to which organization?")
-                self._app.push_screen(
-                    choice, lambda name: open_entry(table, organizations.index(name)) if name else None
-                )
+                show_dialog(self._app, choice, lambda name: open_entry(table, organizations.index(name)))
             else:
                 open_entry(table)
 
         if len(offered) == 1:
             open_entry(offered[0])
             return
-        answers = [
-            DialogButton(str(index), table.noun.capitalize(), str(index + 1)) for index, table in enumerate(offered)
-        ]
-        self._app.push_screen(
-            Dialog(f"Add to {self._network.name}", "You see the changes before anything is deployed.", answers), chosen
+        answers = (
+            DialogButton(str(n), each.noun.capitalize(), partial(choose_owner, each))
+            for n, each in enumerate(offered, 1)
+        )
+        offer_answers(
+            self._app, f"Add to {self._network.name}", "You see the changes before anything is deployed.", *answers
         )
 
     # ------------------------------------------------------------ renew
@@ -159,49 +154,36 @@ class NetworkActions:
             self._app.notify(f"There is nothing to renew: {record.title} uses keys that never expire.")
             return
 
-        def answered(answers: list[str] | None) -> None:
-            if answers is not None:
-                self._app.run_worker(
-                    self._offer_renewal(int(answers[0])), name="renewals", group="renewals", exclusive=True
-                )
-
         def find_fault(answers: list[str]) -> str | None:
-            return (
-                None
-                if answers[0].isascii() and answers[0].isdecimal() and 0 < int(answers[0]) < 100_000
-                else "Type a number of days."
-            )
+            is_valid = answers[0].isascii() and answers[0].isdecimal() and 0 < int(answers[0]) < 100_000
+            return None if is_valid else "Type a number of days."
 
+        title = f"Renew certificates of {self._network.name}"
         text = "The keys do not change. You see the certificates before they are renewed."
         question = DialogQuestion("Renew those that expire within this number of days", "90")
-        self._app.push_screen(
-            QuestionDialog(
-                f"Renew certificates of {self._network.name}",
-                text,
-                [question],
-                verb="lists them",
-                find_fault=find_fault,
-            ),
-            answered,
-        )
+        dialog = QuestionDialog(title, text, [question], verb="lists them", find_fault=find_fault)
+        show_dialog(self._app, dialog, lambda answers: self._start(self._list_renewals(int(answers[0])), "renewals"))
 
-    async def _offer_renewal(self, days: int) -> None:
-        try:
-            found = await api.due_renewals(self._network, days * _DAY, kubeconfig=self._setup.kubeconfig)
-        except BevelError as error:
-            show_error(self._app, error)
-            return
-        due = [renewal for renewal in found if renewal.state == "due"]
-        listing = "\n".join(
-            "".join(text for text, _ in describe_renewal(renewal)) for renewal in found if renewal.state != "due"
-        )
-        if not due:
-            text = listing or f"None of your certificates expires within {plural(days, 'day')}."
-            answers = (DialogButton("close", "Close", "c"), DialogButton("again", "Choose a longer period", "p"))
-            self._app.push_screen(
-                Dialog("Nothing to renew", text, answers), lambda answer: self.renew() if answer == "again" else None
-            )
-            return
+    def _start(self, work: Awaitable[None], group: str) -> None:
+        """Do work that asks the clusters. It ends earlier work of its group, and its error appears in a dialog."""
+
+        async def run() -> None:
+            with show_errors(self._app):
+                await work
+
+        self._app.run_worker(run(), name=group, group=group, exclusive=True)
+
+    async def _list_renewals(self, days: int) -> None:
+        renewals = await api.due_renewals(self._network, days * _DAY, kubeconfig=self._setup.kubeconfig)
+        others = "\n".join(strip_styles(describe_renewal(renewal)) for renewal in renewals if renewal.state != "due")
+        if due := [renewal for renewal in renewals if renewal.state == "due"]:
+            self._confirm_renewal(days, due, others)
+        else:
+            text = others or f"None of your certificates expires within {plural(days, 'day')}."
+            again = DialogButton("p", "Choose a longer period", self.renew)
+            offer_answers(self._app, "Nothing to renew", text, DialogButton("c", "Close"), again)
+
+    def _confirm_renewal(self, days: int, due: list[Renewal], others: str) -> None:
         command = self._write_command("renew", "--within", f"{days}d")
         names: dict[str, list[str]] = {}
         for renewal in due:
@@ -209,22 +191,15 @@ class NetworkActions:
         parts = (
             f"The nodes in {self._describe_places()} restart one at a time.",
             "\n".join(f"  {organization}: {few(identities, 8)}" for organization, identities in names.items()),
-            listing,
+            others,
             f"As a command: {command}",
         )
-        screen = TaskScreen(
-            "Renewal", self._network.name, command, lambda task: self._renew(task, days, due), simulated=self._simulated
-        )
-        answers = (DialogButton("not", "Not now", "n"), DialogButton("renew", "Renew", "r", danger=True))
-        dialog = Dialog(
-            f"Renew {plural(len(due), 'identity', 'identities')}?", "\n\n".join(filter(None, parts)), answers
-        )
+        start = partial(self._open_task, "Renewal", command, lambda task: self._renew(task, days, due))
+        title, text = f"Renew {plural(len(due), 'identity', 'identities')}?", "\n\n".join(filter(None, parts))
+        offer_answers(self._app, title, text, NOT_NOW, DialogButton("r", "Renew", start, danger=True))
 
-        def answered(answer: str | None) -> None:
-            if answer == "renew":
-                self._app.push_screen(screen)
-
-        self._app.push_screen(dialog, answered)
+    def _open_task(self, title: str, command: str, work: Callable[[TaskScreen], Awaitable[str]]) -> None:
+        self._app.push_screen(TaskScreen(title, self._network.name, command, work, simulated=self._simulated))
 
     async def _renew(self, task: TaskScreen, days: int, due: list[Renewal]) -> str:
         renewing = api.renew(self._network, days * _DAY, kubeconfig=self._setup.kubeconfig, cancel=task.cancel)
@@ -248,57 +223,44 @@ class NetworkActions:
                 return error.message
             return None if answers[0] else "Type the path to a folder."
 
-        def answered(answers: list[str] | None) -> None:
-            if answers is not None:
-                self._ask_about_volumes(read_typed_path(answers[0]), answers[1])
-
+        name = self._network.name
         questions = (
-            DialogQuestion("Folder", f"{self._network.name}-backup"),
+            DialogQuestion("Folder", f"{name}-backup"),
             DialogQuestion(
-                "Public key of age or SSH, or its file",
-                placeholder=f"empty: create the key {self._network.name}-key.txt",
+                "Public key of age or SSH, or its file", placeholder=f"empty: create the key {name}-key.txt"
             ),
         )
         text = "Each organization gets one encrypted file with its keys, genesis and certificates."
-        self._app.push_screen(
-            QuestionDialog(f"Back up {self._network.name}", text, questions, verb="continues", find_fault=find_fault),
-            answered,
-        )
+        dialog = QuestionDialog(f"Back up {name}", text, questions, verb="continues", find_fault=find_fault)
+        show_dialog(self._app, dialog, lambda answers: self._ask_about_volumes(read_typed_path(answers[0]), answers[1]))
 
     def _ask_about_volumes(self, folder: Path, key: str) -> None:
-        def answered(volumes: Any) -> None:
-            if volumes is None:
-                return
-            try:
-                key_file, recipient = (
-                    (None, key) if key else backup_files.create_key(Path(f"{self._network.name}-key.txt"))
-                )
-                keys = backup_files.read_recipients([recipient])
-            except BevelError as error:
-                show_error(self._app, error)
-                return
+        start = partial(self._start_backup, folder, key)
+        offer_answers(
+            self._app,
+            "Save the volumes too?",
+            f"A node gets the ledger back from the other nodes. Some data, such as a CA's users, is only in its volumes in {self._describe_places()}.",
+            DialogButton("w", "Without volumes; nothing changes in the clusters", partial(start, "none")),
+            DialogButton("c", "Copy the volumes; each node stops for its copy", partial(start, "copy"), danger=True),
+            DialogButton("s", "Take VolumeSnapshots; each node stops briefly", partial(start, "snapshot"), danger=True),
+        )
+
+    def _start_backup(self, folder: Path, key: str, volumes: Literal["none", "copy", "snapshot"]) -> None:
+        async def work(task: TaskScreen) -> str:
             options = backup_files.BackupOptions(
                 recipients=keys, folder=folder, volumes=volumes, kubeconfig=self._setup.kubeconfig
             )
-
+            if key_file is not None:
+                task.tell(f"{key_file}: a new private key")
+            await backup_files.write_backups(self._network, options, task.cancel, tell=task.tell, warn=task.warn)
             key_note = f" Only {key_file} opens it: keep that file apart from the backup." if key_file else ""
+            return f"The backup is in {folder}.{key_note}"
 
-            async def work(task: TaskScreen) -> str:
-                if key_file is not None:
-                    task.tell(f"{key_file}: a new private key")
-                await backup_files.write_backups(self._network, options, task.cancel, tell=task.tell, warn=task.warn)
-                return f"The backup is in {folder}.{key_note}"
-
+        with show_errors(self._app):
+            key_file, recipient = (None, key) if key else backup_files.create_key(Path(f"{self._network.name}-key.txt"))
+            keys = backup_files.read_recipients([recipient])
             command = self._write_command("backup", "--to", recipient, "--folder", str(folder), "--volumes", volumes)
-            self._app.push_screen(TaskScreen("Backup", self._network.name, command, work, simulated=self._simulated))
-
-        answers = (
-            DialogButton("none", "Without volumes; nothing changes in the clusters", "w"),
-            DialogButton("copy", "Copy the volumes; each node stops for its copy", "c", danger=True),
-            DialogButton("snapshot", "Take VolumeSnapshots; each node stops briefly", "s", danger=True),
-        )
-        text = f"A node gets the ledger back from the other nodes. Some data, such as a CA's users, is only in its volumes in {self._describe_places()}."
-        self._app.push_screen(Dialog("Save the volumes too?", text, answers), answered)
+            self._open_task("Backup", command, work)
 
     def restore(self) -> None:
         """Restore an organization from a backup."""
@@ -308,9 +270,7 @@ class NetworkActions:
 
     def close(self) -> None:
         """Close the network to strangers, after a confirmation."""
-        if all(
-            organization.state == "existing" for organization in self._network.organizations if organization.managed
-        ):
+        if all(each.state == "existing" for each in self._network.organizations if each.managed):
             self._app.notify(
                 "The organizations are adopted. Close them with the tool that deployed them.", severity="warning"
             )
@@ -325,61 +285,43 @@ class NetworkActions:
 
     def _deploy_stored(self, verb: str, options: RunOptions, text: str = "") -> None:
         self._app.notify(f"Comparing {self._network.name} with its preset...", timeout=2)
-        self._app.run_worker(self._confirm_deployment(verb, options, text), name=verb, group="preview", exclusive=True)
+        self._start(self._confirm_deployment(verb, options, text), "preview")
 
     async def _confirm_deployment(self, verb: str, options: RunOptions, text: str) -> None:
         """Without a text and without effects, there is nothing to confirm."""
-        try:
-            deployed = await read_deployed(self._network, kubeconfig=self._setup.kubeconfig)
-            preview = await api.preview(deployed, replace(options, journal=False)) if deployed else None
-        except BevelError as error:
-            show_error(self._app, error)
-            return
-        if deployed is None or preview is None:
+        deployed = await read_deployed(self._network, kubeconfig=self._setup.kubeconfig)
+        if deployed is None:
             self._app.notify("The clusters store only the first preset. Add later changes to it.", severity="warning")
             self.review()
             return
-        deployment = Deployment(network=deployed, options=replace(options, shown=preview.shown))
+        preview = await api.preview(deployed, replace(options, journal=False))
+        start = partial(self._open_run, Deployment(network=deployed, options=replace(options, shown=preview.shown)))
+        if text or preview.effects:
+            effects = "\n".join(map(clean, list_effect_lines(preview)))
+            yes = DialogButton(verb[0].lower(), f"{verb} it", start, danger=True)
+            offer_answers(self._app, f"{verb} {self._network.name}?", f"{effects}\n\n{text}".strip(), NOT_NOW, yes)
+        else:
+            start()
 
-        def start(answer: str | None) -> None:
-            if answer == "start":
-                self._app.push_screen(DeployScreen(deployment))
-
-        if not (text or preview.effects):
-            start("start")
-            return
-        answers = (
-            DialogButton("not", "Not now", "n"),
-            DialogButton("start", f"{verb} it", verb[0].lower(), danger=True),
-        )
-        effects = "\n".join(map(clean, list_effect_lines(preview)))
-        self._app.push_screen(Dialog(f"{verb} {self._network.name}?", f"{effects}\n\n{text}".strip(), answers), start)
+    def _open_run(self, deployment: Deployment) -> None:
+        self._app.push_screen(DeployScreen(deployment))
 
     def destroy(self) -> None:
         """Ask whether the data stays, let the user type the network's name, and remove the network."""
-        answers = (
-            DialogButton("keep", "Stop it: remove the nodes, and keep the ledger data", "k"),
-            DialogButton("purge", "Also delete the ledger data and keys", "p", danger=True),
-        )
-        self._app.push_screen(
-            Dialog(f"Destroy {self._network.name}", "You confirm in the next step.", answers),
-            lambda answer: None if answer is None else self._confirm_removal(purges=answer == "purge"),
-        )
+        keep = DialogButton("k", "Stop it: remove the nodes, and keep the ledger data", self._confirm_removal)
+        purge = DialogButton("p", "Also delete the ledger data and keys", self.purge, danger=True)
+        offer_answers(self._app, f"Destroy {self._network.name}", "You confirm in the next step.", keep, purge)
 
-    def _confirm_removal(self, *, purges: bool) -> None:
+    def _confirm_removal(self, *, purges: bool = False) -> None:
         options = self._setup.make_options(purge_data=purges)
         if all(organization.managed for organization in self._network.organizations):
             self._ask_for_name(options)
         else:
-            self._app.run_worker(self._preview_removal(options), name="removal", group="preview", exclusive=True)
+            self._start(self._preview_removal(options), "preview")
 
     async def _preview_removal(self, options: RunOptions) -> None:
         """Organizations of other operators remain, so the question says what they lose."""
-        try:
-            preview = await preview_removal(self._network, options)
-        except BevelError as error:
-            show_error(self._app, error)
-            return
+        preview = await preview_removal(self._network, options)
         needs = tuple(dict.fromkeys(change.needs for change in preview.changes if change.needs))
         losses = [f"! {clean(str(effect))}" for effect in preview.effects]
         self._ask_for_name(replace(options, shown=preview.shown, allow_destructive=needs), losses)
@@ -393,13 +335,12 @@ class NetworkActions:
         lines = (f"All nodes of {name} are removed from {self._describe_places()}. {effect}", *losses, "")
         text = "\n".join((*lines, f"As a command: {self._write_command('destroy', *flags)}"))
 
-        def start(answers: list[str] | None) -> None:
-            if answers is not None:
-                self._setup.forget(name)
-                self._app.push_screen(DeployScreen(Deployment(network=self._network, options=options, destroy=True)))
+        def start(_names: list[str]) -> None:
+            self._setup.forget(name)
+            self._open_run(Deployment(network=self._network, options=options, destroy=True))
 
         names = [name, *options.allow_destructive]
-        self._app.push_screen(ask_consent(f"Destroy {name}", text, names, verb="destroys"), start)
+        show_dialog(self._app, ask_consent(f"Destroy {name}", text, names, verb="destroys"), start)
 
     def purge(self) -> None:
         """Delete the network with its data, after a confirmation."""
@@ -411,32 +352,29 @@ class NetworkActions:
         self, state: NetworkState, *, can_close: bool = False, watch: Callable[[], None] | None = None
     ) -> None:
         """List the actions that make sense in this state, the next one first. `watch` opens the dashboard."""
-        entries = {verb: entry for verb, entry in MENU.items() if verb != "close" or can_close}
         text = f"{clean(state.text)}."
         if state.action == RESUME:
-            entries = {
-                "resume": (
-                    "r",
-                    "Resume: show the records" if state.name == "waiting" else "Resume: deploy its last preset",
-                ),
-                "edit": MENU["edit"],
-            }
-            if state.name == "stopped":
-                entries["purge"] = ("p", "Purge: delete its ledger data and keys")
-            else:
-                entries |= {verb: MENU[verb] for verb in ("back_up", "restore", "destroy")}
+            answers = self._list_ways_to_resume(state)
             text += f"\n\nAs a command: {self._write_command('deploy')}"
+        else:
+            answers = self._list_answers(*(verb for verb in MENU if verb != "close" or can_close))
         if watch is not None and state.has_nodes:
-            entries["watch"] = ("w", "Watch it in the dashboard")
+            answers.append(DialogButton("w", "Watch it in the dashboard", watch))
+        offer_answers(self._app, f"{self._network.name}: {state.word}", text, *answers)
 
-        def chosen(verb: str | None) -> None:
-            if verb == "watch" and watch is not None:
-                watch()
-            elif verb is not None:
-                getattr(self, verb)()
+    def _list_answers(self, *verbs: str) -> list[DialogButton]:
+        return [DialogButton(*MENU[verb], getattr(self, verb)) for verb in verbs]
 
-        answers = [DialogButton(verb, words, key, danger=verb == "purge") for verb, (key, words) in entries.items()]
-        self._app.push_screen(Dialog(f"{self._network.name}: {state.word}", text, answers), chosen)
+    def _list_ways_to_resume(self, state: NetworkState) -> list[DialogButton]:
+        label = "Resume: show the records" if state.name == "waiting" else "Resume: deploy its last preset"
+        answers = [DialogButton("r", label, self.resume), *self._list_answers("edit")]
+        if state.name == "stopped":
+            return [*answers, DialogButton("p", "Purge: delete its ledger data and keys", self.purge, danger=True)]
+        return answers + self._list_answers("back_up", "restore", "destroy")
+
+
+def _join_command(kubeconfig: str | None, *words: str) -> str:
+    return " ".join(map(quoted, ("bevel-tui", *words, *(("--kubeconfig", kubeconfig) if kubeconfig else ()))))
 
 
 def is_same_network(preset: Network, deployed: Network) -> bool:
@@ -446,44 +384,43 @@ def is_same_network(preset: Network, deployed: Network) -> bool:
     return preset.name == deployed.name and not list_preset_changes(deployed, preset)
 
 
-def restore_backup(app: App[Any], setup: Setup, network: str = "") -> None:
+def restore_backup(app: App[int], setup: Setup, network: str = "") -> None:
     """Ask for a backup and its key, and restore it. `network` only suggests the files: the backup may be of a lost one."""
     opened: list[tuple[Backup, list[bytes]]] = []
 
     def find_fault(answers: list[str]) -> str | None:
+        file, key_file, passphrase = answers
         try:
             opened.append(
-                backup_files.open_backup(
-                    read_typed_path(answers[0]), [read_typed_path(answers[1])], lambda _: answers[2]
-                )
+                backup_files.open_backup(read_typed_path(file), [read_typed_path(key_file)], lambda _: passphrase)
             )
         except BevelError as error:
             return error.message
         return None
 
-    def answered(answers: list[str] | None) -> None:
-        if answers is not None:
-            _confirm_restore(app, setup, *opened[-1], read_typed_path(answers[0]), answers[1])
+    def confirm(answers: list[str]) -> None:
+        _confirm_restore(app, setup, *opened[-1], read_typed_path(answers[0]), answers[1])
 
-    backups = sorted(Path().glob(f"{network or '*'}-backup/*Z.age"), key=lambda path: path.stat().st_mtime)
-    keys = sorted(Path().glob(f"{network or '*'}-key*.txt"), key=lambda path: path.stat().st_mtime)
+    name = network or "*"
     questions = (
-        DialogQuestion("Backup of one organization", str(backups[-1]) if backups else "", "a file that ends in .age"),
-        DialogQuestion("File with the private key", str(keys[-1]) if keys else ""),
+        DialogQuestion("Backup of one organization", _find_newest(f"{name}-backup/*Z.age"), "a file that ends in .age"),
+        DialogQuestion("File with the private key", _find_newest(f"{name}-key*.txt")),
         DialogQuestion("Passphrase of the key, if it has one", secret=True),
     )
     text = "Only what the cluster lacks is created."
-    app.push_screen(
-        QuestionDialog("Restore a backup", text, questions, verb="continues", find_fault=find_fault), answered
+    show_dialog(
+        app, QuestionDialog("Restore a backup", text, questions, verb="continues", find_fault=find_fault), confirm
     )
 
 
+def _find_newest(pattern: str) -> str:
+    return str(max(Path().glob(pattern), key=lambda path: path.stat().st_mtime, default=""))
+
+
 def _confirm_restore(
-    app: App[Any], setup: Setup, backup: Backup, identities: list[bytes], file: Path, key_file: str
+    app: App[int], setup: Setup, backup: Backup, identities: list[bytes], file: Path, key_file: str
 ) -> None:
-    def answered(answers: list[str] | None) -> None:
-        if answers is None:
-            return
+    def restore(answers: list[str]) -> None:
         context = answers[0]
         kubeconfig_file = backup_files.choose_kubeconfig(backup, context, setup.kubeconfig)
         options = backup_files.RestoreOptions(
@@ -503,10 +440,7 @@ def _confirm_restore(
                     _review_restored(app, setup, network, backup.cluster, context), name="restored", group="restored"
                 )
 
-        kubeconfig = ("--kubeconfig", kubeconfig_file) if kubeconfig_file else ()
-        command = " ".join(
-            map(quoted, ("bevel-tui", "restore", str(file), "--key", key_file, "--context", context, *kubeconfig))
-        )
+        command = _join_command(kubeconfig_file, "restore", str(file), "--key", key_file, "--context", context)
         task = TaskScreen(
             "Restore", backup.network, command, work, can_stop=False, simulated=setup.simulated is not None
         )
@@ -514,15 +448,11 @@ def _confirm_restore(
 
     text = f"{backup.organization} in network {backup.network}, backed up {backup.taken}, with {plural(len(backup.volumes), 'volume')}."
     question = DialogQuestion("Restore to this context", backup.context)
-    app.push_screen(
-        QuestionDialog(
-            "Restore?", text, [question], verb="restores", find_fault=lambda a: None if a[0] else "Type a context."
-        ),
-        answered,
-    )
+    dialog = QuestionDialog("Restore?", text, [question], verb="restores", find_fault=require("Type a context."))
+    show_dialog(app, dialog, restore)
 
 
-async def _review_restored(app: App[Any], setup: Setup, backed_up: Network, cluster: str, context: str) -> None:
+async def _review_restored(app: App[int], setup: Setup, backed_up: Network, cluster: str, context: str) -> None:
     """Open the review of a restored network. Its clusters may know a newer preset than the backup."""
 
     def move(network: Network) -> Network:

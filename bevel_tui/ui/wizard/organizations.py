@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import ClassVar
 
 from rich.text import Text
+from textual import on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Vertical
@@ -18,7 +19,7 @@ from bevel_tui.network.wizard.tables import ORGANIZATIONS, ListTable
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.choice import ChoiceList
-from bevel_tui.ui.widgets.form import FieldRow, Form
+from bevel_tui.ui.widgets.form import FieldRow, Form, draw_complaint, show_answer
 from bevel_tui.ui.widgets.key_links import link_actions
 from bevel_tui.ui.widgets.table import Table, plain_cell
 from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
@@ -59,7 +60,6 @@ class OrganizationsScreen(StepScreen):
 
     async def on_mount(self) -> None:  # type: ignore[override]
         self._fill_table()
-        super().on_mount()
         self.set_focus(self.table)
         if self._focus is not None:
             self.select_entry(self._focus)
@@ -99,21 +99,13 @@ class OrganizationsScreen(StepScreen):
         self.query_one("#question").display = len(all_tables) > 1  # the tabs have taken its place
         box.border_subtitle = link_actions(("add", "+ Add"), ("remove", "- Remove"))
         owner = ["Organization"] if self._list.is_by_organization else []
-        labels = [
-            "",
-            self._list.noun.capitalize(),
-            *owner,
-            *(field.label for field in self._list_columns((*self._list.path, 0))),
-        ]
+        fields = self._list_columns((*self._list.path, 0))
+        labels = ["", self._list.noun.capitalize(), *owner, *(field.label for field in fields)]
         with self.prevent(DataTable.RowHighlighted):
-            if labels != [column.label.plain for column in table.ordered_columns]:
-                table.clear(columns=True)
-                table.add_columns(*labels)
-            row = table.cursor_row
-            table.fill(
-                (str(number), self._cells_of(root))
-                for number, root in enumerate(tables.list_entries(self.draft, self._list))
-            )
+            row = table.cursor_row if labels == [column.label.plain for column in table.ordered_columns] else 0
+            table.set_columns(labels)
+            roots = tables.list_entries(self.draft, self._list)
+            table.fill((str(number), self._cells_of(root)) for number, root in enumerate(roots))
             table.move_cursor(row=row)
         self.refresh_bindings()
 
@@ -130,16 +122,14 @@ class OrganizationsScreen(StepScreen):
         ]
         if self._list.is_by_organization:
             cells.append(plain_cell(tables.name_entry(self.draft, root[:2])))
-        for field in self._list_columns(root):
-            value = self.draft.get(field.path)
-            cells.append(
-                plain_cell(
-                    field.show(field.default if value is None else value) or ("all" if field.kind == "list" else "-")
-                )
-            )
-            cells[-1].truncate(_WIDEST, overflow="ellipsis")
-        return tuple(cells)
+        return (*cells, *map(self._draw_value, self._list_columns(root)))
 
+    def _draw_value(self, field: Field) -> Text:
+        cell = plain_cell(show_answer(self.draft, field) or ("all" if field.kind == "list" else "-"))
+        cell.truncate(_WIDEST, overflow="ellipsis")
+        return cell
+
+    @on(DataTable.RowHighlighted)
     async def _edit_selected(self) -> None:
         """Show the selected row in the form, and a problem of it that no field shows."""
         root, note = self._selected_root, self.query_one("#organization-note", Static)
@@ -154,19 +144,9 @@ class OrganizationsScreen(StepScreen):
         hidden_problems = [p for p in self.draft.judge().at(root) if place(p) not in shown_paths]
         note.display = bool(hidden_problems)
         if hidden_problems:
-            error = hidden_problems[0].severity == "error"
-            note.update(
-                Content.styled(
-                    f"{'✗' if error else '!'} {hidden_problems[0].message}", "$error" if error else "$warning"
-                )
-            )
-
-    async def on_data_table_row_highlighted(self, _event: DataTable.RowHighlighted) -> None:
-        """Show the selected row."""
-        await self._edit_selected()
+            note.update(draw_complaint(hidden_problems[0]))
 
     def on_data_table_row_selected(self, _event: DataTable.RowSelected) -> None:
-        """Focus the form."""
         self.query_one(Form).focus_first()
 
     async def on_form_completed(self, event: Form.Completed) -> None:  # type: ignore[override]
@@ -205,7 +185,6 @@ class OrganizationsScreen(StepScreen):
             super().action_back()
 
     async def action_tab(self, index: int) -> None:
-        """Show another table."""
         all_tables = tables.list_tables(self.draft)
         if index < len(all_tables):
             self._list = all_tables[index]
@@ -213,7 +192,6 @@ class OrganizationsScreen(StepScreen):
             await self.answered(())
 
     async def on_tab_chosen(self, event: TabChosen) -> None:
-        """Show the clicked table."""
         await self.action_tab(event.index)
 
     async def action_add(self) -> None:
@@ -230,7 +208,6 @@ class OrganizationsScreen(StepScreen):
         self.app.push_screen(ChoiceList(names, "", title=f"Add a {self._list.noun} to which organization?"), chosen)
 
     async def action_remove(self) -> None:
-        """Remove the selected row."""
         root = self._selected_root
         if self._list == ORGANIZATIONS and len(self.draft.organizations) == 1:
             self.notify("A network needs at least one organization.", severity="warning")
@@ -239,7 +216,6 @@ class OrganizationsScreen(StepScreen):
             await self.answered(())
 
     async def action_move(self, by: int) -> None:
-        """Move the selected organization up or down."""
         self.select_entry(("organizations", self.draft.move_organization(self.table.cursor_row, by)))
         await self.answered(())
 

@@ -15,7 +15,7 @@ from collections.abc import Callable, Sequence
 from contextlib import aclosing
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Literal, Protocol
+from typing import Literal, Protocol
 
 from bevel_tui import api
 from bevel_tui.network.wizard import choices as platforms
@@ -26,11 +26,11 @@ from bevel_tui.network.wizard.fields import Field
 from bevel_tui.network.wizard.labels import name_field
 from bevel_tui.network.wizard.summary import summarize_section
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.preset_problem import format_path
+from bevel_tui.records.preset_problem import YamlPath, format_path
 from bevel_tui.records.survey import SurveyRow
 from bevel_tui.ui.typed_path import read_typed_path
 from bevel_tui.ui.wizard.session import LOCAL_CONTEXTS, SANDBOX_CONTEXTS, Setup
-from bevel_tui.views.problems import format_problem, from_error
+from bevel_tui.views.problems import format_error
 from bevel_tui.views.state_labels import clean, plural
 
 #: a value and its label
@@ -164,7 +164,7 @@ class PlainWizard:
         self._sandbox = False
         self._opened = False
         #: fields that were asked already: two sections may share one
-        self._asked: set[Any] = set()
+        self._asked: set[YamlPath] = set()
 
     def run(self) -> WizardOutcome:
         """Ask all questions."""
@@ -186,38 +186,37 @@ class PlainWizard:
             self.ask.write_line(f"Note: {error.message}")
             contexts = ()
         ways = ["new", "sandbox", "local", "open", "adopt", "import"]
-        impossible = [*(() if contexts else ("new", "adopt")), *(() if self._offer else ("sandbox", "local"))]
-        choices = [(way, f"{_name_way(way)}: {START_ENTRIES[way].help}") for way in ways if way not in impossible]
+        impossible = set() if self._offer else {"sandbox", "local"}
         if not contexts:
+            impossible |= {"new", "adopt"}
             self.ask.write_line("No kubeconfig contexts were found.")
+        choices = [(way, f"{_name_way(way)}: {START_ENTRIES[way].help}") for way in ways if way not in impossible]
         way = self.ask.choice("What do you want to do?", choices, choices[0][0])
-        if way == "open":
-            self._open_preset()
-        elif way == "adopt":
-            self._adopt_network()
-        elif way == "import":
-            self._import_network()
+        openers = {"open": self._open_preset, "adopt": self._adopt_network, "import": self._import_network}
+        if way in openers:
+            openers[way]()
         elif way == "local":
             self.setup.plan_local_clusters(LOCAL_CONTEXTS)
             self.setup.draft.pick(LOCAL_CONTEXTS)
         elif way == "sandbox":
-            self._sandbox = True
-            self.setup.kubeconfig = None
-            for context in SANDBOX_CONTEXTS:
-                self.setup.learn(
-                    SurveyRow(context=context, server="", simulated=True, state="reachable", complete=True)
-                )
+            self._sandbox, self.setup.kubeconfig = True, None
+            self.setup.learn_simulated(SANDBOX_CONTEXTS)
             self.setup.draft.pick(SANDBOX_CONTEXTS)
 
-    def _open_preset(self) -> None:
+    def _ask_file(self, question: str, default: str, read: Callable[[Path], object]) -> Path:
+        """Ask until `read` raises no BevelError."""
+
         def validate(text: str) -> bool | str:
             try:
-                api.load(str(read_typed_path(text)))
+                read(read_typed_path(text))
             except BevelError as error:
                 return " ".join((error.message, *error.details[:2]))
             return True
 
-        path = read_typed_path(self.ask.text("Preset: a file, or the name of an example", "", validate))
+        return read_typed_path(self.ask.text(question, default, validate))
+
+    def _open_preset(self) -> None:
+        path = self._ask_file("Preset: a file, or the name of an example", "", lambda path: api.load(str(path)))
         self.setup.begin(api.load(str(path)), path if path.is_file() else None)
         self._opened = True
 
@@ -230,7 +229,7 @@ class PlainWizard:
             chosen = int(self.ask.choice("Which network?", choices, "0")) if len(networks) > 1 else 0
             description = networks[chosen].describe()
         except BevelError as error:
-            self.ask.write_line(format_problem(from_error(error)))
+            self.ask.write_line(format_error(error))
             self._choose_start()
             return
         self.setup.begin(description.network)
@@ -239,15 +238,8 @@ class PlainWizard:
             self.ask.write_line(f"Complete {path}: {sentence}")
 
     def _import_network(self) -> None:
-        def validate(text: str) -> bool | str:
-            try:
-                api.import_network_yaml(read_typed_path(text))
-            except BevelError as error:
-                return " ".join((error.message, *error.details[:2]))
-            return True
-
-        name = self.ask.text("File with Bevel's network.yaml", "network.yaml", validate)
-        imported = api.import_network_yaml(read_typed_path(name))
+        path = self._ask_file("File with Bevel's network.yaml", "network.yaml", api.import_network_yaml)
+        imported = api.import_network_yaml(path)
         self.setup.begin(imported.network)
         self._opened = True
         for note in imported.notes:
@@ -257,7 +249,7 @@ class PlainWizard:
 
     def chapter(self, section: questions.Section, *, is_brief: bool = False) -> None:
         """Ask the questions of a section. With `is_brief`, the others keep their proposals."""
-        number = next(i for i, s in enumerate(questions.SECTIONS, start=1) if s.id == section.id)
+        number = questions.SECTIONS.index(section) + 1
         self.ask.write_line(f"\nStep {number} of {len(questions.SECTIONS)}. {section.title}")
         if section.id == "clusters" and not (self._sandbox or self.setup.is_local):
             self._pick_clusters()
@@ -268,7 +260,7 @@ class PlainWizard:
             self.ask.write_line(f"  {summarize_section(self.setup.draft, section.id)}")
             return
         self._ask_fields(section, lambda field: not field.advanced)
-        rare = [f for g in section.groups(self.setup.draft) for f in g.fields if f.advanced]
+        rare = [field for group in section.groups(self.setup.draft) for field in group.fields if field.advanced]
         if rare and self.ask.confirm(f"Change advanced settings ({len(rare)})?", False):
             self._ask_fields(section, lambda _: True)
 
@@ -388,26 +380,12 @@ class PlainWizard:
     # ------------------------------------------------------------ review
 
     def _review_answers(self) -> WizardOutcome | None:
-        setup = self.setup
-        judgement = setup.draft.judge()
-        count = len(questions.SECTIONS)
+        setup, count = self.setup, len(questions.SECTIONS)
         self.ask.write_line(f"\nStep {count} of {count}. {questions.SECTIONS[-1].title}")
-        if judgement.network is not None:
-            self.ask.write_line(self._preset_text())
-            plan = api.plan(judgement.network)
-            self.ask.write_line(f"The plan has {len(plan.steps)} steps in {' and '.join(plan.clusters)}.")
-        file_settings = questions.unasked(setup.draft)
-        if file_settings:
-            self.ask.write_line(f"Settings that you can change in the file: {', '.join(file_settings)}")
-        for problem in judgement.problems:
-            severity = "Error" if problem.severity == "error" else "Note"
-            self.ask.write_line(f"{severity}: {format_path(place(problem))}: {problem.message}")
-        choices: list[Choice] = []
-        if judgement.network is not None:
-            choices += [("deploy", "Save the preset and deploy"), ("save", "Save the preset")]
-        choices += [
-            (s.id, f"Change {s.title}: {summarize_section(setup.draft, s.id)}") for s in questions.SECTIONS[:-1]
-        ]
+        self._write_review()
+        choices = [(s.id, f"Change {s.title}: {summarize_section(setup.draft, s.id)}") for s in questions.SECTIONS[:-1]]
+        if setup.draft.judge().network is not None:
+            choices = [("deploy", "Save the preset and deploy"), ("save", "Save the preset"), *choices]
         choices.append(("leave", "Leave without saving"))
         way = self.ask.choice("What do you want to do next?", choices, choices[0][0])
         if way == "leave":
@@ -422,38 +400,43 @@ class PlainWizard:
         self.ask.write_line(f"  {command}")
         return WizardOutcome("deploy" if way == "deploy" else "saved", path, self._sandbox)
 
-    def _preset_text(self) -> str:
-        """The preset as text. Comments are left out on narrow terminals."""
-        if shutil.get_terminal_size().columns >= 120:
-            return self.setup.text() or ""
-        return self.setup.plain_text()
+    def _write_review(self) -> None:
+        setup, judgement = self.setup, self.setup.draft.judge()
+        if judgement.network is not None:
+            has_room_for_comments = shutil.get_terminal_size().columns >= 120
+            self.ask.write_line((setup.text() or "") if has_room_for_comments else setup.plain_text())
+            plan = api.plan(judgement.network)
+            self.ask.write_line(f"The plan has {len(plan.steps)} steps in {' and '.join(plan.clusters)}.")
+        if file_settings := questions.unasked(setup.draft):
+            self.ask.write_line(f"Settings that you can change in the file: {', '.join(file_settings)}")
+        for problem in judgement.problems:
+            severity = "Error" if problem.severity == "error" else "Note"
+            self.ask.write_line(f"{severity}: {format_path(place(problem))}: {problem.message}")
 
     def _save_preset(self) -> Path:
-        def validate(text: str) -> bool | str:
-            path = read_typed_path(text)
-            if not text.strip() or path.is_dir():
-                return "type the path to a file"
-            return True
-
         while True:
-            default = str(self.setup.default_path())
-            path = read_typed_path(self.ask.text("Preset file", default, validate))
-            is_other_file = path.exists() and path != self.setup.saved
-            if is_other_file and not self.ask.confirm(f"{path} exists. Replace it?", False):
-                continue
-            if path == self.setup.saved and self.setup.file is not None and self.setup.file.has_changed():
-                self.ask.write_line(f"{path} was edited in the meantime. These edits are kept.")
+            path = self._ask_preset_path()
             try:
                 self.setup.save(path)
             except BevelError as error:
                 self.ask.write_line("\n".join((f"Error: {error.message}", *error.details)))
                 if self.ask.confirm("Save only your answers, without the file's text?", False):
                     self.setup.file = None
-                continue
             except OSError as error:
                 self.ask.write_line(f"Error: {path}: {error.strerror}")
-                continue
-            return path
+            else:
+                return path
+
+    def _ask_preset_path(self) -> Path:
+        def validate(text: str) -> bool | str:
+            return True if text.strip() and not read_typed_path(text).is_dir() else "type the path to a file"
+
+        while True:
+            path = read_typed_path(self.ask.text("Preset file", str(self.setup.default_path()), validate))
+            if self.setup.is_edited_elsewhere(path):
+                self.ask.write_line(f"{path} was edited in the meantime. These edits are kept.")
+            if not path.exists() or path == self.setup.saved or self.ask.confirm(f"{path} exists. Replace it?", False):
+                return path
 
 
 def _name_way(way: str) -> str:
@@ -462,7 +445,6 @@ def _name_way(way: str) -> str:
 
 
 def _context_line(row: SurveyRow) -> str:
-    """A context on one line."""
     if row.state != "reachable":
         return f"{row.context}: {row.cause or row.state}"
     facts = [row.version, "simulated" if row.simulated else row.provider or ""]

@@ -6,15 +6,16 @@ A stage is the number of steps that must come first. Steps of one stage can run 
 from __future__ import annotations
 
 import functools
+import math
 import operator
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from itertools import groupby
 from typing import TYPE_CHECKING
 
 from textual.content import Content
 
 from bevel_tui.records.steps import (
     AddressStep,
-    CheckStep,
     DnsStep,
     HandoffStep,
     KeysStep,
@@ -23,8 +24,8 @@ from bevel_tui.records.steps import (
     SecretStep,
     Step,
 )
-from bevel_tui.ui.themes import content_spans
-from bevel_tui.views.state_labels import Line, few
+from bevel_tui.ui.themes import join_lines
+from bevel_tui.views.state_labels import Line, few, plural
 from bevel_tui.views.text_width import Canvas, wrap
 
 if TYPE_CHECKING:
@@ -45,27 +46,29 @@ def plan_graph(plan: Plan, width: int) -> Content:
     for cluster in plan.clusters:
         domain = next((s.domain for s in plan.steps if isinstance(s, DnsStep) and s.cluster == cluster), None)
         lines += [Content(""), Content.assemble((cluster, "bold"), (f"  {domain}" if domain else "", "$text-muted"))]
-        stages: dict[int, list[Step]] = {}
-        for step in plan.steps:
-            if step.cluster == cluster:
-                stages.setdefault(depth[step.id], []).append(step)
-        for number, (_, steps) in enumerate(sorted(stages.items())):
-            lead = "  ┌─ " if number == 0 else "  └─ " if number == len(stages) - 1 else "  ├─ "
-            continuation = "     " if number == len(stages) - 1 else "  │  "
-            parts: list[tuple[str, str] | str] = [(lead, "$text-muted")]
-            column = len(lead)
-            for i, step in enumerate(steps):
-                step_name = f"◆ {_step_name(step)}" if step.id in critical else _step_name(step)
-                if i and column + len(step_name) + 3 > width:
-                    lines.append(Content.assemble(*parts, " ·"))
-                    parts, column = [(continuation, "$text-muted")], len(continuation)
-                elif i:
-                    parts.append(" · ")
-                    column += 3
-                parts.append((step_name, "bold" if step.id in critical else ""))
-                column += len(step_name)
-            lines.append(Content.assemble(*parts))
+        steps = sorted((step for step in plan.steps if step.cluster == cluster), key=lambda step: depth[step.id])
+        stages = [list(stage) for _, stage in groupby(steps, key=lambda step: depth[step.id])]
+        for stage in stages:
+            lines += _draw_stage(stage, critical, width, is_first=stage is stages[0], is_last=stage is stages[-1])
     return Content("\n").join(lines)
+
+
+def _draw_stage(
+    steps: Sequence[Step], critical: Container[str], width: int, *, is_first: bool, is_last: bool
+) -> list[Content]:
+    lead, continuation = ("  └─ ", "     ") if is_last else ("  ├─ ", "  │  ")
+    first, *others = (
+        Content.styled(f"◆ {_step_name(step)}", "bold") if step.id in critical else Content(_step_name(step))
+        for step in steps
+    )
+    lines = [Content.styled("  ┌─ " if is_first else lead, "$text-muted") + first]
+    for name in others:
+        if len(lines[-1]) + len(name) + 3 > width:
+            lines[-1] += " ·"
+            lines.append(Content.styled(continuation, "$text-muted") + name)
+        else:
+            lines[-1] += Content(" · ") + name
+    return lines
 
 
 def _step_name(step: Step) -> str:
@@ -79,13 +82,9 @@ def _step_name(step: Step) -> str:
         if step.target_cluster != step.cluster:
             return f"{step.source.name} → {step.target_cluster}"
         return f"{step.source.name} → {(step.target_step or '').rpartition('/')[2] or step.namespace}"
-    if isinstance(step, AddressStep):
-        return "address of the gateway"
     if isinstance(step, DnsStep):
         return f"DNS ({step.mode})"
-    if isinstance(step, CheckStep):
-        return "checks"
-    return step.id
+    return {"address": "address of the gateway", "check": "checks"}.get(step.kind, step.id)
 
 
 def list_firewall_tasks(plan: Plan) -> list[str]:
@@ -124,15 +123,19 @@ def draw_summary(
     canvas = Canvas(width)
     lines = [line for warning in warnings for line in wrap(canvas, (f"! {warning}", "yellow"))]
     lines += [*([()] if warnings else []), (("bevel-tui installs", "bold"),), *_draw_footprints(wanted, canvas)]
-    domains = [f"*.{step.domain}" for step in plan.steps if isinstance(step, DnsStep) and step.mode == "manual"]
-    tasks = [] if simulated else list_firewall_tasks(plan)
-    if domains and not simulated:
-        tasks.append(f"Create the DNS records that the deployment shows, for {few(domains)}")
+    tasks = [] if simulated else _list_tasks(plan)
     lines += [(), (("Your part", "bold"),)] if tasks else []
     for number, task in enumerate(tasks, start=1):
         lines += wrap(canvas, (f"  {number}  ", "cyan"), task, hang=5)
-    lines += [(), (("Duration", "bold"),), *wrap(canvas, "  ", duration_text(plan, simulated=simulated))]
-    return Content("\n").join(Content.assemble(*content_spans(line)) for line in lines)
+    lines += [(), (("Duration", "bold"),), *wrap(canvas, "  ", _estimate_duration(plan, simulated=simulated))]
+    return join_lines(lines)
+
+
+def _list_tasks(plan: Plan) -> list[str]:
+    tasks = list_firewall_tasks(plan)
+    if domains := [f"*.{step.domain}" for step in plan.steps if isinstance(step, DnsStep) and step.mode == "manual"]:
+        tasks.append(f"Create the DNS records that the deployment shows, for {few(domains)}")
+    return tasks
 
 
 def _draw_footprints(wanted: Mapping[str, Footprint], canvas: Canvas) -> list[Line]:
@@ -149,15 +152,10 @@ def _draw_footprints(wanted: Mapping[str, Footprint], canvas: Canvas) -> list[Li
             (name, str(releases), str(pods), f"{cores:.1f}", f"{memory:.1f} GiB", f"{volumes} GiB", str(balancers))
         )
     name_width, *widths = (max(map(len, column)) for column in zip(*table, strict=True))
-    lines = [
-        canvas.fit(
-            (
-                f"  {name:<{name_width}}" + "".join(map(str.rjust, cells, (w + 2 for w in widths))),
-                "" if index else "dim",
-            )
-        )
-        for index, (name, *cells) in enumerate(table)
-    ]
+    lines: list[Line] = []
+    for name, *cells in table:
+        text = "".join(cell.rjust(width + 2) for cell, width in zip(cells, widths, strict=True))
+        lines.append(canvas.fit((f"  {name:<{name_width}}{text}", "" if lines else "dim")))
     if total.silent:
         lines += wrap(canvas, (f"  {total.silent} of {total.pods} pods have no resource requests.", "dim"))
     return lines
@@ -181,14 +179,8 @@ def _find_doubts(footprint: Footprint, row: SurveyRow | None) -> Iterator[str]:
         yield f"{footprint.pods} pods exceed the usual limit of 110 pods on each of the {row.ready_nodes} nodes"
 
 
-def _round_to_minutes(seconds: float) -> str:
-    """An estimate in whole minutes."""
-    return "1 minute" if seconds <= 60 else f"{-(-seconds // 60):.0f} minutes"
-
-
-def duration_text(plan: Plan, *, simulated: bool) -> str:
-    """The estimated duration of the critical path, as text."""
-    seconds = plan.estimate
-    if simulated:
-        return f"about {_round_to_minutes(seconds)} on simulated clusters, longer on a busy machine"
-    return "usually 5 to 20 minutes, mostly for image downloads and DNS records"
+def _estimate_duration(plan: Plan, *, simulated: bool) -> str:
+    if not simulated:
+        return "usually 5 to 20 minutes, mostly for image downloads and DNS records"
+    minutes = plural(max(1, math.ceil(plan.estimate / 60)), "minute")
+    return f"about {minutes} on simulated clusters, longer on a busy machine"

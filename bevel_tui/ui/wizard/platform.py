@@ -14,8 +14,8 @@ from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.card import Card
 from bevel_tui.ui.widgets.choice import Choice, ListedChoice
-from bevel_tui.ui.widgets.facts import FactList
 from bevel_tui.ui.widgets.form import CHOICE_HELP, Form
+from bevel_tui.ui.widgets.options import FactList
 from bevel_tui.ui.wizard.step import StepScreen
 
 _TYPE: YamlPath = ("platform", "type")
@@ -50,20 +50,11 @@ class PlatformScreen(StepScreen):
         yield Form(self.draft, self.section.groups(self.draft), skip=frozenset({_TYPE}))
 
     def on_mount(self) -> None:
-        super().on_mount()
-        if self._focus is not None and self._focus != _TYPE:
-            self.query_one(Form).focus_first(self._focus)
-        else:
-            self.query_one("#platforms").focus()
+        self.focus_question("#platforms", _TYPE)
 
     async def on_choice_changed(self, event: Choice.Changed) -> None:
-        """Choose the platform."""
         self.draft.set(_TYPE, event.value)
         await self.answered(_TYPE)
-
-    def on_choice_accepted(self) -> None:
-        """Focus the first setting."""
-        self.query_one(Form).focus_first()
 
     def show_answers(self) -> None:
         """Describe the chosen ledger, and say whether its version was tried."""
@@ -73,10 +64,8 @@ class PlatformScreen(StepScreen):
         form.judge()
         sentence = record.sentence if self.app.size.height >= 30 else ""  # the list has its first words
         is_maintained = record.maintenance == "maintained"
-        facts = FactList(
-            Content.styled(sentence, "$text-muted"),
-            [] if is_maintained else [("Upstream".ljust(26), record.maintenance)],
-        )
+        upstream = [] if is_maintained else [("Upstream".ljust(26), record.maintenance)]
+        facts = FactList(upstream, Content.styled(sentence, "$text-muted"))
         about = self.query_one("#about", Static)
         about.update(facts)
         about.display = bool(facts.text)

@@ -6,10 +6,16 @@ from dataclasses import replace
 
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.views.drawing import Drawing, DrawingPart, RenderedDrawing, draw
+from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas, wrap
 
 #: the width of a terminal from which the drawing is beside the questions
 BESIDE_FROM = 120
+
+
+def _draw_facts(drawing: Drawing, canvas: Canvas) -> list[Line]:
+    facts = [*drawing.facts, *dict.fromkeys(cluster.gateway for cluster in drawing.clusters if cluster.gateway)]
+    return [line for fact in facts for line in wrap(canvas, (fact, "title" if fact == facts[0] else "dim"))]
 
 
 class NetworkPreview(NetworkMap):
@@ -37,10 +43,7 @@ class NetworkPreview(NetworkMap):
 
     def _lay_out(self, canvas: Canvas, marked: DrawingPart | None) -> RenderedDrawing:
         clusters = self._drawing.clusters
-        facts = [*self._drawing.facts, *dict.fromkeys(cluster.gateway for cluster in clusters)]
-        caption = [
-            line for fact in facts if fact for line in wrap(canvas, (fact, "title" if fact == facts[0] else "dim"))
-        ]
+        caption = _draw_facts(self._drawing, canvas)
         share = (canvas.height - len(caption) - 1) // max(1, len(clusters))
         if not self._is_beside or not clusters or share < 3:
             return super()._lay_out(canvas, marked)

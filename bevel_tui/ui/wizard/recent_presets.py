@@ -5,10 +5,9 @@ from __future__ import annotations
 import contextlib
 import json
 from pathlib import Path
-from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:
-    pass
+from bevel_tui.records.text.bounded_parsers import load_json
+from bevel_tui.records.text.text_files import MIB, read_text
 
 KEPT = 8
 
@@ -37,7 +36,7 @@ class RecentPresets:
 
     def _read(self) -> list[Path]:
         try:
-            document = json.loads(self._file.read_text(encoding="utf-8"))
+            document = load_json(read_text(self._file, MIB))
         except (OSError, ValueError):
             return []
         return [Path(item) for item in document if isinstance(item, str)] if isinstance(document, list) else []

@@ -7,7 +7,9 @@ from __future__ import annotations
 
 import asyncio
 from contextlib import aclosing, suppress
-from typing import ClassVar, Literal
+from dataclasses import replace
+from functools import partial
+from typing import TYPE_CHECKING, ClassVar, Literal
 
 from textual import work
 from textual.app import ComposeResult
@@ -27,11 +29,10 @@ from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path
 from bevel_tui.ui.help import with_help
-from bevel_tui.ui.themes import content_spans
-from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
-from bevel_tui.ui.widgets.facts import FactList
-from bevel_tui.ui.widgets.options import DescribedOptions
-from bevel_tui.ui.widgets.question_dialog import ask_consent
+from bevel_tui.ui.themes import join_lines
+from bevel_tui.ui.widgets.dialog import DialogButton, ask_consent, offer_answers, show_dialog
+from bevel_tui.ui.widgets.form import draw_complaint
+from bevel_tui.ui.widgets.options import DescribedOptions, FactList
 from bevel_tui.ui.widgets.tabs import TabbedScroll, TabChosen
 from bevel_tui.ui.wizard import plan_summary
 from bevel_tui.ui.wizard.editor import edit_preset
@@ -40,15 +41,20 @@ from bevel_tui.ui.wizard.step import StepScreen, screen_of
 from bevel_tui.ui.yaml_text import yaml_content
 from bevel_tui.views.confirmation_text import size, targets
 from bevel_tui.views.network_drawings import describe_draft
-from bevel_tui.views.problems import format_problem, from_error
+from bevel_tui.views.problems import format_error
 from bevel_tui.views.review_changes import PresetComparison, draw_comparison
 from bevel_tui.views.state_labels import plural
 from bevel_tui.views.text_width import Canvas
+
+if TYPE_CHECKING:
+    from bevel_tui.clusters.options import RunOptions
+    from bevel_tui.operations.deploy.plan_diff import Preview
 
 #: width in cells from which a preset is shown with comments
 _COMMENTED = 120
 #: width in cells of the text in a dialog
 _DIALOG = 68
+_BACK = DialogButton("b", "Back to the review")
 View = Literal["document", "plan", "needs", "command", "changes"]
 _VIEWS: tuple[tuple[View, str], ...] = (
     ("document", "Preset"),
@@ -57,6 +63,16 @@ _VIEWS: tuple[tuple[View, str], ...] = (
     ("command", "Command"),
     ("changes", "Changes"),
 )
+
+
+async def _preview_with_consents(network: Network, options: RunOptions) -> Preview:
+    """A consent can change the plan, so the question shows the effects that the deployment has with it."""
+    preview = await api.preview(network, options)
+    if names := tuple(dict.fromkeys(change.needs for change in preview.changes if change.needs)):
+        with suppress(BevelError):
+            consented = await api.preview(network, replace(options, allow_destructive=names))
+            return replace(preview, effects=consented.effects, shown=consented.shown)
+    return preview
 
 
 class ReviewScreen(StepScreen):
@@ -78,12 +94,7 @@ class ReviewScreen(StepScreen):
         *(
             # the tab titles contain the keys
             Binding(
-                str(number),
-                f"view('{view}')",
-                title,
-                show=False,
-                id=f"review.{view}",
-                tooltip=f"Show: {title.lower()}",
+                str(number), f"view('{view}')", title, show=False, id=f"review.{view}", tooltip=f"Show: {title.lower()}"
             )
             for number, (view, title) in enumerate(_VIEWS, start=1)
         ),
@@ -92,7 +103,7 @@ class ReviewScreen(StepScreen):
     def __init__(self, setup: Setup, *, editing: bool = False, focus: YamlPath | None = None) -> None:
         super().__init__(setup, editing=editing, focus=focus)
         self._view: View = "needs"
-        self._problems: tuple[PresetProblem, ...] = ()
+        self._problems: list[PresetProblem] = []
         #: the judgement that is shown
         self._judgement: Judgement | None = None
         #: the network that is being compared with its clusters, and the result; None until they have answered
@@ -105,10 +116,7 @@ class ReviewScreen(StepScreen):
         with Vertical(id="split"):
             answers = DescribedOptions(id="answers", classes="panel", compact=True)
             answers.border_title = "Answers"
-            yield with_help(
-                answers,
-                "\n\nNothing is changed until you deploy and confirm. Enter changes an answer.",
-            )
+            yield with_help(answers, "\n\nNothing is changed until you deploy and confirm. Enter changes an answer.")
             with TabbedScroll(id="views", classes="panel"):
                 yield Static("", id="view")
 
@@ -118,7 +126,6 @@ class ReviewScreen(StepScreen):
             "\n\nPress 1 to 4 to see the preset, the plan, the summary, or the equivalent command. "
             "Press Ctrl+S to save the preset, or Ctrl+N to deploy.",
         )
-        super().on_mount()
         self.set_focus(self.query_one("#answers"))
         self.set_interval(0.5, self._follow_survey)
         unsurveyed = [context for context in self.draft.contexts if context not in self.setup.rows]
@@ -151,7 +158,7 @@ class ReviewScreen(StepScreen):
         """Update the summary, the errors and the selected tab."""
         super().show_answers()
         self._judgement = self.draft.judge()
-        self._problems = self._judgement.problems
+        self._problems = sorted(self._judgement.problems, key=lambda problem: problem.severity != "error")
         answers = self.query_one("#answers", OptionList)
         selected_index = answers.highlighted
         answers.clear_options()
@@ -169,9 +176,7 @@ class ReviewScreen(StepScreen):
             )
         if self.setup.is_running:
             return Content.styled(f"Network {judgement.network.name} exists. A deployment applies the changes.", "bold")
-        nodes = [
-            node for box in describe_draft(self.draft).clusters for each in box.organizations for node in each.nodes
-        ]
+        nodes = [node for box in describe_draft(self.draft).clusters for node in box.nodes]
         counts = (
             f"{plural(len(nodes), 'node')} of {plural(len(self.draft.organizations), 'organization')} "
             f"in {plural(len(self.draft.clusters), 'cluster')}"
@@ -200,7 +205,7 @@ class ReviewScreen(StepScreen):
         result: PresetComparison | BevelError
         try:
             await asyncio.to_thread(api.prepare)
-            preview = await api.preview(target, self.setup.make_options(journal=False))
+            preview = await _preview_with_consents(target, self.setup.make_options(journal=False))
         except BevelError as error:
             result = error
         else:
@@ -220,10 +225,10 @@ class ReviewScreen(StepScreen):
         if comparison is None:
             return Content.styled("Comparing your answers with the running network...", "$text-muted")
         if isinstance(comparison, BevelError):
-            reason = format_problem(from_error(comparison))
+            reason = format_error(comparison)
             return Content.assemble(("✗ The changes are not known.\n", "bold $error"), reason)
         lines = draw_comparison(comparison, Canvas(width), brief=brief)
-        return Content("\n").join(Content.assemble(*content_spans(line)) for line in lines)
+        return join_lines(lines)
 
     @property
     def _needed_names(self) -> tuple[str, ...]:
@@ -241,7 +246,7 @@ class ReviewScreen(StepScreen):
 
     def _answer_options(self) -> list[Option]:
         def fact(label: str, words: str) -> FactList:
-            return FactList(Content(""), [(f"{label:<13}", words)])
+            return FactList([(f"{label:<13}", words)])
 
         options = [
             Option(fact(section.title, summary), id=section.id)
@@ -251,11 +256,9 @@ class ReviewScreen(StepScreen):
         file_settings = ", ".join(questions.unasked(self.draft))
         if file_settings:
             options.append(Option(fact("Only in file", file_settings), disabled=True))
-        for number, problem in enumerate(sorted(self._problems, key=lambda p: p.severity != "error")):
-            error = problem.severity == "error"
-            text = f"{'✗' if error else '!'} {format_path(place(problem))}: {problem.message}"
-            option = Option(Content.styled(text, "$error" if error else "$warning"), id=f"problem-{number}")
-            options.insert(number if error else len(options), option)
+        for number, problem in enumerate(self._problems):
+            option = Option(draw_complaint(problem, f"{format_path(place(problem))}: "), id=f"problem-{number}")
+            options.insert(number if problem.severity == "error" else len(options), option)
         return options
 
     def on_option_list_option_selected(self, event: OptionList.OptionSelected) -> None:
@@ -263,8 +266,7 @@ class ReviewScreen(StepScreen):
         name = event.option.id or ""
         focus: YamlPath | None = None
         if name.startswith("problem-"):
-            ordered = sorted(self._problems, key=lambda p: p.severity != "error")
-            problem = ordered[int(name.removeprefix("problem-"))]
+            problem = self._problems[int(name.removeprefix("problem-"))]
             name, focus = questions.section_of(problem, self.draft).id, place(problem)
             if name == "review":
                 return
@@ -273,7 +275,6 @@ class ReviewScreen(StepScreen):
     # ------------------------------------------------------------ views
 
     def action_view(self, view: View) -> None:
-        """Show another tab."""
         if view == "changes" and self._compared is None:
             return
         self._view = view
@@ -281,7 +282,6 @@ class ReviewScreen(StepScreen):
         self.query_one("#views", VerticalScroll).scroll_home(animate=False)
 
     def on_tab_chosen(self, event: TabChosen) -> None:
-        """Show the clicked tab."""
         self.action_view(_VIEWS[event.index][0])
 
     def _show_view(self) -> None:
@@ -293,7 +293,6 @@ class ReviewScreen(StepScreen):
         view.update(self._view_content())
 
     def on_resize(self) -> None:
-        """Draw again for the new width."""
         if self._view != "command":
             self._show_view()
 
@@ -308,16 +307,10 @@ class ReviewScreen(StepScreen):
             room = self.query_one("#views").size.width
             return yaml_content((self.setup.text() or "") if room >= _COMMENTED else self.setup.plain_text())
         if self._view == "command":
-            saved = self.setup.saved
-            where_ = "" if saved else "Press Ctrl+S to save the preset first. "
-            return Content.assemble(
-                ("The equivalent command\n\n", "bold"),
-                f"  {self.setup.command(self._needed_names)}\n\n",
-                (
-                    f"{where_}The preset produces the same plan ({api.plan(network).id}) on every machine.",
-                    "$text-muted",
-                ),
-            )
+            note = "" if self.setup.saved else "Press Ctrl+S to save the preset first. "
+            note += f"The preset produces the same plan ({api.plan(network).id}) on every machine."
+            command = f"  {self.setup.command(self._needed_names)}\n\n"
+            return Content.assemble(("The equivalent command\n\n", "bold"), command, (note, "$text-muted"))
         plan = api.plan(network)
         box = self.query_one("#views")
         # the scrollbar may appear only when the text is drawn
@@ -361,11 +354,8 @@ class ReviewScreen(StepScreen):
             self.action_view("changes")
         elif isinstance(comparison, PresetComparison) and comparison.is_refused:
             self.action_view("changes")
-            self.notify(
-                "A change that is marked ✗ is not possible in a running network.",
-                title="Not deployed",
-                severity="error",
-            )
+            text = "A change that is marked ✗ is not possible in a running network."
+            self.notify(text, title="Not deployed", severity="error")
         elif self._needed_names:
             self._ask_consent(self._needed_names)
         elif self.setup.dirty or not self.setup.is_simulated:
@@ -375,93 +365,69 @@ class ReviewScreen(StepScreen):
 
     def _ask_consent(self, names: tuple[str, ...]) -> None:
         """Let the user type the names of what the deployment destroys. This is also its confirmation."""
+        saves = self.setup.saved is not None and self.setup.dirty
 
-        def answered(answers: list[str] | None) -> None:
-            if answers is not None:
-                self.setup.consent = names
-                if self.setup.saved is not None and self.setup.dirty:
-                    self.save(self._start_deployment)
-                else:
-                    self._start_deployment()
-
-        saving = f"\n\n{self.setup.saved} is saved first." if self.setup.saved is not None and self.setup.dirty else ""
-        command = f"\n\nAs a command: {self.setup.command(names)}"
-        text = Content.assemble(self._draw_changes(_DIALOG, brief=True), saving, (command, "$text-muted"))
-        self.app.push_screen(ask_consent("This deployment deletes data", text, names, verb="deploys"), answered)
-
-    def _confirm_deployment(self) -> None:
-        """Ask once before the deployment. The question names releases, clusters and contexts."""
-        network = self.draft.judge().network
-        assert network is not None  # noqa: S101 - it has no errors
-        simulated = self.setup.is_simulated
-        plan = api.plan(network)
-        network = self.setup.aim(network)
-        width = max(len(name) for name, _ in targets(network)) if targets(network) else 0
-        places = "\n".join(f"  {name:<{width}}  context {context}" for name, context in targets(network))
-        if isinstance(self._comparison, PresetComparison):
-            parts = [
-                f"Changes to network {network.name} in these clusters:\n{places}",
-                self._draw_changes(_DIALOG, brief=True).plain,
-            ]
-        else:
-            parts = [
-                f"Network {network.name}: {size(plan)} in these clusters:\n{places}",
-                *(f"Note: {note}" for note in plan.notes),
-            ]
-        answers = [
-            DialogButton("back", "Back to the review", "b"),
-            DialogButton("go", "Deploy", "d", danger=not simulated),
-        ]
-        if self.setup.dirty:
-            parts.append("Your answers are not saved yet. With a preset, you can repeat the deployment on any machine.")
-            answers[1:] = [
-                DialogButton("save", "Save the preset, then deploy", "s"),
-                DialogButton("go", "Deploy without saving", "d", danger=not simulated),
-            ]
-        if simulated:  # simulated clusters cannot be harmed, so deploying is the first answer
-            answers = [*answers[1:], answers[0]]
-
-        def answered(answer: str | None) -> None:
-            if answer == "save":
+        def deploy(_names: list[str]) -> None:
+            self.setup.consent = names
+            if saves:
                 self.save(self._start_deployment)
-            elif answer == "go":
+            else:
                 self._start_deployment()
 
+        saving = f"\n\n{self.setup.saved} is saved first." if saves else ""
+        command = f"\n\nAs a command: {self.setup.command(names)}"
+        text = Content.assemble(self._draw_changes(_DIALOG, brief=True), saving, (command, "$text-muted"))
+        show_dialog(self.app, ask_consent("This deployment deletes data", text, names, verb="deploys"), deploy)
+
+    def _confirm_deployment(self) -> None:
+        simulated, parts = self.setup.is_simulated, self._describe_deployment()
+        answers = [DialogButton("d", "Deploy", self._start_deployment, danger=not simulated)]
+        if self.setup.dirty:
+            parts.append("Your answers are not saved yet. With a preset, you can repeat the deployment on any machine.")
+            save = DialogButton("s", "Save the preset, then deploy", partial(self.save, self._start_deployment))
+            answers = [save, answers[0]._replace(label="Deploy without saving")]
+        # simulated clusters cannot be harmed, so deploying is the first answer
+        answers.insert(len(answers) if simulated else 0, _BACK)
         title = "Deploy to simulated clusters?" if simulated else "Deploy to real clusters?"
         if self.setup.is_local:
             title = "Deploy to clusters on this machine?"
-        self.app.push_screen(Dialog(title, "\n\n".join(parts), answers), answered)
+        offer_answers(self.app, title, "\n\n".join(parts), *answers)
+
+    def _describe_deployment(self) -> list[str]:
+        """Paragraphs that name releases, clusters and contexts."""
+        network = self.draft.judge().network
+        assert network is not None  # noqa: S101 - it has no errors
+        clusters, plan = targets(self.setup.aim(network)), api.plan(network)
+        width = max((len(name) for name, _ in clusters), default=0)
+        places = "\n".join(f"  {name:<{width}}  context {context}" for name, context in clusters)
+        if isinstance(self._comparison, PresetComparison):
+            changes = self._draw_changes(_DIALOG, brief=True).plain
+            return [f"Changes to network {network.name} in these clusters:\n{places}", changes]
+        notes = [f"Note: {note}" for note in plan.notes]
+        return [f"Network {network.name}: {size(plan)} in these clusters:\n{places}", *notes]
 
     def _offer_rehearsal(self, unknown: tuple[str, ...]) -> None:
         """Offer simulated clusters, because the kubeconfig lacks clusters of the preset."""
-        sandbox = self.setup.hooks.sandbox is not None
+
+        def plan_local_clusters() -> None:
+            self.setup.plan_local_clusters(unknown)
+            self.show_answers()
+            self._confirm_deployment()
+
         text = f"Your kubeconfig has no context {' and no context '.join(unknown)}."
-        answers = [
-            DialogButton("choose", "Choose other clusters", "c"),
-            DialogButton("back", "Back to the review", "b"),
-        ]
+        answers = [DialogButton("c", "Choose other clusters", partial(self.go, "clusters")), _BACK]
         if len(unknown) == len(self.draft.contexts):
-            answers.insert(0, DialogButton("local", "Create clusters on this machine", "l"))
-        if sandbox:
+            answers.insert(0, DialogButton("l", "Create clusters on this machine", plan_local_clusters))
+        if self.setup.hooks.sandbox is not None:
             text += (
                 "\n\nYou can rehearse the deployment on simulated clusters on this machine. No containers are started."
             )
-            answers.insert(0, DialogButton("rehearse", "Rehearse on simulated clusters", "r"))
+            answers.insert(0, DialogButton("r", "Rehearse on simulated clusters", self._start_rehearsal))
+        offer_answers(self.app, "Contexts not found", text, *answers)
 
-        def answered(answer: str | None) -> None:
-            if answer == "rehearse":
-                self.notify("Simulated clusters are starting. This takes a few seconds.")
-                self.run_worker(self._start_rehearsal(), name="sandbox", exclusive=True)
-            elif answer == "local":
-                self.setup.plan_local_clusters(unknown)
-                self.show_answers()
-                self._confirm_deployment()
-            elif answer == "choose":
-                self.go("clusters")
-
-        self.app.push_screen(Dialog("Contexts not found", text, answers), answered)
-
+    @work(exclusive=True)
     async def _start_rehearsal(self) -> None:
+        self.notify("Simulated clusters are starting. This takes a few seconds.")
         try:
             await self.setup.simulate(self.draft.contexts)
         except BevelError as error:

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from bevel_tui.records.errors import BevelError
-from bevel_tui.ui.widgets.dialog import Dialog, DialogButton, show_error
+from bevel_tui.ui.widgets.dialog import DialogButton, offer_answers, show_dialog, show_errors
 from bevel_tui.ui.wizard.file_dialog import FileDialog
 
 if TYPE_CHECKING:
@@ -21,7 +22,7 @@ if TYPE_CHECKING:
 class PresetSaver:
     """`after` is called once the preset is saved. `on_change` is called when the file may have changed the answers."""
 
-    app: App[Any]
+    app: App[int]
     setup: Setup
     after: Callable[[], None] | None = None
     on_change: Callable[[], object] = lambda: None
@@ -35,30 +36,25 @@ class PresetSaver:
             self._save_to(setup.saved)
         else:
             dialog = FileDialog("Save the preset", str(setup.default_path()), saving=True, own=setup.saved)
-            self.app.push_screen(dialog, self._save_to)
+            show_dialog(self.app, dialog, self._save_to)
 
-    def _save_to(self, path: Path | None) -> None:
-        if path is None:
-            return
-        if path != self.setup.saved or self.setup.file is None or not self.setup.file.has_changed():
+    def _save_to(self, path: Path) -> None:
+        if not self.setup.is_edited_elsewhere(path):
             self._write(path)
             return
 
-        def answered(answer: str | None) -> None:
-            if answer == "reload":
-                self._reload()
-            elif answer is not None:
-                if answer == "merge":  # the network is then another one than the user has confirmed
-                    self.after = None
-                self._write(path, anew=answer == "replace")
+        def merge() -> None:
+            self.after = None  # the network is then another one than the user has confirmed
+            self._write(path)
 
-        answers = (
-            DialogButton("merge", "Keep both. Where both changed one setting, my answer applies", "k"),
-            DialogButton("reload", "Load the file, and discard my unsaved answers", "l", danger=True),
-            DialogButton("replace", "Replace the file with my answers", "r", danger=True),
+        offer_answers(
+            self.app,
+            "The file has changed",
+            f"{path} was edited after the wizard had read it.",
+            DialogButton("k", "Keep both. Where both changed one setting, my answer applies", merge),
+            DialogButton("l", "Load the file, and discard my unsaved answers", self._reload, danger=True),
+            DialogButton("r", "Replace the file with my answers", partial(self._write, path, anew=True), danger=True),
         )
-        text = f"{path} was edited after the wizard had read it."
-        self.app.push_screen(Dialog("The file has changed", text, answers), answered)
 
     def _write(self, path: Path, *, anew: bool = False) -> None:
         try:
@@ -67,14 +63,9 @@ class PresetSaver:
             self.app.notify(f"{path}: {error.strerror}", title="Not saved", severity="error")
             return
         except BevelError as error:
-            answers = (
-                DialogButton("back", "Back", "b"),
-                DialogButton("replace", "Replace the file and its comments with my answers", "r", danger=True),
-            )
-            self.app.push_screen(
-                Dialog("Not saved", "\n".join((error.message, *error.details)), answers),
-                lambda answer: self._write(path, anew=True) if answer == "replace" else None,
-            )
+            write_anew, text = partial(self._write, path, anew=True), "\n".join((error.message, *error.details))
+            replace = DialogButton("r", "Replace the file and its comments with my answers", write_anew, danger=True)
+            offer_answers(self.app, "Not saved", text, DialogButton("b", "Back"), replace)
             return
         self.on_change()
         if self.after is not None:  # the next screen follows at once, and a message would cover it
@@ -83,10 +74,7 @@ class PresetSaver:
             self.app.notify(str(path), title="Saved")
 
     def _reload(self) -> None:
-        try:
+        with show_errors(self.app):
             self.setup.reload()
-        except BevelError as error:
-            show_error(self.app, error)
-        else:
             self.app.notify(str(self.setup.saved), title="Loaded")
             self.on_change()

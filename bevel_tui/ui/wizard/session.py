@@ -11,11 +11,16 @@ from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.wizard.recent_presets import RecentPresets
 
 if TYPE_CHECKING:
+    from contextlib import AbstractAsyncContextManager
+
+    from textual.app import App
+
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.network.model import Network
     from bevel_tui.network.wizard.answers import Draft
     from bevel_tui.records.effects import ShownEffects
     from bevel_tui.records.survey import SurveyRow
+    from bevel_tui.ui.dashboard.snapshot_source import Watch
     from bevel_tui.ui.wizard.preset_file import PresetFile
 
 
@@ -36,10 +41,10 @@ class Hooks(NamedTuple):
     """
 
     sandbox: Callable[[list[str]], Awaitable[SimulatedClusters]] | None = None
-    deploy: Callable[[Any, Network, Setup], None] | None = None
-    dashboard: Callable[[Any, Setup, Network | None], None] | None = None
-    watch: Callable[[str | None], Any] | None = None
-    demo: Callable[[Any], None] | None = None
+    deploy: Callable[[App[int], Network, Setup], None] | None = None
+    dashboard: Callable[[App[int], Setup, Network | None], None] | None = None
+    watch: Callable[[str | None], AbstractAsyncContextManager[Watch]] | None = None
+    demo: Callable[[App[int]], None] | None = None
 
 
 #: contexts of the simulated clusters on the start screen
@@ -122,15 +127,19 @@ class Setup:
 
     async def simulate(self, contexts: Iterable[str]) -> None:
         """Start simulated clusters and use them instead of real ones. Raises BevelError if they do not start."""
-        from bevel_tui.records.survey import SurveyRow
-
         names, start = list(contexts), self.hooks.sandbox
         assert start is not None  # noqa: S101 - callers offer it only then
         await self.close()
         self.simulated = await start(names)
         self.kubeconfig = str(self.simulated.kubeconfig)
         self.rows.clear()
-        for name in names:
+        self.learn_simulated(names)
+
+    def learn_simulated(self, contexts: Iterable[str]) -> None:
+        """Take these contexts for simulated clusters that answer."""
+        from bevel_tui.records.survey import SurveyRow
+
+        for name in contexts:
             self.learn(SurveyRow(context=name, server="", simulated=True, state="reachable", complete=True))
 
     def plan_local_clusters(self, contexts: Iterable[str]) -> None:
@@ -171,9 +180,7 @@ class Setup:
         from bevel_tui.network.save import dump_with_comments
 
         network = self.draft.judge().network
-        if network is None:
-            return None
-        return dump_with_comments(network)
+        return None if network is None else dump_with_comments(network)
 
     def plain_text(self) -> str:
         """The preset without comments; empty if the answers have errors."""
@@ -200,6 +207,10 @@ class Setup:
         self.saved, self._saved_text, self.saved_now = path, self.text(), True
         if self.recent is not None:
             self.recent.add(path)
+
+    def is_edited_elsewhere(self, path: Path) -> bool:
+        """Whether this is the saved preset, and has changed since the wizard has read it."""
+        return path == self.saved and self.file is not None and self.file.has_changed()
 
     @property
     def dirty(self) -> bool:

@@ -8,10 +8,10 @@ from __future__ import annotations
 import asyncio
 import copy
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
+from typing import TYPE_CHECKING, ClassVar, NamedTuple
 
 from rich.text import Text
-from textual import events, work
+from textual import events, on, work
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.content import Content
@@ -56,7 +56,7 @@ class _Edit(NamedTuple):
     """The field that is open, and its answer before that."""
 
     key: str
-    former_answer: Any
+    former_answer: object
 
 
 class SettingsTable(Table):
@@ -68,7 +68,6 @@ class SettingsTable(Table):
     ]
 
     async def on_click(self, event: events.Click) -> None:
-        """Select the clicked row, and edit it."""
         event.prevent_default()
         if 0 <= (row := event.style.meta.get("row", -1)) < self.row_count:
             self.move_cursor(row=row)
@@ -107,9 +106,7 @@ class SettingsScreen(BaseScreen):
         self._lasting_effects: dict[tuple[str, str], list[tuple[str, str]]] = {}
 
     def body(self) -> ComposeResult:
-        table = SettingsTable(id="settings", panel=True)
-        table.border_title = "Answers"
-        table.set_columns(list(_COLUMNS))
+        table = SettingsTable(*_COLUMNS, id="settings", title="Answers")
         yield with_help(table, "\n\nThe settings of the running network. Nothing changes until you review and deploy.")
         yield Card("", Form(self.setup.draft), Static(id="about"), id="setting")
 
@@ -119,7 +116,6 @@ class SettingsScreen(BaseScreen):
         return self.query_one(SettingsTable)
 
     def on_mount(self) -> None:
-        super().on_mount()
         self.header.network, self.header.simulated = self._network_name, self.setup.is_simulated
         self.set_focus(self.table)
         self._draw()
@@ -132,12 +128,7 @@ class SettingsScreen(BaseScreen):
         self._show_answers()
         self._find_locks()
 
-    def on_resize(self) -> None:
-        """Share the new width."""
-        self._draw()
-
     def unsaved(self) -> str | None:
-        """A sentence about unsaved answers."""
         return self.setup.unsaved()
 
     # ------------------------------------------------------------ drawing
@@ -152,6 +143,7 @@ class SettingsScreen(BaseScreen):
             key for key, each in self._settings.items() if key in self._former and each.text != self._former[key].text
         ]
 
+    @on(events.Resize)
     def _draw(self) -> None:
         room = self.app.size.width - 5 - 2 * len(_COLUMNS)
         widths = [max(6, min(int(room * share), int(90 * share))) for share in _COLUMNS.values()]
@@ -186,6 +178,7 @@ class SettingsScreen(BaseScreen):
             return errors
         return self._effects.get((key, setting.text), [("…", "asking the clusters")])
 
+    @on(DataTable.RowHighlighted)
     def _describe_selected(self) -> None:
         key = self._edit.key if self._edit is not None else self.table.selected_key
         title, lines = "", [Content.styled("No setting matches.", "$text-muted")]
@@ -201,10 +194,6 @@ class SettingsScreen(BaseScreen):
         self.query_one("#setting").border_title = Content(title)
         self.query_one("#about", Static).update(Content("\n").join(lines))
         self.refresh_bindings()
-
-    def on_data_table_row_highlighted(self, _event: DataTable.RowHighlighted) -> None:
-        """Describe the selected setting."""
-        self._describe_selected()
 
     # ------------------------------------------------------------ locks and effects
 
@@ -251,7 +240,7 @@ class SettingsScreen(BaseScreen):
         return effects
 
     @staticmethod
-    def _read_answer(draft: Draft, setting: Setting) -> Any:
+    def _read_answer(draft: Draft, setting: Setting) -> object:
         path = setting.field.path
         return draft.get(path) if path[0] == SWITCH else draft.find_answer(path)
 
@@ -312,10 +301,8 @@ class SettingsScreen(BaseScreen):
         self._show_answers()
 
     def action_next(self) -> None:
-        """Open the review."""
         self.set_focus(self.table)
         self.app.push_screen(screen_of("review", self.setup))
 
     def action_save(self) -> None:
-        """Save the preset."""
         PresetSaver(self.app, self.setup, on_change=self._show_answers).save()

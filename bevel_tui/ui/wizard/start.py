@@ -7,13 +7,13 @@ kubeconfig, it offers simulated clusters first.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterable, Sequence
-from contextlib import suppress
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import AbstractAsyncContextManager, contextmanager
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, ClassVar, cast
+from typing import TYPE_CHECKING, ClassVar, cast
 
-from textual import events, work
+from textual import events, on, work
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Horizontal
@@ -34,16 +34,11 @@ from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
-    from bevel_tui.operations.adopt.releases_to_networks import RunningNetwork
-    from bevel_tui.ui.deployment.run_host import RunHost
+    from bevel_tui.ui.dashboard.snapshot_source import Watch
     from bevel_tui.ui.widgets.lines import Lines
     from bevel_tui.ui.wizard.network_actions import NetworkActions
     from bevel_tui.views.dashboard.network_list import NetworkSummary
 
-_ADOPTION = (
-    "You can adopt networks that Helm, Flux, Argo CD or Bevel's playbooks have deployed. With Argo CD, the kubeconfig also needs a "
-    "context for its cluster. The start screen lists the networks of bevel-tui."
-)
 _WELCOME = "Deploy a ledger network across Kubernetes clusters, and keep it running."
 _LOGO = """\
 ┏┓ ┏━╸╻ ╻┏━╸╻     ╺┳╸╻ ╻╻
@@ -77,11 +72,7 @@ class StartScreen(BaseScreen):
 
     heading = "Start"
     NEEDS_ALL_STYLES = False
-    BINDINGS: ClassVar[list[BindingType]] = [
-        MANAGE,
-        *VERBS,
-        Binding("ctrl+o", "jump", "Jump", show=False, id="jump"),
-    ]
+    BINDINGS: ClassVar[list[BindingType]] = [MANAGE, *VERBS, Binding("ctrl+o", "jump", "Jump", show=False, id="jump")]
 
     def __init__(self, setup: Setup, *, clusters: bool) -> None:
         super().__init__()
@@ -101,19 +92,23 @@ class StartScreen(BaseScreen):
             yield StartList(*self._list_options(), id="ways")
 
     def _possible_ways(self) -> list[str]:
-        hooks = self.setup.hooks
-        trials = [
-            *(["sandbox"] if hooks.sandbox is not None else []),
-            *(["local"] if hooks.deploy is not None and self.setup.simulated is None else []),
-        ]
-        ways = [*(["new", *trials] if self._clusters else [*trials, "new"]), "open", "import"]
-        if hooks.dashboard is not None and (self._clusters or self.setup.simulated):
-            ways.append("dashboard")
-        if self._clusters:
-            ways.append("adopt")
-        if hooks.dashboard is not None and (self._clusters or self.setup.simulated):
-            ways.append("restore")
-        return [*ways, *(["demo"] if hooks.demo is not None else [])]
+        hooks, is_simulated = self.setup.hooks, self.setup.simulated is not None
+        can_watch = hooks.dashboard is not None and (self._clusters or is_simulated)
+        is_possible = {
+            "new": self._clusters,
+            "sandbox": hooks.sandbox is not None,
+            "local": hooks.deploy is not None and not is_simulated,
+            "open": True,
+            "import": True,
+            "dashboard": can_watch,
+            "adopt": self._clusters,
+            "restore": can_watch,
+            "demo": hooks.demo is not None,
+        }
+        ways = [way for way in is_possible if is_possible[way]]
+        if not self._clusters:  # without a kubeconfig, the trials come first
+            ways.insert(ways.index("open"), "new")
+        return ways
 
     def _describe_way(self, name: str) -> StartEntry:
         has_no_clusters = name == "new" and not self._clusters and self.setup.simulated is None
@@ -159,7 +154,6 @@ class StartScreen(BaseScreen):
         ways.highlighted = next((index for index, option in enumerate(options) if chosen and option.id == chosen), 1)
 
     def on_mount(self) -> None:
-        super().on_mount()
         ways = self.query_one(OptionList)
         ways.highlighted = 1
         ways.focus()
@@ -169,9 +163,7 @@ class StartScreen(BaseScreen):
         """Load what the first paint does not need: the preview, recent presets, and the modules of the next screens."""
         from bevel_tui.ui.widgets.lines import Lines
 
-        preview = Lines(id="start-preview")
-        preview.can_focus = False
-        self.query_one("#start").mount(preview)
+        self.query_one("#start").mount(Lines(id="start-preview", can_focus=False))
         if self.setup.recent is not None:
             self._recent = self.setup.recent.paths()
             if self._recent:
@@ -184,7 +176,6 @@ class StartScreen(BaseScreen):
             self._refill_list()
 
     def on_lines_resized(self) -> None:
-        """Draw the preview for the new size."""
         self._show_preview()
 
     def _show_preview(self) -> None:
@@ -226,22 +217,37 @@ class StartScreen(BaseScreen):
         self.workers.cancel_group(self, "networks")
 
     @work(exclusive=True, group="networks")
-    async def _watch_networks(self, watch: Callable[[str | None], Any]) -> None:
+    async def _watch_networks(self, watch: Callable[[str | None], AbstractAsyncContextManager[Watch]]) -> None:
         from bevel_tui import api
         from bevel_tui.views.dashboard.network_list import summarize_networks
 
-        welcome = self.query_one("#welcome", Static)
         if not self._networks:
-            welcome.update(Content("Looking for your networks..."))
+            self._say("Looking for your networks...")
         try:
             await asyncio.to_thread(api.prepare)
             async with watch(self.setup.kubeconfig) as watching:
                 async for snapshot in watching.snapshots():
                     diagnosis = await asyncio.to_thread(api.diagnose, snapshot, kubeconfig=self.setup.kubeconfig)
                     self._show_networks(await asyncio.to_thread(summarize_networks, snapshot, diagnosis))
-                    welcome.update(Content(_WELCOME))
+                    self._say(_WELCOME)
         except BevelError as error:
-            welcome.update(Content(f"Your networks are not listed: {clean(error.message)}"))
+            self._say(f"Your networks are not listed: {clean(error.message)}")
+
+    def _say(self, text: str) -> None:
+        self.query_one("#welcome", Static).update(Content(text))
+
+    @contextmanager
+    def _wait_for(self, text: str) -> Iterator[None]:
+        """Show `text` in the place of the list while the block runs."""
+        ways = self.query_one(OptionList)
+        self._say(text)
+        ways.loading = True
+        try:
+            yield
+        finally:
+            self._say(_WELCOME)
+            ways.loading = False
+            ways.focus()
 
     def _show_networks(self, networks: list[NetworkSummary]) -> None:
         if networks != self._networks:
@@ -264,22 +270,19 @@ class StartScreen(BaseScreen):
         if self.query("#start-preview"):
             self._show_preview()
 
-    def on_mouse_down(self) -> None:
-        """Treat a click like a key."""
-        self._has_moved = True
-
-    def on_key(self) -> None:
-        """From the first key on, the cursor stays on its entry when networks appear."""
+    @on(events.Key)
+    @on(events.MouseDown)
+    def _keep_cursor(self) -> None:
+        """From the first key or click on, the cursor stays on its entry when networks appear."""
         self._has_moved = True
 
     def _parse_network(self, summary: NetworkSummary) -> Network | None:
         from bevel_tui.api.inventory import parse_deployed
+        from bevel_tui.ui.widgets.dialog import show_errors
 
-        try:
+        with show_errors(self.app):
             return parse_deployed(summary.facts)
-        except BevelError as error:
-            self.complain(error)
-            return None
+        return None
 
     def _open_network(self, summary: NetworkSummary) -> None:
         if summary.state.action.verb == "deploy":
@@ -299,7 +302,6 @@ class StartScreen(BaseScreen):
         return super().check_action(action, parameters)
 
     def action_menu(self) -> None:
-        """List the actions on the selected network."""
         if self._selected_network is not None:
             self._offer_menu(self._selected_network)
 
@@ -308,7 +310,6 @@ class StartScreen(BaseScreen):
             actions.offer_menu(summary.state, can_close=summary.can_close, watch=partial(self._watch_network, summary))
 
     def action_manage(self, verb: str) -> None:
-        """Begin an action on the selected network."""
         if self._selected_network is not None and (actions := self._make_actions(self._selected_network)) is not None:
             getattr(actions, verb)()
 
@@ -323,12 +324,11 @@ class StartScreen(BaseScreen):
         await self.setup.close()
 
     def unsaved(self) -> str | None:
-        """A sentence about unsaved answers."""
         return self.setup.unsaved()
 
     def ends(self) -> str | None:
         """A sentence about simulated clusters, which stop when the program quits."""
-        if self.setup.simulated is None or not cast("RunHost", self.app).sessions:
+        if self.setup.simulated is None or not self.host.sessions:
             return None
         preset = quoted(self.setup.saved) if self.setup.saved is not None else "FILE"
         return (
@@ -337,10 +337,11 @@ class StartScreen(BaseScreen):
         )
 
     def on_option_list_option_selected(self, event: OptionList.OptionSelected) -> None:
-        """Open the selected entry."""
+        from bevel_tui.ui.wizard.existing_networks import open_preset
+
         way = event.option.id or ""
         if way.startswith("recent-"):
-            self._open_preset(self._recent[int(way.removeprefix("recent-"))])
+            open_preset(self.app, self.setup, self._recent[int(way.removeprefix("recent-"))])
         elif self._selected_network is not None:
             self._open_network(self._selected_network)
         else:
@@ -357,18 +358,29 @@ class StartScreen(BaseScreen):
             yield PaletteCommand(f"{entry.heading}: {entry.title}", entry.help, partial(self._open_way, way))
 
     def _open_way(self, way: str) -> None:
-        actions: dict[str, Callable[[], Any]] = {
+        from bevel_tui.ui.wizard import existing_networks
+        from bevel_tui.ui.wizard.network_actions import restore_backup
+
+        app, setup, hooks = self.app, self.setup, self.setup.hooks
+        actions: dict[str, Callable[[], object]] = {
             "new": self._start_new,
             "sandbox": self.open_sandbox,
             "local": self._start_local,
-            "open": self._ask_preset,
+            "open": partial(existing_networks.ask_for_preset, app, setup),
             "adopt": self._adopt_network,
-            "import": self._ask_import,
-            "restore": self._restore_backup,
-            "dashboard": self._open_dashboard,
-            "demo": lambda: self.setup.hooks.demo and self.setup.hooks.demo(self.app),
+            "import": partial(existing_networks.ask_for_import, app, setup),
+            "restore": partial(restore_backup, app, setup),
+            "dashboard": lambda: hooks.dashboard and hooks.dashboard(app, setup, None),
+            "demo": lambda: hooks.demo and hooks.demo(app),
         }
         actions[way]()
+
+    @work(exclusive=True)
+    async def _adopt_network(self) -> None:
+        from bevel_tui.ui.wizard.existing_networks import adopt_network
+
+        with self._wait_for("Reading your clusters. This takes a few seconds."):
+            await adopt_network(self.app, self.setup)
 
     # ------------------------------------------------------------ the ways
 
@@ -400,11 +412,6 @@ class StartScreen(BaseScreen):
 
         confirm_discard(self.app, self.setup, begin)
 
-    def _restore_backup(self) -> None:
-        from bevel_tui.ui.wizard.network_actions import restore_backup
-
-        restore_backup(self.app, self.setup)
-
     def _open_first_step(self) -> None:
         from bevel_tui.ui.wizard.step import screen_of
 
@@ -414,166 +421,32 @@ class StartScreen(BaseScreen):
         """Start simulated clusters, and open the first step. `answers` has their contexts."""
         if self.setup.simulated is not None:
             self._start_new()
-            return
-        self.query_one("#welcome", Static).update(
-            Content("Two simulated clusters are starting. This takes a few seconds.")
-        )
-        self.query_one(OptionList).loading = True
-        self.run_worker(self._start_sandbox(answers), name="sandbox", exclusive=True)
+        else:
+            self._start_sandbox(answers)
 
+    @work(exclusive=True, description="sandbox")
     async def _start_sandbox(self, answers: Network | None) -> None:
-        try:
-            await self.setup.simulate(SANDBOX_CONTEXTS)
-        except BevelError as error:
-            self.complain(error)
-            return
-        finally:
-            self.query_one("#welcome", Static).update(Content(_WELCOME))
-            self.query_one(OptionList).loading = False
-            self.query_one(OptionList).focus()
-        self.setup.begin(answers)
-        self.setup.draft.pick(SANDBOX_CONTEXTS)
-        self.header.simulated = True
-        self._open_first_step()
+        from bevel_tui.ui.widgets.dialog import show_errors
 
-    def _ask_preset(self) -> None:
-        from bevel_tui.network.shipped import about, names
-        from bevel_tui.ui.wizard.file_dialog import FileDialog
-
-        offers = dict.fromkeys(_list_local_presets(), "Your preset in this folder.")
-        offers |= {name: about(name) for name in names()}
-        self.app.push_screen(FileDialog("Open a preset", "", saving=False, names=offers), self._open_preset)
-
-    def _open_preset(self, path: Path | None) -> None:
-        from bevel_tui import api
-        from bevel_tui.ui.wizard.step import screen_of
-
-        if path is None:
-            return
-        try:
-            self.setup.begin(api.load(str(path)), path if path.is_file() else None)
-        except BevelError as error:
-            self.complain(error)
-            return
-        if path.is_file() and self.setup.recent is not None:
-            self.setup.recent.add(path)
-        self.app.push_screen(screen_of("clusters", self.setup))
-        self.app.push_screen(screen_of("review", self.setup))
-
-    def _ask_import(self) -> None:
-        from bevel_tui.ui.wizard.file_dialog import FileDialog
-
-        self.app.push_screen(FileDialog("Import network.yaml", "network.yaml", saving=False), self._import_network)
-
-    def _import_network(self, path: Path | None) -> None:
-        from bevel_tui import api
-        from bevel_tui.ui.wizard.step import screen_of
-
-        if path is None:
-            return
-        try:
-            imported = api.import_network_yaml(path)
-        except BevelError as error:
-            self.complain(error)
-            return
-        self.setup.begin(imported.network)
-        self.app.push_screen(screen_of("clusters", self.setup))
-        self.app.push_screen(screen_of("review", self.setup))
-        if imported.notes:
-            from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
-
-            notes_text = "\n".join(str(note) for note in imported.notes)
-            self.app.push_screen(Dialog("Import notes", notes_text, (DialogButton("ok", "Continue", "c"),)))
-
-    def _adopt_network(self) -> None:
-        self.query_one("#welcome", Static).update(Content("Reading your clusters. This takes a few seconds."))
-        self.query_one(OptionList).loading = True
-        self.run_worker(self._find_running(), name="adopt", exclusive=True)
-
-    async def _find_running(self) -> None:
-        """Find the networks that others deployed, and open the preset of one."""
-        from bevel_tui import api
-        from bevel_tui.operations.adopt.releases_to_networks import NoNetworkError
-        from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
-
-        try:
-            networks = await api.running_networks(kubeconfig=self.setup.kubeconfig)
-            if len(networks) == 1:
-                await self._describe_running(networks[0])
-        except NoNetworkError as error:
-            self.app.push_screen(
-                Dialog("Nothing to adopt", f"{error.message}\n\n{_ADOPTION}", (DialogButton("ok", "Back", "b"),))
-            )
-            return
-        except BevelError as error:
-            self.complain(error)
-            return
-        finally:
-            self.query_one("#welcome", Static).update(Content(_WELCOME))
-            self.query_one(OptionList).loading = False
-            self.query_one(OptionList).focus()
-        if len(networks) > 1:
-            self._choose_network(networks)
-
-    async def _describe_running(self, network: RunningNetwork) -> None:
-        """Open the preset of a network. Raises BevelError if a preset cannot describe it."""
-        from bevel_tui.ui.wizard.step import screen_of
-
-        description = await asyncio.to_thread(network.describe)
-        self.setup.begin(description.network)
-        self.app.push_screen(screen_of("clusters", self.setup))
-        self.app.push_screen(screen_of("review", self.setup))
-        if description.unknown:
-            from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
-
-            unknown_text = "\n".join(f"{path}: {sentence}" for path, sentence in description.unknown)
-            self.app.push_screen(Dialog("Not in the clusters", unknown_text, (DialogButton("ok", "Continue", "c"),)))
-
-    def _choose_network(self, networks: Sequence[RunningNetwork]) -> None:
-        """Ask which of several networks is meant."""
-        from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
-
-        async def describe(network: RunningNetwork) -> None:
-            try:
-                await self._describe_running(network)
-            except BevelError as error:
-                self.complain(error)
-
-        def chosen(value: str | None) -> None:
-            if value is not None:
-                self.run_worker(describe(networks[int(value)]), name="adopt", exclusive=True)
-
-        answers = [DialogButton(str(index), network.label, str(index + 1)) for index, network in enumerate(networks)]
-        self.app.push_screen(Dialog("Which network?", "A preset describes one network.", answers), chosen)
-
-    def _open_dashboard(self) -> None:
-        show = self.setup.hooks.dashboard
-        if show is not None:
-            show(self.app, self.setup, None)
-
-    def complain(self, error: BevelError) -> None:
-        """Show an error with its remedy."""
-        from bevel_tui.ui.widgets.dialog import show_error
-
-        show_error(self.app, error)
-
-
-def _list_local_presets() -> list[str]:
-    presets = []
-    for path in sorted((*Path().glob("*.yaml"), *Path().glob("*.yml"))):
-        with suppress(OSError):
-            if path.is_file():
-                with path.open("rb") as file:
-                    presets += [path.name] if b"bevel-tui/v1" in file.read(8192) else []
-    return presets
+        with show_errors(self.app):
+            with self._wait_for("Two simulated clusters are starting. This takes a few seconds."):
+                await self.setup.simulate(SANDBOX_CONTEXTS)
+            self.setup.begin(answers)
+            self.setup.draft.pick(SANDBOX_CONTEXTS)
+            self.header.simulated = True
+            self._open_first_step()
 
 
 def _import_next_screens() -> None:
-    """Import the next screens in the background."""
     from importlib import import_module
 
     import_module("bevel_tui.network.schema").at(("platform",))
     for name in ("clusters", "platform", "gateway", "organizations", "services", "review"):
         import_module(f"bevel_tui.ui.wizard.{name}")
-    for name in ("plan.build", "views.dashboard.network_list", "ui.wizard.network_actions"):
+    for name in (
+        "plan.build",
+        "views.dashboard.network_list",
+        "ui.wizard.network_actions",
+        "ui.wizard.existing_networks",
+    ):
         import_module(f"bevel_tui.{name}")

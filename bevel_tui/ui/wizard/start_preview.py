@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from bevel_tui.network.wizard.choices import START_ENTRIES, StartEntry
 from bevel_tui.views.drawing import ClusterBox, Drawing, DrawnNode, OrganizationBox, draw
 from bevel_tui.views.state_labels import Line
-from bevel_tui.views.text_width import Canvas, wrap
+from bevel_tui.views.text_width import Canvas, wrap, wrap_fact
 
 if TYPE_CHECKING:
     from bevel_tui.views.dashboard.network_list import NetworkSummary
@@ -17,8 +17,6 @@ _MOST_STEPS = max(len(way.steps) for way in START_ENTRIES.values())
 
 
 def _sketch_network() -> Drawing:
-    """An example that shows the shape of a network."""
-
     def sketch_organization(name: str, validators: int) -> OrganizationBox:
         return OrganizationBox(name, (*[DrawnNode("validator")] * validators, DrawnNode("member")))
 
@@ -33,7 +31,7 @@ def _sketch_network() -> Drawing:
 
 
 def _draw_fact(canvas: Canvas, label: str, text: str, kind: str = "") -> list[Line]:
-    return wrap(canvas, (f"{label:<10}", "dim"), (text, kind), hang=10)
+    return wrap_fact(canvas, label.ljust(10), text, kind)
 
 
 def draw_way(way: StartEntry, canvas: Canvas) -> list[Line]:
@@ -63,7 +61,7 @@ def draw_network(network: NetworkSummary, canvas: Canvas) -> list[Line]:
 
     state, badge = network.state, network.state.draw_badge()
     lines: list[Line] = [(), *wrap(canvas, badge, (f"  {state.text}", "bold"), hang=len(badge[0]) + 2), ()]
-    lines += _draw_fact(canvas, "Problem", network.attention) if network.attention else []
+    lines += _draw_fact(canvas, "Problem", network.attention)
     lines += [
         *_draw_fact(canvas, "Network", network.details),
         *_draw_fact(canvas, "Enter", network.enter_label, "cyan"),

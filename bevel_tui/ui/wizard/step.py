@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 from functools import partial
 from typing import ClassVar, cast
 
-from textual import events
+from textual import events, on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Horizontal, Vertical
@@ -45,35 +45,32 @@ class Steps(Widget):
 
     def render(self) -> Content:
         """Draw all names if they fit."""
-        full_line = self._step_line(True)
-        return full_line if full_line.cell_length <= self.size.width else self._step_line(False)
+        full_line = self._step_line(names=True)
+        return full_line if full_line.cell_length <= self.size.width else self._step_line(names=False)
 
     def on_click(self, event: events.Click) -> None:
-        """Go to the clicked step."""
         for columns, section in self._spans:
             if event.x - 1 in columns:
                 cast("StepScreen", self.screen).visit(section)
 
-    def _step_line(self, names: bool) -> Content:
-        parts: list[tuple[str, str] | str] = []
-        self._spans = []
-        column = 0
+    def _step_line(self, *, names: bool) -> Content:
+        line, self._spans = Content(""), []
         position = [section.id for section in questions.SECTIONS].index(self._here)
         for index, section in enumerate(questions.SECTIONS):
-            title = section.title if names or index == position else str(index + 1)
+            if index:
+                joint = " ─── " if self.size.width >= 100 else "›"
+                line += Content.styled(joint, "$primary" if index <= position else "$text-muted")
+            start, title = line.cell_length, f" {section.title if names else index + 1} "
             if index == position:
-                spans = [(f" {title} ", "bold $background on $primary")]
+                line += Content.styled(f" {section.title} ", "bold $background on $primary")
             elif index < position:
-                sign = (" ✗", "bold $error") if section.id in self._wrong else (" ✓", "$success")
-                spans = [sign, (f" {title} ", "")]
+                line += Content.assemble(
+                    (" ✗", "bold $error") if section.id in self._wrong else (" ✓", "$success"), title
+                )
             else:
-                spans = [(f" {title} ", "$text-muted")]
-            width = sum(len(text) for text, _ in spans)
-            joint = "" if not index else " ─── " if self.size.width >= 100 else "›"
-            self._spans.append((range(column + len(joint), column + len(joint) + width), section.id))
-            column += len(joint) + width
-            parts += [(joint, "$primary" if index <= position else "$text-muted"), *spans]
-        return Content.assemble(*parts)
+                line += Content.styled(title, "$text-muted")
+            self._spans.append((range(start, line.cell_length), section.id))
+        return line
 
 
 class StepButton(Static):
@@ -86,7 +83,6 @@ class StepButton(Static):
         self._action = action
 
     async def on_click(self) -> None:
-        """Run the action."""
         await self.screen.run_action(self._action)
 
 
@@ -98,12 +94,7 @@ class StepScreen(BaseScreen):
         Binding("ctrl+n", "next", "Next", id="wizard.next", tooltip="Go to the next step"),
         # takes precedence over the fields, in which Ctrl+E goes to the end of the line; the key End does that, too
         Binding(
-            "ctrl+e",
-            "more",
-            "Advanced",
-            id="wizard.more",
-            tooltip="Show or hide advanced settings",
-            priority=True,
+            "ctrl+e", "more", "Advanced", id="wizard.more", tooltip="Show or hide advanced settings", priority=True
         ),
         Binding("ctrl+r", "review", "Review", id="wizard.review", tooltip="Go to the review now"),
         Binding("ctrl+s", "save", "Save", id="wizard.save", tooltip="Save the answers as a preset"),
@@ -157,9 +148,19 @@ class StepScreen(BaseScreen):
         yield from ()
 
     def on_mount(self) -> None:
-        super().on_mount()
         self.header.crumbs = (f"step {questions.SECTIONS.index(self.section) + 1} of {len(questions.SECTIONS)}",)
         self.show_answers()
+
+    def focus_question(self, selector: str, path: YamlPath) -> None:
+        """Focus the list that answers the step's main question at `path`, unless the step was opened for a field."""
+        if self._focus in (None, path):
+            self.query_one(selector).focus()
+        else:
+            self.query_one(Form).focus_first(self._focus)
+
+    def on_choice_accepted(self) -> None:
+        """Go from the main question to the first field."""
+        self.query_one(Form).focus_first()
 
     def show_answers(self) -> None:
         """Update everything outside the forms after a change."""
@@ -186,13 +187,10 @@ class StepScreen(BaseScreen):
         """A missing answer is no error before its question was asked."""
         return len(error.path) > 2 and error.code != "missing" and self.draft.find_answer(error.path) is not None
 
+    @on(events.Resize)
     def _draw_network(self) -> None:
         self.set_class(self.app.size.width >= BESIDE_FROM, "-beside")
         self.query_one(NetworkPreview).show_network(describe_draft(self.draft))
-
-    def on_resize(self) -> None:
-        """Give the drawing its share of the new height."""
-        self._draw_network()
 
     def on_network_map_opened(self, event: NetworkMap.Opened) -> None:
         """Go to the questions about a part of the drawing."""
@@ -221,7 +219,6 @@ class StepScreen(BaseScreen):
         await self.answered(path)
 
     def on_form_completed(self, event: Form.Completed) -> None:
-        """Go to the next step."""
         event.stop()
         self.action_next()
 
@@ -232,7 +229,6 @@ class StepScreen(BaseScreen):
         self.show_answers()
 
     def unsaved(self) -> str | None:
-        """A sentence about unsaved answers."""
         return self.setup.unsaved()
 
     def commands(self) -> Iterable[PaletteCommand]:
@@ -320,7 +316,6 @@ class StepScreen(BaseScreen):
         return super().check_action(action, parameters)
 
     async def action_more(self) -> None:
-        """Show or hide advanced settings."""
         for form in self.query(Form):
             await form.toggle()
 
@@ -332,7 +327,6 @@ class StepScreen(BaseScreen):
             self.go("review")
 
     def action_save(self) -> None:
-        """Save the preset."""
         self.save()
 
     def save(self, after: Callable[[], None] | None = None) -> None:

@@ -16,7 +16,7 @@ from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.problems import draw_problem, from_error
-from bevel_tui.views.state_labels import Line, glyph, style
+from bevel_tui.views.state_labels import Line, draw_sign
 from bevel_tui.views.text_width import Canvas, command, wrap
 
 
@@ -53,16 +53,11 @@ class TaskScreen(BaseScreen):
 
     def body(self) -> ComposeResult:
         yield with_help(
-            Lines(id="task", classes="panel"), "Press y to copy the command that does the same without screens."
+            Lines(id="task", title=self.heading), "Press y to copy the command that does the same without screens."
         )
 
     def on_mount(self) -> None:
-        super().on_mount()
-        self.header.network, self.header.simulated = (
-            self._network,
-            self._simulated,
-        )
-        self.query_one("#task").border_title = self.heading
+        self.header.network, self.header.simulated = self._network, self._simulated
         self.set_focus(self.query_one("#task"))
         self.run_worker(self._carry_out(), name="task")
 
@@ -84,7 +79,6 @@ class TaskScreen(BaseScreen):
         self.tell(((text, "yellow"),))
 
     def on_lines_resized(self) -> None:
-        """Wrap the lines for the width."""
         for box in self.query("#task").results(Lines):
             canvas = Canvas(box.room)
             lines = [(("The equivalent command", "dim"),), *command(canvas, self._command), ()]
@@ -93,7 +87,7 @@ class TaskScreen(BaseScreen):
             if self._problem is not None:
                 lines += draw_problem(self._problem, canvas)
             else:
-                lines += wrap(canvas, (f"{glyph(self.state)} ", style(self.state)), (self._headline, "bold"))
+                lines += wrap(canvas, draw_sign(self.state), (self._headline, "bold"))
             box.show(lines, tail=True)
 
     def unsaved(self) -> str | None:
@@ -114,10 +108,8 @@ class TaskScreen(BaseScreen):
             self.dismiss()
 
     def action_cancel(self) -> None:
-        """Ask the work to stop."""
         self.cancel.request()
         self.notify("Stopping at the next safe point.")
 
     def action_copy(self) -> None:
-        """Copy the command."""
-        self.app.push_screen(CopyDialog([("Command", "", self._command)]))
+        self.app.push_screen(CopyDialog(("Command", self._command)))

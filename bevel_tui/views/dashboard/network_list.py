@@ -9,11 +9,10 @@ from bevel_tui.diagnosis.certificate_list import expiry
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
-from bevel_tui.views.causes import group_by_cause
-from bevel_tui.views.certificates import remaining
 from bevel_tui.views.checks import is_closable, list_exposures
 from bevel_tui.views.dashboard.node_rows import NodeRow, count_nodes, list_node_rows
 from bevel_tui.views.drawing import Drawing
+from bevel_tui.views.finding_groups import group_by_cause
 from bevel_tui.views.finding_subject import name_cause
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.network_state import RESUME, SHOW_CAUSE, NetworkState, judge_networks
@@ -21,6 +20,7 @@ from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import Overview, overview
 from bevel_tui.views.state_labels import Line, Span, few, glyph, plural, style
 from bevel_tui.views.text_width import Canvas
+from bevel_tui.views.time_formats import format_time_left
 
 #: codes of the findings that a renewal ends
 RENEWABLE = frozenset({"TLS-EXPIRING", "TLS-EXPIRED"})
@@ -89,7 +89,7 @@ def _name_most_urgent(snapshot: Snapshot, rows: Overview, problems: Sequence[Fin
         return note or ("Insecure settings" if list_exposures(snapshot.checks) else "")
     certificates = expiry(snapshot).certificates if problems[0].code in RENEWABLE else ()
     if certificates:
-        return f"Certificates: {remaining(certificates[0].left)}"
+        return f"Certificates: {format_time_left(certificates[0].left)}"
     others = len(group_by_cause(problems)) - 1
     return name_cause(problems[0]) + (f", and {plural(others, 'more problem')}" if others else "")
 

@@ -5,7 +5,7 @@ The state names what is broken nearest to the ledger: the pod, then the program,
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
@@ -14,10 +14,11 @@ from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.objects import ContainerSpec, Pod
-from bevel_tui.records.snapshot import NetworkFacts, PlannedEndpoint, Snapshot, SnapshotStep
+from bevel_tui.records.snapshot import PlannedEndpoint, Snapshot, SnapshotStep
+from bevel_tui.views.drawing import DrawnNode
 from bevel_tui.views.network_drawings import judge_link, list_running_nodes
 from bevel_tui.views.objects import ScreenSubject, find_pods
-from bevel_tui.views.overview import OrganizationRow, Overview, list_figures, sum_up_figures
+from bevel_tui.views.overview import OrganizationRow, Overview, find_network, list_figures, sum_up_figures
 from bevel_tui.views.time_formats import format_age
 
 #: the words for a broken link. The other links lie before the node
@@ -56,12 +57,16 @@ class NodeRow:
     restarts: int
     workload: ScreenSubject | None
     pod: str
-    addresses: tuple[str, ...]
-    hosts: frozenset[str]
+    endpoints: Sequence[PlannedEndpoint]
     cause: Finding | None
     container: str
     machine: str
     age: str
+
+    @property
+    def addresses(self) -> list[str]:
+        """Each ``host:port`` of the node, once."""
+        return list(dict.fromkeys(f"{endpoint.host}:{endpoint.port}" for endpoint in self.endpoints if endpoint.host))
 
     @property
     def key(self) -> str:
@@ -72,12 +77,11 @@ class NodeRow:
 
 def list_node_rows(snapshot: Snapshot, overview: Overview, diagnosis: Diagnosis) -> list[NodeRow]:
     """The nodes of all organizations: those with a problem first, the others in the order of the overview."""
-    networks = {network.name: network for network in snapshot.networks}
     rows = [
-        node
+        _make_row(snapshot, diagnosis, organization, step, node)
         for cluster in overview.clusters
         for organization in cluster.organizations
-        for node in _list_rows(snapshot, networks[organization.place.network], organization, diagnosis)
+        for step, node in list_running_nodes(snapshot, organization, diagnosis)
     ]
     return sorted(rows, key=lambda row: {"failed": 0, "warning": 1}.get(row.condition.state, 2))
 
@@ -91,40 +95,35 @@ def count_nodes(nodes: Sequence[NodeRow]) -> str:
     return f"{working} · block {max(heights):,}" if heights else working
 
 
-def _list_rows(
-    snapshot: Snapshot, network: NetworkFacts, organization: OrganizationRow, diagnosis: Diagnosis
-) -> Iterator[NodeRow]:
-    place, health = organization.place, judge_health(snapshot, network)
-    states = {(state.cluster, state.node.organization, state.node.release): state for state in health.nodes}
-    for step, node in list_running_nodes(snapshot, organization, diagnosis):
-        release, workloads = str(step.release), _list_workloads(step)
-        pods = find_pods(snapshot, workloads[0]) if workloads else []
-        figures = [each for each in list_figures(snapshot, place) if each.node == release]
-        state = states.get((place.cluster, str(place.organization), release))
-        condition = _judge_condition(node.state, pods, state, health)
-        if condition.state == "ok" and any(each.is_leader for each in figures):
-            condition = condition._replace(words="leader")
-        pod, cluster = next(iter(pods), Pod()), snapshot.cluster(place.cluster)
-        endpoints = network.list_endpoints(str(place.organization), release)
-        container = _find_program(pod, network.platform, node.role)
-        height, peers = sum_up_figures(figures)
-        yield NodeRow(
-            name=release,
-            organization=organization,
-            condition=condition,
-            version=_name_image(container).partition(":")[2],
-            height=height,
-            peers=peers,
-            restarts=_count_restarts(pods),
-            workload=next(iter(workloads), None),
-            pod=pod.name,
-            addresses=_list_addresses(endpoints),
-            hosts=frozenset(endpoint.host for endpoint in endpoints if endpoint.host),
-            cause=_find_cause(diagnosis, workloads, pods),
-            container=container.name,
-            machine=pod.pod_spec.node_name,
-            age=format_age(cluster.now, pod.created_at) if cluster else "",
-        )
+def _make_row(
+    snapshot: Snapshot, diagnosis: Diagnosis, organization: OrganizationRow, step: SnapshotStep, node: DrawnNode
+) -> NodeRow:
+    place, release, cluster = organization.place, str(step.release), snapshot.cluster(step.cluster)
+    network, workload = find_network(snapshot, place), next(iter(_list_workloads(step)), None)
+    pods = find_pods(snapshot, workload) if workload is not None else []
+    pod = next(iter(pods), Pod())
+    figures = [each for each in list_figures(snapshot, place) if each.node == release]
+    condition = _judge_condition(node.state, pods, step, judge_health(snapshot, network))
+    if condition.state == "ok" and any(each.is_leader for each in figures):
+        condition = condition._replace(words="leader")
+    container = _find_program(pod, network.platform, node.role)
+    height, peers = sum_up_figures(figures)
+    return NodeRow(
+        name=release,
+        organization=organization,
+        condition=condition,
+        version=_name_image(container).partition(":")[2],
+        height=height,
+        peers=peers,
+        restarts=sum(status.restarts for each in pods for status in each.statuses),
+        workload=workload,
+        pod=pod.name,
+        endpoints=network.list_endpoints(str(place.organization), release),
+        cause=_find_cause(diagnosis, step, pods),
+        container=container.name,
+        machine=pod.pod_spec.node_name,
+        age=format_age(cluster.now, pod.created_at) if cluster else "",
+    )
 
 
 def _list_workloads(step: SnapshotStep) -> list[ScreenSubject]:
@@ -132,19 +131,13 @@ def _list_workloads(step: SnapshotStep) -> list[ScreenSubject]:
     return [ScreenSubject(step.cluster, *key.split("/", 2)) for key in keys]
 
 
-def _list_addresses(endpoints: Sequence[PlannedEndpoint]) -> tuple[str, ...]:
-    return tuple(dict.fromkeys(f"{endpoint.host}:{endpoint.port}" for endpoint in endpoints if endpoint.host))
-
-
-def _count_restarts(pods: Sequence[Pod]) -> int:
-    return sum(status.restarts for pod in pods for status in pod.statuses)
-
-
-def _judge_condition(drawn_state: str, pods: Sequence[Pod], state: NodeState | None, health: Health) -> Condition:
+def _judge_condition(drawn_state: str, pods: Sequence[Pod], step: SnapshotStep, health: Health) -> Condition:
     if drawn_state == "stopped":
         return Condition("stopped", "stopped", "its data is kept")
     if drawn_state == "planned":
         return Condition("absent", "not installed")
+    states = {(state.cluster, state.node.organization, state.node.release): state for state in health.nodes}
+    state = states.get((step.cluster, str(step.organization), str(step.release)))
     if state is not None and state.silent_programs:
         return Condition("failed", "no answer", f"its pod runs, but {state.silent_programs[0]} does not answer")
     if state is None or state.state == "unseen":
@@ -155,9 +148,9 @@ def _judge_condition(drawn_state: str, pods: Sequence[Pod], state: NodeState | N
 
 
 def _judge_ready_node(state: NodeState, health: Health) -> Condition:
-    broken = next((link for link in health.broken_links if link.state.node == state.node), None)
-    if broken is not None:
-        return Condition(judge_link(broken), _LINK_WORDS.get(broken.link, "unreachable"), broken.reason)
+    for broken in health.broken_links:
+        if broken.state.node == state.node:
+            return Condition(judge_link(broken), _LINK_WORDS.get(broken.link, "unreachable"), broken.reason)
     if others := sorted({end for cut in health.cuts if state.cluster in cut for end in cut} - {state.cluster}):
         return Condition("warning", "isolated", f"its cluster has no connection with {' and '.join(others)}")
     if any(figures.has_leader is False for figures in state.figures):
@@ -175,7 +168,8 @@ def _describe_pods(pods: Sequence[Pod]) -> str:
     return "not ready" if pods[0].phase in ("", "Running") else pods[0].phase
 
 
-def _find_cause(diagnosis: Diagnosis, workloads: Sequence[ScreenSubject], pods: Sequence[Pod]) -> Finding | None:
+def _find_cause(diagnosis: Diagnosis, step: SnapshotStep, pods: Sequence[Pod]) -> Finding | None:
+    workloads = _list_workloads(step)
     places = {(workload.cluster, workload.namespace) for workload in workloads}
     names = {*(workload.name for workload in workloads), *(pod.name for pod in pods)}
     for finding in diagnosis.findings:

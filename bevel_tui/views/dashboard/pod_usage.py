@@ -6,7 +6,7 @@ from collections import deque
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
-from bevel_tui.records.objects import Object, get_name
+from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.text.quantities import quantity
 
 #: the samples in a chart
@@ -33,10 +33,10 @@ class UsageHistory:
     def record(self, cluster: str, namespace: str, pod_metrics: Iterable[Object]) -> None:
         """Add one sample for each PodMetrics. The namespace's other pods are forgotten."""
         earlier, pods = self._samples.get((cluster, namespace), {}), {}
-        for metrics in pod_metrics:
-            usages = [container.get("usage") or {} for container in metrics.get("containers") or ()]
+        for metrics in map(KubeObject, pod_metrics):
+            usages = [container.mapping("usage") for container in metrics.parts("containers")]
             cores, memory = (float(sum(quantity(usage.get(key, 0)) for usage in usages)) for key in ("cpu", "memory"))
-            samples = pods[get_name(metrics)] = earlier.get(get_name(metrics)) or deque(maxlen=_SAMPLES)
+            samples = pods[metrics.name] = earlier.get(metrics.name) or deque(maxlen=_SAMPLES)
             samples.append((1000 * cores, memory))
         self._samples[cluster, namespace] = pods
 

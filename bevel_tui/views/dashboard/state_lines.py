@@ -6,9 +6,9 @@ from collections.abc import Mapping, Sequence
 
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.views.causes import describe_harmless_changes
 from bevel_tui.views.checks import list_exposures
 from bevel_tui.views.dashboard.node_rows import NodeRow, count_nodes
+from bevel_tui.views.finding_groups import describe_harmless_changes
 from bevel_tui.views.network_state import RESUME, NetworkState
 from bevel_tui.views.state_labels import Line, plural
 from bevel_tui.views.text_width import Canvas, measure, wrap

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Generic, TypeVar
 
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import AnyEvent
+from bevel_tui.tasks import stop_tasks
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.stop_pause_retry import Cancellation
@@ -42,4 +43,4 @@ class Preparation(Generic[_T]):
             if not await task:
                 raise BevelError(Code.INTERRUPTED, "Interrupted before the deployment began.")
         finally:
-            task.cancel()
+            await stop_tasks(task)

@@ -6,17 +6,17 @@ others are listed without a release.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Container, Iterable, Mapping
 from dataclasses import dataclass
 
 from bevel_tui.diagnosis.relations.argocd_releases import argocd_releases
 from bevel_tui.records.argocd import MANAGER
-from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
-from bevel_tui.records.objects import Object, get_metadata
-from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState, Snapshot
 from bevel_tui.views.object_health import ObjectHealth, health
-from bevel_tui.views.overview import OverviewPlace
+from bevel_tui.views.overview import OverviewPlace, list_planned_releases
 
 #: the kinds of objects that are shown, in this order
 KINDS = (
@@ -24,6 +24,8 @@ KINDS = (
     "Listener", "Host", "ConfigMap", "Secret",
 )  # fmt: skip
 _OWN = ("ConfigMap", "Secret")  # shown only if a plan or a label assigns them
+_RELEASE_LABELS = ("app.kubernetes.io/instance", "app.kubernetes.io/release", "release")
+_PlannedObjects = Mapping[tuple[str, str], tuple[str, ...]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,121 +58,96 @@ def releases(snapshot: Snapshot, diagnosis: Diagnosis, place: OverviewPlace) -> 
     cluster = snapshot.cluster(place.cluster)
     if cluster is None:
         return ()
-    planned = {
-        (step.namespace or "", step.release): (*step.renders, *step.produces)
-        for network in snapshot.networks
-        if network.name == place.network
-        for step in network.steps
-        if step.release and step.cluster == place.cluster and step.namespace in place.namespaces
-    }
-    installed_releases = {(r.namespace, r.name): r for r in cluster.releases if r.namespace in place.namespaces}
-    troubled = {
-        (f.kind, f.namespace or "", f.name): f
-        for f in sorted(diagnosis.findings, key=lambda f: f.severity == "error")  # the last one counts
-        if f.cluster == place.cluster and f.severity != "info"
-    }
-    # pods may remove such an object after use, so it is missing only if another object needs it
-    missed = {key for f in diagnosis.findings if f.cluster == place.cluster for key in f.blames}
-    owners = _Owners(cluster, place, planned)
+    steps = list_planned_releases(snapshot, place)
+    planned = {(str(step.namespace), str(step.release)): (*step.renders, *step.produces) for step in steps}
+    installed = {(r.namespace, r.name): r for r in cluster.releases if r.namespace in place.namespaces}
     applications = argocd_releases(cluster, (step for network in snapshot.networks for step in network.steps))
-    rows = []
-    for namespace, name in dict.fromkeys((*planned, *installed_releases)):
-        state = installed_releases.get((namespace, str(name)))
-        expected = [key for key in planned.get((namespace, str(name)), ()) if key in missed]
-        objects = _object_rows(owners.objects(namespace, str(name)), expected, namespace, troubled)
-        status = state.status if state is not None else ""
-        application = applications.get((namespace, str(name)), "")
-        rows.append(
-            ReleaseRow(
-                namespace,
-                name,
-                status,
-                state.revision if state is not None else 0,
-                ObjectHealth(_worst_health(objects).state, f"applied by {MANAGER}: {application}")
-                if application
-                else _release_health(status, objects, troubled.get(("Release", namespace, str(name))))
-                if status or cluster.knows("Secret")
-                else ObjectHealth(_worst_health(objects).state, "release not readable"),
-                objects,
-            )
-        )
+    objects = _ReleaseObjects(cluster, place, planned, diagnosis)
+    rows = [objects.make_row(*key, installed.get(key), applications.get(key, "")) for key in {**planned, **installed}]
     for namespace in place.namespaces:
-        other_rows = _object_rows(owners.objects(namespace, None), (), namespace, troubled)
-        if other_rows:
-            rows.append(ReleaseRow(namespace, None, "", 0, _worst_health(other_rows), other_rows))
+        if others := objects.list_rows(namespace, None):
+            rows.append(ReleaseRow(namespace, None, "", 0, ObjectHealth(_find_worst(others)), others))
     return tuple(rows)
 
 
-def _release_health(status: str, objects: Iterable[ObjectRow], trouble: Finding | None) -> ObjectHealth:
-    if not status:
-        return ObjectHealth("skipped", "not installed")
-    if (trouble is not None and trouble.severity == "error") or status in ("failed", "superseded"):
-        return ObjectHealth("failed", status)
-    if status != "deployed":
-        return ObjectHealth("waiting", status)
-    return ObjectHealth(_worst_health(objects).state, status)
-
-
-def _worst_health(objects: Iterable[ObjectRow]) -> ObjectHealth:
-    order = ("failed", "warning", "waiting")
-    object_states = {row.health.state for row in objects}
-    state = next((state for state in order if state in object_states), "ok")
-    return ObjectHealth(state)
-
-
-def _health_with_finding(observed_health: ObjectHealth, finding: Finding | None) -> ObjectHealth:
-    """The health of an object. An object may look well although something is wrong with it, such as a workload that
-    somebody has scaled to 0."""
-    if finding is None or observed_health.state in ("failed", "warning"):
-        return observed_health
-    return ObjectHealth("failed" if finding.severity == "error" else "warning", f"{finding.code}, see the findings")
-
-
-class _Owners:
-    """Finds the release of each object."""
+class _ReleaseObjects:
+    """The objects of a place by their releases. `planned` has the keys of the objects of each (namespace, release)."""
 
     def __init__(
-        self, cluster: ClusterSnapshot, place: OverviewPlace, planned: dict[tuple[str, str], tuple[str, ...]]
+        self, cluster: ClusterSnapshot, place: OverviewPlace, planned: _PlannedObjects, diagnosis: Diagnosis
     ) -> None:
-        releases_by_object = {key: release for (_, release), keys in planned.items() for key in keys}
-        names = {release for _, release in planned} | {release.name for release in cluster.releases}
-        self._by_release: dict[tuple[str, str | None], list[Object]] = {}
-        owner_of: dict[tuple[str, str, str], str | None] = {}
-        for kind in (*KINDS[:4], "ReplicaSet", *KINDS[4:]):
-            for obj in cluster.of(kind):
-                meta = get_metadata(obj)
-                namespace, name = str(meta.get("namespace") or ""), str(meta.get("name"))
-                if namespace not in place.namespaces:
-                    continue
-                labels = meta.get("labels") or {}
-                release = releases_by_object.get(f"{kind}/{namespace}/{name}")
-                for owner in meta.get("ownerReferences") or ():
-                    release = release or owner_of.get((str(owner.get("kind")), namespace, str(owner.get("name"))))
-                for label in ("app.kubernetes.io/instance", "app.kubernetes.io/release", "release"):
-                    release = release or (labels.get(label) if labels.get(label) in names else None)
-                owner_of[kind, namespace, name] = release
-                if kind == "ReplicaSet" or (kind in _OWN and release is None):
-                    continue
-                self._by_release.setdefault((namespace, release), []).append(obj)
+        self._cluster, self._planned = cluster, planned
+        self._by_release = _group_objects(cluster, place, planned)
+        findings = [finding for finding in diagnosis.findings if finding.cluster == place.cluster]
+        findings.sort(key=lambda finding: finding.severity == "error")  # the last one about an object counts
+        self._findings = {(f.kind, f.namespace or "", f.name): f for f in findings if f.severity != "info"}
+        # pods may remove a planned object after use, so it is missing only if another object needs it
+        self._missed = {key for finding in findings for key in finding.blames}
 
-    def objects(self, namespace: str, release: str | None) -> list[Object]:
-        return self._by_release.get((namespace, release), [])
+    def make_row(self, namespace: str, name: str, release: ReleaseState | None, application: str) -> ReleaseRow:
+        """`release` is Helm's record, and `application` that of Argo CD."""
+        objects = self.list_rows(namespace, name)
+        status, revision = (release.status, release.revision) if release is not None else ("", 0)
+        state, note = _find_worst(objects), status
+        finding = self._findings.get(("Release", namespace, name))
+        if application:
+            note = f"applied by {MANAGER}: {application}"
+        elif not status:
+            state, note = (
+                ("skipped", "not installed") if self._cluster.knows("Secret") else (state, "release not readable")
+            )
+        elif status in ("failed", "superseded") or (finding is not None and finding.severity == "error"):
+            state = "failed"
+        elif status != "deployed":
+            state = "waiting"
+        return ReleaseRow(namespace, name, status, revision, ObjectHealth(state, note), objects)
+
+    def list_rows(self, namespace: str, release: str | None) -> tuple[ObjectRow, ...]:
+        """The objects of a release, with those that are missing. None stands for objects without a release."""
+        rows = {
+            f"{kind}/{namespace}/{obj.name}": ObjectRow(kind, namespace, obj.name, self._judge_object(kind, obj))
+            for kind, obj in self._by_release.get((namespace, release), ())
+        }
+        for key in self._missed.intersection(self._planned.get((namespace, str(release)), ())) - rows.keys():
+            kind, own_namespace, name = key.split("/", 2)
+            if kind in KINDS and own_namespace == namespace:
+                rows[key] = ObjectRow(kind, namespace, name, ObjectHealth("failed", "missing"), missing=True)
+        return tuple(sorted(rows.values(), key=lambda row: (KINDS.index(row.kind), row.name)))
+
+    def _judge_object(self, kind: str, obj: KubeObject) -> ObjectHealth:
+        """An object may look well although something is wrong with it, such as a workload that somebody has scaled to 0."""
+        own_health, finding = health(obj, kind), self._findings.get((kind, obj.namespace or "", obj.name))
+        if finding is None or own_health.state in ("failed", "warning"):
+            return own_health
+        return ObjectHealth("failed" if finding.severity == "error" else "warning", f"{finding.code}, see the findings")
 
 
-def _object_rows(
-    objects: Iterable[Object],
-    expected: Iterable[str],
-    namespace: str,
-    troubled: Mapping[tuple[str, str, str], Finding],
-) -> tuple[ObjectRow, ...]:
-    rows = []
-    for obj in objects:
-        meta = get_metadata(obj)
-        place = (str(obj.get("kind")), str(meta.get("namespace") or ""), str(meta.get("name")))
-        rows.append(ObjectRow(*place, _health_with_finding(health(obj), troubled.get(place))))
-    existing_keys = {(row.kind, row.namespace, row.name) for row in rows}
-    for key in expected:
-        kind, object_namespace, name = key.split("/", 2)
-        if kind in KINDS and object_namespace == namespace and (kind, object_namespace, name) not in existing_keys:
-            rows.append(ObjectRow(kind, object_namespace, name, ObjectHealth("failed", "missing"), missing=True))
-    return tuple(sorted(rows, key=lambda row: (KINDS.index(row.kind), row.name)))
+def _find_worst(objects: Iterable[ObjectRow]) -> str:
+    states = {row.health.state for row in objects}
+    return next((state for state in ("failed", "warning", "waiting") if state in states), "ok")
+
+
+def _group_objects(
+    cluster: ClusterSnapshot, place: OverviewPlace, planned: _PlannedObjects
+) -> dict[tuple[str, str | None], list[tuple[str, KubeObject]]]:
+    """The kinds and objects of each (namespace, release). An owner's kind comes before the kinds that it owns."""
+    known = {key: release for (_, release), keys in planned.items() for key in keys}
+    names = {release for _, release in planned} | {release.name for release in cluster.releases}
+    groups: dict[tuple[str, str | None], list[tuple[str, KubeObject]]] = {}
+    for kind in (*KINDS[:4], "ReplicaSet", *KINDS[4:]):
+        for obj in cluster.of(kind):
+            if obj.namespace not in place.namespaces:
+                continue
+            release = _find_release(kind, obj, known, names)
+            if release is not None:
+                known[f"{kind}/{obj.namespace}/{obj.name}"] = release
+            if kind in KINDS and (release is not None or kind not in _OWN):
+                groups.setdefault((str(obj.namespace), release), []).append((kind, obj))
+    return groups
+
+
+def _find_release(kind: str, obj: KubeObject, known: Mapping[str, str], names: Container[str]) -> str | None:
+    for own_kind, name in [(kind, obj.name), *((owner.kind, owner.name) for owner in obj.owners)]:
+        if release := known.get(f"{own_kind}/{obj.namespace}/{name}"):
+            return release
+    return next((obj.labels[label] for label in _RELEASE_LABELS if obj.labels.get(label) in names), None)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.records.checks import CheckResult, split_target
@@ -19,8 +19,12 @@ from bevel_tui.views.drawing import (
     name_role,
 )
 from bevel_tui.views.host_rows import HERE, list_rows_by_origin
-from bevel_tui.views.run_parts import BAD, DONE, ClusterProgress, StepView
+from bevel_tui.views.run_parts import BAD, DONE, ClusterProgress, OrganizationView, StepView
 from bevel_tui.views.state import RunView
+
+#: the notes of a topic without nodes, by its state
+_NOTES = {"ok": "ready", "running": "in progress", "warning": "in progress", "failed": "failed"}
+_CLUSTER_NOTES = {"running": "starting", "ok": "runs on this machine"}
 
 
 def describe_run(view: RunView, *, with_topics: bool = True, failed_steps: Collection[str] = ()) -> Drawing:
@@ -28,7 +32,7 @@ def describe_run(view: RunView, *, with_topics: bool = True, failed_steps: Colle
     topics = assign_topics(view)
     titles = order_titles(view, topics) if with_topics else ()
     clusters = [
-        _describe_cluster(view, cluster, topics, titles, failed_steps)
+        _describe_cluster(view, cluster, _list_phases(view, cluster, topics, titles) if titles else None, failed_steps)
         for cluster in view.clusters.values()
         if cluster.name
     ]
@@ -49,41 +53,41 @@ def describe_reachability(view: RunView, checks: Sequence[CheckResult]) -> Drawi
 
 
 def _describe_cluster(
-    view: RunView,
-    cluster: ClusterProgress,
-    topics: Mapping[str, RunTopic],
-    titles: Sequence[str],
-    failed_steps: Collection[str],
+    view: RunView, cluster: ClusterProgress, phases: Sequence[Phase] | None, failed_steps: Collection[str]
 ) -> ClusterBox:
+    """Without `phases`, the box names the gateway and the domains."""
+    boxes = tuple(
+        OrganizationBox(name, _list_nodes(view, own, failed_steps), _sum_states(view, own.steps.values()))
+        for name, own in cluster.organizations.items()
+        if name is not None
+    )
+    states = [phase.state for phase in phases or ()] or [node.state for box in boxes for node in box.nodes]
+    box = ClusterBox(cluster.name, boxes, find_worst(states))
+    if phases is None:
+        return replace(box, gateway=" ".join(cluster.addresses), domain=", ".join(cluster.domains))
+    return replace(box, phases=tuple(phases))
+
+
+def _list_nodes(view: RunView, organization: OrganizationView, failed_steps: Collection[str]) -> tuple[DrawnNode, ...]:
+    nodes = []
+    for step in organization.steps.values():
+        if step.is_node:
+            state = "failed" if step.id in failed_steps else _judge_node(view, step)
+            nodes.append(DrawnNode(name_role(step.label, str(organization.name)), state))
+    return tuple(nodes)
+
+
+def _list_phases(
+    view: RunView, cluster: ClusterProgress, topics: Mapping[str, RunTopic], titles: Sequence[str]
+) -> list[Phase]:
     phases = []
     for title in titles:
         steps = [step for step in cluster.steps if topics[step.id].title == title]
         # a preparation shows only while it runs or has failed
-        shown = [step for step in steps if topics[step.id].is_counted or step.state == "running" or step.state in BAD]
-        counted = [step for step in steps if topics[step.id].is_counted]
-        if counted:
+        shown = [step for step in steps if topics[step.id].is_counted or step.is_current]
+        if counted := [step for step in steps if topics[step.id].is_counted]:
             phases.append(_describe_topic(view, cluster, title, counted, _sum_states(view, shown)))
-    organizations = []
-    for organization in cluster.organizations.values():
-        if organization.name is not None:
-            steps = list(organization.steps.values())
-            nodes = tuple(
-                DrawnNode(
-                    name_role(s.label, organization.name), "failed" if s.id in failed_steps else _judge_node(view, s)
-                )
-                for s in steps
-                if s.is_node
-            )
-            organizations.append(OrganizationBox(organization.name, nodes, _sum_states(view, steps)))
-    states = [phase.state for phase in phases] or [node.state for box in organizations for node in box.nodes]
-    return ClusterBox(
-        cluster.name,
-        tuple(organizations),
-        find_worst(states),
-        gateway="" if titles else " ".join(cluster.addresses),
-        domain="" if titles else ", ".join(cluster.domains),
-        phases=tuple(phases),
-    )
+    return phases
 
 
 def _describe_topic(
@@ -96,56 +100,68 @@ def _describe_topic(
     if title == CHECKS:
         return _describe_checks(view, cluster.name, steps, state)
     if title == GATEWAY:
-        is_waiting = any(step.kind == "address" and step.state == "running" for step in steps)
-        note = "waits for an address" if is_waiting else "installing"
-        return Phase(title, state, " ".join(cluster.addresses) or (note if state in ("running", "warning") else ""))
+        return Phase(title, state, _describe_gateway(cluster, steps, state))
     if title == DNS:
-        if state == "running" and any(domain.waiting and domain.ready is None for domain in cluster.domains.values()):
-            return Phase(title, "warning", "needs records")
-        return Phase(title, state, ", ".join(f"*.{domain}" for domain in cluster.domains))
-    if title == CLUSTER:
-        return Phase(title, state, {"running": "starting", "ok": "runs on this machine"}.get(state, ""))
+        return _describe_dns(cluster, state)
     if nodes:
         return Phase(title, state, f"{done}/{len(steps)}", nodes, f"{done}/{len(steps)}")
-    note = {"ok": "ready", "running": "in progress", "warning": "in progress", "failed": "failed"}.get(state, "")
-    return Phase(title, state, note)
+    return Phase(title, state, (_CLUSTER_NOTES if title == CLUSTER else _NOTES).get(state, ""))
+
+
+def _describe_gateway(cluster: ClusterProgress, steps: Sequence[StepView], state: str) -> str:
+    if cluster.addresses or state not in ("running", "warning"):
+        return " ".join(cluster.addresses)
+    is_waiting = any(step.kind == "address" and step.state == "running" for step in steps)
+    return "waits for an address" if is_waiting else "installing"
+
+
+def _describe_dns(cluster: ClusterProgress, state: str) -> Phase:
+    if state == "running" and any(domain.waiting and domain.ready is None for domain in cluster.domains.values()):
+        return Phase(DNS, "warning", "needs records")
+    return Phase(DNS, state, ", ".join(f"*.{domain}" for domain in cluster.domains))
 
 
 def _describe_checks(view: RunView, cluster: str, steps: Sequence[StepView], state: str) -> Phase:
-    """A check from a pod counts for the pod's cluster, as its step does. The Ledger line has a place of its own."""
-
-    def is_own(check: CheckResult) -> bool:
-        return (check.cluster if check.vantage == HERE else check.vantage) == cluster and check.id != "ledger-works"
-
-    results = list(filter(is_own, view.checks))
-    passed = sum(check.status in ("ok", "warning") and check.category != "exposure" for check in results)
-    if retried := sum(is_own(attempt.result) for attempt in view.list_failing_links()):
+    if retried := sum(_counts_for(attempt.result, cluster) for attempt in view.list_failing_links()):
         return Phase(CHECKS, "warning", f"retrying {retried}")
-    if failed := sum(check.status == "failed" for check in results):
+    passed, failed = _count_checks(view, cluster)
+    if failed:
         return Phase(CHECKS, "failed", f"{failed} failed, {passed} passed")
     if state == "failed":
         return Phase(CHECKS, state, "failed")
-    if not passed and state == "running":  # the step begins by waiting for the nodes
-        return Phase(CHECKS, PLANNED)
-    is_pending = any(not step.ended for step in steps)
-    return Phase(CHECKS, "running" if passed and is_pending else state, f"{passed} passed" if passed else "")
+    if not passed:  # the step begins by waiting for the nodes
+        return Phase(CHECKS, PLANNED if state == "running" else state)
+    return Phase(CHECKS, state if all(step.ended for step in steps) else "running", f"{passed} passed")
+
+
+def _count_checks(view: RunView, cluster: str) -> tuple[int, int]:
+    """(passed, failed)."""
+    results = [check for check in view.checks if _counts_for(check, cluster)]
+    passed = sum(check.status in ("ok", "warning") and check.category != "exposure" for check in results)
+    return passed, sum(check.status == "failed" for check in results)
+
+
+def _counts_for(check: CheckResult, cluster: str) -> bool:
+    """A check from a pod counts for the pod's cluster, as its step does. The Ledger line has a place of its own."""
+    return (check.cluster if check.vantage == HERE else check.vantage) == cluster and check.id != "ledger-works"
 
 
 def _judge_step(view: RunView, step: StepView) -> str:
     """The state of what a step is about. What existed before the run stays there until its step changes it or waits for it."""
     is_kept = step.existed and view.command == "deploy"
-    if step.state == "running" and step.findings:
+    if step.is_troubled:
         return "warning"
     if step.state == "running":
-        return "ok" if is_kept and step.applied is None and not step.waiting_for else "running"
-    if step.state in BAD:
-        return "failed"
-    if step.state in DONE or (is_kept and step.started is None):
-        return "ok"
-    return "cancelled" if step.state == "cancelled" and step.started is not None else PLANNED
+        is_untouched = step.applied is None and not step.waiting_for
+        return "ok" if is_kept and is_untouched else "running"
+    if step.state in BAD or step.state in DONE:
+        return "ok" if step.state in DONE else "failed"
+    if step.started is None:
+        return "ok" if is_kept else PLANNED
+    return "cancelled" if step.state == "cancelled" else PLANNED
 
 
-def _sum_states(view: RunView, steps: Sequence[StepView]) -> str:
+def _sum_states(view: RunView, steps: Iterable[StepView]) -> str:
     return find_worst(_judge_step(view, step) for step in steps)
 
 

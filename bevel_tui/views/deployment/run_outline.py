@@ -7,19 +7,16 @@ drawn.
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
-from dataclasses import dataclass
-from typing import Literal
+from dataclasses import dataclass, replace
 
 from bevel_tui.views.deployment.run_progress import count_steps, name_state
 from bevel_tui.views.deployment.run_topics import assign_topics, name_place, name_step
 from bevel_tui.views.run_parts import BAD, DONE, ClusterProgress, OrganizationView, ResourceView, StepView
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Line, Span, glyph, style, word
+from bevel_tui.views.state_labels import Line, Span, style, word
 from bevel_tui.views.text_filter import is_match
 from bevel_tui.views.text_width import Canvas, draw_frame
 from bevel_tui.views.time_formats import clock
-
-Kind = Literal["cluster", "organization", "step", "resource"]
 
 #: states by urgency; the most urgent state of the children is the parent's
 _LOUDEST = ("failed", "timed-out", "running", "planned", "cancelled", "skipped", "ok", "unchanged")
@@ -32,7 +29,6 @@ class OutlineRow:
     """One row. `key` never changes during a run. `open` is None if the row has no children."""
 
     key: str
-    kind: Kind
     depth: int
     open: bool | None
     cluster: ClusterProgress
@@ -67,102 +63,102 @@ def _row_words(row: OutlineRow) -> str:
 def _outline_rows(view: RunView, shut: Collection[str], opened: Collection[str]) -> Iterator[OutlineRow]:
     for cluster in view.clusters.values():
         key = f"c/{cluster.name}"
-        is_open = key not in shut
-        yield OutlineRow(key, "cluster", 0, is_open if cluster.organizations else None, cluster)
-        if not is_open:
+        yield OutlineRow(key, 0, key not in shut if cluster.organizations else None, cluster)
+        if key in shut:
             continue
         for organization in cluster.organizations.values():
-            depth = 1
+            parent = OutlineRow(key, 0, True, cluster, organization)
             if organization.name is not None:
-                key = f"o/{cluster.name}/{organization.name}"
-                is_open = key not in shut
-                yield OutlineRow(key, "organization", 1, is_open, cluster, organization)
-                if not is_open:
-                    continue
-                depth = 2
-            for step in organization.steps.values():
-                key = f"s/{step.id}"
-                below = bool(step.resources)
-                is_open = below and (
-                    key in opened or (key not in shut and (step.state == "running" or step.state in BAD))
-                )
-                yield OutlineRow(key, "step", depth, is_open if below else None, cluster, organization, step)
-                if is_open:
-                    for _, resource in sorted(step.resources.items(), key=lambda item: str(item[0])):
-                        name = f"r/{step.id}/{resource.kind}/{resource.namespace}/{resource.name}"
-                        yield OutlineRow(name, "resource", depth + 1, None, cluster, organization, step, resource)
+                own_key = f"o/{cluster.name}/{organization.name}"
+                parent = OutlineRow(own_key, 1, own_key not in shut, cluster, organization)
+                yield parent
+            if parent.open:
+                for step in organization.steps.values():
+                    yield from _list_step_rows(parent, step, shut, opened)
+
+
+def _list_step_rows(
+    parent: OutlineRow, step: StepView, shut: Collection[str], opened: Collection[str]
+) -> Iterator[OutlineRow]:
+    key = f"s/{step.id}"
+    is_open = key in opened or (key not in shut and step.is_current)
+    row = replace(parent, key=key, depth=parent.depth + 1, open=is_open if step.resources else None, step=step)
+    yield row
+    if is_open:
+        for _, resource in sorted(step.resources.items(), key=lambda item: str(item[0])):
+            key = f"r/{step.id}/{resource.kind}/{resource.namespace}/{resource.name}"
+            yield replace(row, key=key, depth=row.depth + 1, open=None, resource=resource)
 
 
 def urgent(view: RunView) -> str | None:
     """The key of the most urgent row: a failed step, else the running step on the critical path."""
-    for name in view.held:
-        return f"s/{name}"
-    bad = [step for step in view.steps.values() if step.state in BAD]
-    if bad:
-        return f"s/{bad[-1].id}"
-    troubled = [step for step in view.steps.values() if step.state == "running" and step.findings]
-    if troubled:
+    if view.held:
+        return f"s/{view.held[0]}"
+    running = view.list_steps("running")
+    if troubled := view.list_steps(*BAD) or [step for step in running if step.findings]:
         return f"s/{troubled[-1].id}"
-    _, path = view.remaining()
-    for name in path:
+    for name in view.remaining()[1]:
         if view.steps[name].state == "running":
             return f"s/{name}"
-    running = [step for step in view.steps.values() if step.state == "running"]
     return f"s/{running[-1].id}" if running else None
 
 
 def draw(row: OutlineRow, now: float, canvas: Canvas) -> Line:
     """The line for a row, in the canvas's width."""
-    mark = " " if row.open is None else ("▾" if row.open else "▸") if canvas.unicode else ("-" if row.open else "+")
-    lead: list[Span | str] = [" " * (2 * row.depth), (f"{mark} ", "dim")]
-    if row.resource is not None:
-        has_failed = row.step is not None and row.step.state in BAD
-        return _resource_line(row.resource, has_failed, 2 * row.depth + 2, lead, canvas)
-    if row.kind == "step" and row.step is not None:
-        return _step_line(row.step, 2 * row.depth + 2, lead, now, canvas)
-    steps = list(row.cluster.steps if row.organization is None else row.organization.steps.values())
-    state = _state_of(steps)
-    name = row.cluster.name if row.organization is None else str(row.organization.name)
-    spans: list[Span | str] = [*lead, (f"{glyph(state, unicode=canvas.unicode)} ", style(state)), (name, "bold")]
-    spans += ["  ", *count_steps(steps)]
-    return canvas.fit(*spans)
+    opened, closed = "▾▸" if canvas.unicode else "-+"
+    mark = {None: " ", True: opened, False: closed}[row.open]
+    lead, indent = (" " * (2 * row.depth), (f"{mark} ", "dim")), 2 * row.depth + 2
+    if row.step is not None and row.resource is not None:
+        return canvas.fit(*lead, *_draw_resource(row.resource, row.step.state in BAD, indent, canvas))
+    if row.step is not None:
+        return canvas.fit(*lead, *_draw_step(row.step, indent, now, canvas))
+    if row.organization is None:
+        name, steps = row.cluster.name, list(row.cluster.steps)
+    else:
+        name, steps = str(row.organization.name), list(row.organization.steps.values())
+    return canvas.fit(*lead, canvas.sign(_state_of(steps)), (name, "bold"), "  ", *count_steps(steps))
 
 
 def list_activity(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     """A frame with the steps that run or have failed, and then with those that come next. Empty if nothing fits."""
-    topics = assign_topics(view)
-    steps = list(view.steps.values())
-    current = [step for step in steps if step.state == "running" or step.state in BAD]
-    current.sort(key=lambda step: (step.state not in BAD, step.kind == "check", step.cluster))
-    coming = [step for step in steps if step.state in ("planned", "skipped") and step.kind != "namespace"]
-    coming = [step for step in coming if topics[step.id].is_counted]
-    steps = [*current, *coming][: max(0, canvas.height - 3)]
+    all_steps = _list_now_and_next(view)
+    steps = all_steps[: max(0, canvas.height - 3)]
     if not steps:
         return []
     inner = Canvas(canvas.width - 4, unicode=canvas.unicode)
-    names = {step.id: name_place(step) if step.organization else name_step(step) for step in steps}
+    names = [name_place(step) if step.organization else name_step(step) for step in steps]
     cluster_width = min(16, max(7, *(len(step.cluster) for step in steps)))
-    name_width = max(12, min(canvas.width * 3 // 8, max(map(len, names.values()))))
+    name_width = max(12, min(canvas.width * 3 // 8, max(map(len, names))))
     lines = [inner.fit((f"  {'Cluster':<{cluster_width}}  {'Step':<{name_width}}  {'Time':>5}  Waiting for", "dim"))]
-    for step in steps:
-        state = "warning" if step.state == "running" and step.findings else step.state.replace("skipped", "planned")
-        # the cause of a problem appears once, above this table
-        detail = {"running": _describe_wait(view, step), "warning": "has a problem"}.get(state, name_state(step))
-        if state == "planned":
-            needs = (view.steps[name] for name in step.needs if name in view.steps)
-            detail = next((_name_need(need, step) for need in needs if need.state not in DONE), "its turn")
+    for step, name in zip(steps, names, strict=True):
+        state, detail = _describe_activity(view, step)
         detail = _shorten(detail, step, inner.width - cluster_width - name_width - 13, canvas)
-        place = f"{inner.column(step.cluster, cluster_width)}  {inner.column(names[step.id], name_width)}"
-        lines.append(
-            inner.fit(
-                (f"{glyph(state, unicode=canvas.unicode)} ", style(state)),
-                (place, "dim" if state == "planned" else ""),
-                (f"  {'' if state == 'planned' else clock(step.elapsed(now)):>5}  ", "dim"),
-                (detail, "" if state == "running" else style(state)),
-            )
-        )
-    hidden = len(current) + len(coming) - len(steps)
-    return draw_frame(lines, canvas, [("Now and next", "bold")], note=f"{hidden} more" if hidden > 0 else "")
+        place = f"{inner.column(step.cluster, cluster_width)}  {inner.column(name, name_width)}"
+        time, kind = ("", "dim") if state == "planned" else (clock(step.elapsed(now)), "")
+        detail_span = (detail, "" if state == "running" else style(state))
+        lines.append(inner.fit(canvas.sign(state), (place, kind), (f"  {time:>5}  ", "dim"), detail_span))
+    hidden = len(all_steps) - len(steps)
+    return draw_frame(lines, canvas, [("Now and next", "bold")], note=f"{hidden} more" if hidden else "")
+
+
+def _list_now_and_next(view: RunView) -> list[StepView]:
+    topics = assign_topics(view)
+    current = view.list_steps("running", *BAD)
+    current.sort(key=lambda step: (step.state not in BAD, step.kind == "check", step.cluster))
+    coming = view.list_steps("planned", "skipped")
+    return current + [step for step in coming if step.kind != "namespace" and topics[step.id].is_counted]
+
+
+def _describe_activity(view: RunView, step: StepView) -> tuple[str, str]:
+    """The state of a step, and what it waits for."""
+    if step.is_troubled:
+        return "warning", "has a problem"  # its cause appears once, above the table
+    if step.state == "running":
+        return "running", _describe_wait(view, step)
+    if step.state in BAD:
+        return step.state, name_state(step)
+    needs = (need for need in view.list_needs(step) if need.state not in DONE)
+    return "planned", next((_name_need(need, step) for need in needs), "its turn")
 
 
 def _describe_wait(view: RunView, step: StepView) -> str:
@@ -176,7 +172,7 @@ def _describe_wait(view: RunView, step: StepView) -> str:
 
 
 def _describe_check(view: RunView, step: StepView) -> str:
-    needs = [view.steps[name] for name in step.needs if name in view.steps]
+    needs = view.list_needs(step)
     if not all(need.ended for need in needs):
         return "the nodes to start"
     for attempt in view.list_retries():
@@ -202,35 +198,25 @@ def _shorten(text: str, step: StepView, width: int, canvas: Canvas) -> str:
     if len(text) <= width:
         return text
     whole_words = text[:width].rpartition(" ")[0]
-    return whole_words + ("…" if canvas.unicode else "~") if whole_words else text
+    return whole_words + canvas.ellipsis if whole_words else text
 
 
 def _state_of(steps: list[StepView]) -> str:
-    step_states = {step.state for step in steps}
-    if (
-        "planned" in step_states
-        and step_states & {"ok", "unchanged"}
-        and not step_states & {"failed", "timed-out", "running"}
-    ):
+    states = {step.state for step in steps}
+    if "planned" in states and states & DONE and not any(step.is_current for step in steps):
         return "waiting"
-    return next((state for state in _LOUDEST if state in step_states), "planned")
+    return next((state for state in _LOUDEST if state in states), "planned")
 
 
-def _step_line(step: StepView, indent: int, lead: list[Span | str], now: float, canvas: Canvas) -> Line:
-    troubled = step.state == "running" and bool(step.findings)
-    state = "warning" if troubled else step.state
-    name = _measure_name(indent, canvas)
-    spans: list[Span | str] = [
-        *lead,
-        (f"{glyph(state, unicode=canvas.unicode)} ", style(state)),
-        f"{canvas.column(name_step(step), name)}  ",
-        (f"{word(state) if troubled else name_state(step):<9}", style(state)),
-    ]
+def _draw_step(step: StepView, indent: int, now: float, canvas: Canvas) -> list[Span]:
+    state, label = ("warning", word("warning")) if step.is_troubled else (step.state, name_state(step))
+    width = _measure_name(indent, canvas)
+    spans = [canvas.sign(state), (f"{canvas.column(name_step(step), width)}  ", ""), (f"{label:<9}", style(state))]
     if step.state in ("planned", "skipped"):
-        return canvas.fit(*spans)
+        return spans
     spans.append((f" {clock(step.elapsed(now)):>5}", "dim"))
-    has_room = canvas.width - indent - name - 21 >= _LEAST_DETAIL  # the panel beside the tree has it, too
-    return canvas.fit(*spans, *(("  ", _step_detail(step)) if has_room else ()))
+    has_room = canvas.width - indent - width - 21 >= _LEAST_DETAIL  # the panel beside the tree has it, too
+    return [*spans, ("  ", ""), _step_detail(step)] if has_room else spans
 
 
 def _step_detail(step: StepView) -> Span:
@@ -248,15 +234,9 @@ def _measure_name(indent: int, canvas: Canvas) -> int:
     return max(10, min(max(36, canvas.width * 3 // 5) - indent, canvas.width - indent - 28))
 
 
-def _resource_line(
-    resource: ResourceView, has_failed: bool, indent: int, lead: list[Span | str], canvas: Canvas
-) -> Line:
+def _draw_resource(resource: ResourceView, has_failed: bool, indent: int, canvas: Canvas) -> list[Span]:
     """An object of a step. After the step `has_failed`, an object that is not ready no longer counts as progressing."""
     state, label = resource.judge(has_failed=has_failed)
-    return canvas.fit(
-        *lead,
-        (f"{glyph(state, unicode=canvas.unicode)} ", style(state)),
-        (f"{canvas.column(f'{resource.kind} {resource.name}', _measure_name(indent, canvas))}  ", "dim"),
-        (f"{label:<9}", style(state)),
-        ("" if has_failed else f" {resource.message}", "dim"),
-    )
+    name = canvas.column(f"{resource.kind} {resource.name}", _measure_name(indent, canvas))
+    message = "" if has_failed else f" {resource.message}"
+    return [canvas.sign(state), (f"{name}  ", "dim"), (f"{label:<9}", style(state)), (message, "dim")]

@@ -5,11 +5,13 @@ Texts are wrapped and never cut, because remedies must stay complete.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import replace
 from datetime import tzinfo
 
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.events import RunFinished
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.deployment.run_problems import (
@@ -20,23 +22,25 @@ from bevel_tui.views.deployment.run_problems import (
 )
 from bevel_tui.views.host_rows import list_rows_by_origin
 from bevel_tui.views.host_table import state_answer
-from bevel_tui.views.problems import draw_problem, draw_problem_frame, from_finding
+from bevel_tui.views.problems import draw_problem, draw_problem_frame
 from bevel_tui.views.run_parts import BAD, ClusterProgress, StepView, refused
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Line, glyph, plural, style, word
-from bevel_tui.views.text_width import Canvas, command, draw_frame, wrap
+from bevel_tui.views.state_labels import Line, draw_sign, glyph, plural, style, word
+from bevel_tui.views.text_width import Canvas, command, draw_frame, wrap, wrap_fact
 from bevel_tui.views.time_formats import clock, duration, time_of_day
+
+#: lines above which a canvas has room for evidence and for an example call
+_TALL = 14
 
 
 def draw_needs(view: RunView, canvas: Canvas) -> list[Line]:
     """A frame for each problem and for the DNS records to create. Empty if the user has nothing to do."""
     titled = [*(("", problem) for problem in list_run_problems(view)), *list_failed_checks(view)[:3]]
-    evidence = len(titled) == 1 and canvas.height > 14
+    evidence = len(titled) == 1 and canvas.height > _TALL
     lines = [
         line for title, each in titled for line in draw_problem_frame(each, canvas, evidence=evidence, title=title)
     ]
-    domains = view.list_awaited_domains() if view.finished is None else view.list_missing_domains()
-    return [*lines, *draw_records(view, domains, canvas)]
+    return lines + draw_records(view, canvas)
 
 
 def draw_result(view: RunView, canvas: Canvas, *, example: str = "") -> list[Line]:
@@ -44,51 +48,53 @@ def draw_result(view: RunView, canvas: Canvas, *, example: str = "") -> list[Lin
     finished = view.finished
     if finished is None:
         return []
-    lines: list[Line] = []
-    if view.rolling_back:
-        lines += wrap(canvas, "bevel-tui removed everything that this run had created, and changed nothing else.")
-    elif finished.outcome == "interrupted" and not refused(finished):
-        lines += wrap(canvas, "Everything in the clusters is kept. The next run resumes from this point.")
-    if view.command == "destroy":
-        lines += [line for notice in view.notices if notice.step is None for line in wrap(canvas, notice.text)]
+    lines = [line for sentence in _list_remarks(view, finished) for line in wrap(canvas, sentence)]
     inner = Canvas(canvas.width - 4, canvas.height)
-    addresses = _list_addresses(view, inner, example) if finished.exit_code == 0 else []
     if verified := _list_verified(view, inner):
         note = "simulated: no containers were started" if view.simulated else ""
         lines += draw_frame(verified, canvas, [("Checks" if finished.exit_code else "Verified", "bold")], note=note)
-    if addresses:
-        lines += draw_frame(addresses, canvas, [("Connect", "bold")])
+    if finished.exit_code == 0 and (addresses := _list_addresses(view, inner)):
+        lines += draw_frame(addresses + _draw_example(example, inner), canvas, [("Connect", "bold")])
     return lines
+
+
+def _list_remarks(view: RunView, finished: RunFinished) -> Iterator[str]:
+    if view.rolling_back:
+        yield "bevel-tui removed everything that this run had created, and changed nothing else."
+    elif finished.outcome == "interrupted" and not refused(finished):
+        yield "Everything in the clusters is kept. The next run resumes from this point."
+    if view.command == "destroy":
+        yield from (notice.text for notice in view.notices if notice.step is None)
 
 
 def _list_verified(view: RunView, canvas: Canvas) -> list[Line]:
     if not view.checks:
         return []
     state, sentence = state_answer(list_rows_by_origin(view.checks))
-    lines = wrap(canvas, (f"{glyph(state)} ", style(state)), sentence)
+    lines = wrap(canvas, draw_sign(state), sentence)
     if state == "failed":
         return [*lines, *ledger_line(ledger(view.checks), canvas, is_explained=True)]
     if (line := ledger(view.checks)) is not None:
         state = choose_ledger_state(line)
-        lines += wrap(canvas, (f"{glyph(state)} ", style(state)), f"Ledger {line.summary}")
+        lines += wrap(canvas, draw_sign(state), f"Ledger {line.summary}")
     return lines
 
 
-def _list_addresses(view: RunView, canvas: Canvas, example: str) -> list[Line]:
-    """One address of each organization. A large terminal also has the call."""
+def _list_addresses(view: RunView, canvas: Canvas) -> list[Line]:
+    """One address of each organization."""
     endpoints = [endpoint for endpoint in view.endpoints if endpoint.exposed and endpoint.is_main]
-    is_tall = canvas.height > 14
-    shown = endpoints[: 8 if is_tall else 3]
+    shown = endpoints[: 8 if canvas.height > _TALL else 3]
     width = max((len(endpoint.organization) for endpoint in shown), default=0) + 2
-    lines = [
-        line for each in shown for line in wrap(canvas, (each.organization.ljust(width), "dim"), each.url, hang=width)
-    ]
+    lines = [line for each in shown for line in wrap_fact(canvas, each.organization.ljust(width), each.url)]
     if len(endpoints) > len(shown):
         lines.append(((f"and {len(endpoints) - len(shown)} more", "dim"),))
-    has_room = is_tall and all(
-        len(part) + 4 <= canvas.width for part in example.split()
-    )  # the key for copying has it, too
-    return [*lines, (), *command(canvas, example, indent=0)] if lines and example and has_room else lines
+    return lines
+
+
+def _draw_example(example: str, canvas: Canvas) -> list[Line]:
+    """Only a large terminal has the call. The key for copying has it, too."""
+    has_room = canvas.height > _TALL and all(len(part) + 4 <= canvas.width for part in example.split())
+    return [(), *command(canvas, example, indent=0)] if example and has_room else []
 
 
 def ledger_line(found: CheckResult | None, canvas: Canvas, *, is_explained: bool = False) -> list[Line]:
@@ -99,7 +105,7 @@ def ledger_line(found: CheckResult | None, canvas: Canvas, *, is_explained: bool
     if found is None:
         return []
     state = choose_ledger_state(found)
-    sign = (f"{glyph(state, unicode=canvas.unicode)} ", style(state))
+    sign = canvas.sign(state)
     lines = wrap(canvas, sign, f"Ledger {found.summary}")
     answer = {"yes": "takes transactions", "no": "takes no transactions"}.get(found.facts.get("answer", ""))
     if len(lines) == 1 or answer is None or not (is_explained or state == "ok"):
@@ -108,59 +114,26 @@ def ledger_line(found: CheckResult | None, canvas: Canvas, *, is_explained: bool
     return wrap(canvas, sign, f"Ledger {answer}", f", but not from {blocked}" if blocked else "")
 
 
-def problem(finding: Finding, canvas: Canvas) -> list[Line]:
-    """A finding with its place and its remedy."""
-    return draw_problem(from_finding(finding), canvas)
-
-
 # ---------------------------------------------------------------- one step
 
 
-def about(
+def describe_step(
     view: RunView, step: StepView, now: float, canvas: Canvas, zone: tzinfo | None = None, *, problems: bool = True
 ) -> list[Line]:
     """The details of a step: state, times, what it waits for, and its objects.
 
     `problems`: include its problems; otherwise only their evidence. If there is room, the latest events and log lines follow.
     """
-    lines = wrap(
-        canvas,
-        (f"{glyph(step.state, unicode=canvas.unicode)} {word(step.state)}", style(step.state)),
-        f"{canvas.dot}{_time_text(step, now)}",
-    )
-    for label, value in (("chart", step.chart), ("namespace", step.namespace)):
-        lines += wrap(canvas, (f"{label:<11}", "dim"), value, hang=11) if value else []
-    if step.state == "planned" and step.needs:
-        open_ = [view.steps[n].label for n in step.needs if n in view.steps and not view.steps[n].ended]
-        if open_:
-            lines += wrap(canvas, ("needs: ", "dim"), ", ".join(open_), hang=7)
-    for index, item in enumerate(step.waiting_for):
-        lines += wrap(canvas, ("waiting for " if not index else " " * 12, "dim"), item, hang=12)
+    state = (f"{glyph(step.state, unicode=canvas.unicode)} {word(step.state)}", style(step.state))
+    lines = wrap(canvas, state, f"{canvas.dot}{_time_text(step, now)}") + _list_step_facts(view, step, canvas)
     step_problems = list_step_problems(step)
-    if step.reason and not step_problems:
-        lines += wrap(canvas, ("reason: ", "dim"), step.reason, hang=8)
-    for each in step_problems:
-        if problems:
-            lines += [(), *draw_problem(replace(each, places=()), canvas)]
-        elif each.evidence:
-            lines += [
-                (),
-                (("Evidence", "bold"),),
-                *(line for fact in each.evidence for line in wrap(canvas, (fact, "dim"))),
-            ]
-    if step.resources:
-        lines.append(())
-    for resource in step.resources.values():
-        state, label = resource.judge(has_failed=step.state in BAD)
-        message_span = (f"  {resource.message}" if step.state not in BAD else "", "dim")
-        lines += wrap(
-            canvas,
-            (f"{glyph(state, unicode=canvas.unicode)} ", style(state)),
-            (f"{resource.kind} ", "dim"),
-            f"{resource.name} ",
-            (label, style(state)),
-            message_span,
+    if not step_problems:
+        lines += wrap_fact(canvas, "reason: ", step.reason or "")
+    for problem in step_problems:
+        lines += (
+            [(), *draw_problem(replace(problem, places=()), canvas)] if problems else _draw_evidence(problem, canvas)
         )
+    lines += _list_resources(step, canvas)
     latest = [] if step_problems else history(step, canvas, zone)  # its last entries repeat the cause
     for title, more in (("Latest", latest), ("Logs", logs(step, canvas, zone))):
         room = canvas.height - len(lines) - 2
@@ -169,15 +142,39 @@ def about(
     return lines
 
 
-def about_cluster(cluster: ClusterProgress, canvas: Canvas) -> list[Line]:
+def _list_step_facts(view: RunView, step: StepView, canvas: Canvas) -> list[Line]:
+    lines = wrap_fact(canvas, "chart      ", step.chart or "") + wrap_fact(canvas, "namespace  ", step.namespace or "")
+    if step.state == "planned":
+        lines += wrap_fact(canvas, "needs: ", ", ".join(need.label for need in view.list_needs(step) if not need.ended))
+    for index, awaited in enumerate(step.waiting_for):
+        lines += wrap_fact(canvas, " " * 12 if index else "waiting for ", awaited)
+    return lines
+
+
+def _draw_evidence(problem: Problem, canvas: Canvas) -> list[Line]:
+    lines = [line for fact in problem.evidence for line in wrap(canvas, (fact, "dim"))]
+    return [(), (("Evidence", "bold"),), *lines] if lines else []
+
+
+def _list_resources(step: StepView, canvas: Canvas) -> list[Line]:
+    lines: list[Line] = [()] if step.resources else []
+    for resource in step.resources.values():
+        state, label = resource.judge(has_failed=step.state in BAD)
+        name = ((f"{resource.kind} ", "dim"), f"{resource.name} ")
+        message = "" if step.state in BAD else f"  {resource.message}"
+        lines += wrap(canvas, canvas.sign(state), *name, (label, style(state)), (message, "dim"))
+    return lines
+
+
+def describe_cluster(cluster: ClusterProgress, canvas: Canvas) -> list[Line]:
     """The details of a cluster: gateway, domains and checks."""
     lines = wrap(canvas, (cluster.name, "bold"), ("  simulated" if cluster.simulated else "", "yellow"))
     if cluster.addresses:
-        lines += wrap(canvas, ("gateway: ", "dim"), f"{' '.join(cluster.addresses)} ({cluster.service})", hang=9)
+        lines += wrap_fact(canvas, "gateway: ", f"{' '.join(cluster.addresses)} ({cluster.service})")
     for name, domain in cluster.domains.items():
         state = "ok" if domain.ready is not None else "waiting"
         domain_text = f"resolves to {' '.join(domain.ready)}" if domain.ready is not None else "has no records yet"
-        lines += wrap(canvas, (f"{glyph(state, unicode=canvas.unicode)} ", style(state)), f"{name} {domain_text}")
+        lines += wrap(canvas, canvas.sign(state), f"{name} {domain_text}")
     for step_state, count in cluster.counts().items():
         lines += wrap(canvas, (f"{count} {word(step_state)}", style(step_state)))
     if cluster.checks:
@@ -200,10 +197,7 @@ def _time_text(step: StepView, now: float) -> str:
 
 def history(step: StepView, canvas: Canvas, zone: tzinfo | None) -> list[Line]:
     """The events of a step, oldest first."""
-    lines: list[Line] = []
-    for time, text in step.history:
-        lines += wrap(canvas, (f"{time_of_day(time, zone)} ", "dim"), text, hang=9)
-    return lines
+    return [line for time, text in step.history for line in wrap_fact(canvas, f"{time_of_day(time, zone)} ", text)]
 
 
 def logs(step: StepView, canvas: Canvas, zone: tzinfo | None) -> list[Line]:

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
-from bevel_tui.records.events import DnsWaiting
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.events import DnsChange, DnsWaiting
 from bevel_tui.records.problem import Problem
 from bevel_tui.views.checks import ledger
 from bevel_tui.views.deployment.run_topics import name_place
@@ -20,6 +21,7 @@ from bevel_tui.views.time_formats import duration
 
 #: who creates the records of a DNS mode, if the user does not
 _CREATORS = {"external-dns": "external-dns creates", "rfc2136": "bevel-tui sends", "sandbox": "The sandbox creates"}
+_CHECK_TITLES = {"error": "A check has failed", "warning": "A check warns"}
 
 
 def list_step_problems(step: StepView) -> list[Problem]:
@@ -38,31 +40,52 @@ def list_run_problems(view: RunView) -> list[Problem]:
     if finished is not None and finished.exit_code == 0:
         return []
     problems = [from_finding(finding) for step, finding in view.open_findings if step is None]
-    has_failed_checks = any(check.status == "failed" for check in view.checks)
-    # the error of a refusal has the details, such as the output of a build
-    for step in view.steps.values() if finished is None or not refused(finished) else ():
-        is_explained = step.kind == "check" and has_failed_checks and not step.findings
-        if (step.state == "running" or step.state in BAD) and not is_explained:
-            problems += list_step_problems(step)
-    if finished is not None and finished.error and finished.outcome not in ("interrupted", "unreachable"):
-        problems = problems or [from_run(finished)]
+    if finished is None or not refused(
+        finished
+    ):  # the error of a refusal has the details, such as the output of a build
+        problems += _list_problems_of_steps(view)
+    if (
+        not problems
+        and finished is not None
+        and finished.error
+        and finished.outcome not in ("interrupted", "unreachable")
+    ):
+        problems = [from_run(finished)]
     return sorted(merge_equal(problems), key=lambda problem: problem.severity != "error")
+
+
+def _list_problems_of_steps(view: RunView) -> Iterator[Problem]:
+    has_failed_checks = any(check.status == "failed" for check in view.checks)
+    for step in view.list_steps("running", *BAD):
+        is_explained = step.kind == "check" and has_failed_checks and not step.findings
+        if not is_explained:
+            yield from list_step_problems(step)
 
 
 def list_failed_checks(view: RunView) -> list[tuple[str, Problem]]:
     """A title and a problem for each cause of failed checks, also while they are repeated. Warnings wait for the end."""
     retried = [attempt.result for attempt in view.list_failing_links()]
     repeated = {(check.id, check.target, check.vantage) for check in retried}
-    checks = [check for check in view.checks if view.finished is not None or check.status == "failed"]
-    checks = [check for check in checks if (check.id, check.target, check.vantage) not in repeated]
+    checks = [check for check in view.checks if (check.id, check.target, check.vantage) not in repeated]
+    problems = _explain_checks([check for check in checks if view.finished is not None or check.status == "failed"])
+    titled = [(_CHECK_TITLES[problem.severity], problem) for problem in problems]
+    for problem in list_check_problems(retried):
+        titled.append(("A check fails, and is repeated", replace(problem, severity="warning")))
+    return titled
+
+
+def _explain_checks(checks: Sequence[CheckResult]) -> list[Problem]:
+    """The Ledger line is a problem only if no other check has failed."""
     problems = list_check_problems(check for check in checks if check.id != "ledger-works")
     line = ledger(checks)
-    if line is not None and line.status == "failed" and all(each.severity != "error" for each in problems):
+    if line is not None and line.status == "failed" and all(problem.severity != "error" for problem in problems):
         problems.insert(0, replace(from_check(line), cause=f"Ledger {line.summary}", places=()))
-    titled = [("A check has failed" if each.severity == "error" else "A check warns", each) for each in problems]
-    return titled + [
-        ("A check fails, and is repeated", replace(each, severity="warning")) for each in list_check_problems(retried)
-    ]
+    return problems
+
+
+def list_open_domains(view: RunView) -> list[DnsWaiting]:
+    """The domains that a run waits for, or that still lacked their records at its end."""
+    return view.list_awaited_domains() if view.finished is None else view.list_missing_domains()
 
 
 def list_record_texts(domains: Sequence[DnsWaiting]) -> list[tuple[str, str]]:
@@ -70,9 +93,13 @@ def list_record_texts(domains: Sequence[DnsWaiting]) -> list[tuple[str, str]]:
     from bevel_tui.reachability.dns import record_formats
 
     changes = [change for domain in domains for change in record_formats.get_changes(domain)]
-    zones = {change.zone: [each for each in changes if each.zone == change.zone] for change in changes}
+    if not changes:
+        return []
+    zones: dict[str | None, list[DnsChange]] = {}
+    for change in changes:
+        zones.setdefault(change.zone, []).append(change)
     texts = []
-    for form in record_formats.FORMS if changes else ():
+    for form in record_formats.FORMS:
         title = f"DNS records: {form}"
         with suppress(ValueError):  # this format cannot express these records
             if form == "external-dns":
@@ -84,29 +111,38 @@ def list_record_texts(domains: Sequence[DnsWaiting]) -> list[tuple[str, str]]:
     return texts
 
 
-def draw_records(view: RunView, domains: Sequence[DnsWaiting], canvas: Canvas) -> list[Line]:
+def draw_records(view: RunView, canvas: Canvas) -> list[Line]:
     """The records that a run waits for, in one frame for each party that creates them, and the answers so far."""
     by_actor: dict[str, list[DnsWaiting]] = {}
-    for event in domains:
+    for event in list_open_domains(view):
         is_rehearsed = event.mode == "manual" and event.cluster in view.simulated
         by_actor.setdefault("sandbox" if is_rehearsed else event.mode, []).append(event)
-    inner, frames = Canvas(canvas.width - 4), []
-    for actor, events in by_actor.items():
-        records = [record for event in events for record in event.records]
-        width = max((len(record.name) for record in records), default=0) + 1
-        lines: list[Line] = []
-        for record in records:
-            name, rest = (record.name + ".").ljust(width), f"  {record.ttl}  IN {record.type}  "
-            lines += wrap(inner, (name, "bold"), (rest, "dim"), (record.value, "bold"), hang=4)
-        for server, answer in dict.fromkeys(pair for event in events for pair in event.servers.items()):
-            lines += wrap(inner, (f"Name server {server} answers: {answer}", "dim"))
-        for step in (view.steps[event.step] for event in events if event.step in view.steps):
-            lines += [line for obstacle in step.waiting_for[1:] for line in wrap(inner, (obstacle, style("warning")))]
-        state = "running" if actor in _CREATORS else "warning"
-        title = f"{glyph(state, unicode=canvas.unicode)} {_CREATORS.get(actor, 'Create')} {plural(len(records), 'DNS record')}"
-        if view.finished is not None:
-            state, title = "warning", f"! Still missing: {plural(len(records), 'DNS record')}"
-        budget = min((s.budget for e in events if (s := view.steps.get(e.step)) and s.budget), default=0)
-        note = f"time limit: {duration(budget)}" if budget and view.finished is None else ""
-        frames += draw_frame(lines, canvas, [(title, style(state))], edge=style(state), note=note)
-    return frames
+    return [line for actor, events in by_actor.items() for line in _frame_records(view, actor, events, canvas)]
+
+
+def _frame_records(view: RunView, actor: str, events: Sequence[DnsWaiting], canvas: Canvas) -> list[Line]:
+    steps = [view.steps[event.step] for event in events if event.step in view.steps]
+    count = plural(sum(len(event.records) for event in events), "DNS record")
+    state, title, note = "warning", f"Still missing: {count}", ""
+    if view.finished is None:
+        state, title = ("running", f"{_CREATORS[actor]} {count}") if actor in _CREATORS else (state, f"Create {count}")
+        if budgets := [step.budget for step in steps if step.budget]:
+            note = f"time limit: {duration(min(budgets))}"
+    heading = (f"{glyph(state, unicode=canvas.unicode)} {title}", style(state))
+    lines = _list_records(events, steps, Canvas(canvas.width - 4))
+    return draw_frame(lines, canvas, [heading], edge=style(state), note=note)
+
+
+def _list_records(events: Sequence[DnsWaiting], steps: Sequence[StepView], canvas: Canvas) -> list[Line]:
+    records = [record for event in events for record in event.records]
+    width = max((len(record.name) for record in records), default=0) + 1
+    lines: list[Line] = []
+    for record in records:
+        name, rest = (record.name + ".").ljust(width), f"  {record.ttl}  IN {record.type}  "
+        lines += wrap(canvas, (name, "bold"), (rest, "dim"), (record.value, "bold"), hang=4)
+    for server, answer in dict.fromkeys(pair for event in events for pair in event.servers.items()):
+        lines += wrap(canvas, (f"Name server {server} answers: {answer}", "dim"))
+    for step in steps:
+        for obstacle in step.waiting_for[1:]:
+            lines += wrap(canvas, (obstacle, style("warning")))
+    return lines

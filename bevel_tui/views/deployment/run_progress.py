@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from rich.cells import cell_len
-
 from bevel_tui.records.effects import OTHERS_STAY
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.text.enumerations import join_names
@@ -46,19 +44,16 @@ def _state_run(view: RunView) -> tuple[str, str, str]:
         return "waiting", f"{noun} paused: no new step starts", "Paused"
     if view.list_failing_links():
         return "warning", "A check fails. The deployment goes on if it passes", "Retrying"
-    if any(step.state in BAD for step in view.steps.values()):
+    if view.list_steps(*BAD):
         return "failed", "A step has failed. The other steps go on", "Action needed"
-    if domains := view.list_awaited_domains():
-        is_manual = any(event.mode == "manual" and event.cluster not in view.simulated for event in domains)
-        if is_manual:
-            return "warning", "Create the DNS records. The deployment then goes on", ""
-        return "running", f"{noun} is waiting for DNS records", ""
-    return "running", _describe_work(view), ""
+    if any(view.is_left_to_user(event) for event in view.list_awaited_domains()):
+        return "warning", "Create the DNS records. The deployment then goes on", ""
+    return "running", f"{noun} is waiting for DNS records" if view.list_awaited_domains() else _describe_work(view), ""
 
 
 def _describe_work(view: RunView) -> str:
     topics = assign_topics(view)
-    running = {topics[step.id].title for step in view.steps.values() if step.state == "running"}
+    running = {topics[step.id].title for step in view.list_steps("running")}
     if CLUSTER in running:
         return "Starting the clusters on this machine"
     if view.started is None:
@@ -76,38 +71,40 @@ def _describe_work(view: RunView) -> str:
 
 def state_result(view: RunView, finished: RunFinished, *, names_network: bool = True) -> tuple[str, str]:
     """The state of a run that has ended, and the sentence that begins its summary."""
-    took, done = duration(view.elapsed()), _DONE.get(view.command, "done")
-    subject = f"Network {view.network} ({view.platform})" if view.platform else f"Network {view.network}"
-    subject = subject if view.network and names_network else "The network"
-    if any(notice.code == OTHERS_STAY for notice in view.notices):
-        subject = f"Your part of network {view.network}"
+    subject, done = _name_subject(view, names_network), _DONE.get(view.command, "done")
     state = "ok" if finished.exit_code == 0 else "cancelled" if finished.outcome == "interrupted" else "failed"
     if refused(finished):
         if finished.outcome == "interrupted":
             return state, f"Interrupted. {subject} was not changed."
         return state, f"{subject} could not be {done}. Nothing was changed."
+    if finished.outcome == "ok" and view.command == "destroy" and (kept := view.count_kept_releases()):
+        return "warning", f"{subject} is still partly running: other programs manage {plural(kept, 'release')}."
+    return state, f"{subject} {_describe_outcome(view, finished, done)}."
+
+
+def _name_subject(view: RunView, names_network: bool) -> str:
+    if any(notice.code == OTHERS_STAY for notice in view.notices):
+        return f"Your part of network {view.network}"
+    if not (view.network and names_network):
+        return "The network"
+    return f"Network {view.network} ({view.platform})" if view.platform else f"Network {view.network}"
+
+
+def _describe_outcome(view: RunView, finished: RunFinished, done: str) -> str:
+    took = duration(view.elapsed())
     if finished.outcome == "ok":
-        staying = [step for step in view.steps.values() if step.kind == "release" and step.kept_by is not None]
-        if view.command == "destroy" and staying:
-            return (
-                "warning",
-                f"{subject} is still partly running: other programs manage {plural(len(staying), 'release')}.",
-            )
         is_reachable = view.command == "deploy" and any(c.status == "ok" and c.id == "protocol" for c in view.checks)
-        return state, f"{subject} is {done}{' and reachable' if is_reachable else ''}, after {took}."
+        return f"is {done}{' and reachable' if is_reachable else ''}, after {took}"
     if finished.outcome == "unreachable":
         failed = sum(check.status == "failed" and check.id != "ledger-works" for check in view.checks)
-        return state, f"{subject} is {done}, but {plural(max(1, failed), 'check')} failed."
+        return f"is {done}, but {plural(max(1, failed), 'check')} failed"
     if finished.outcome not in _REASONS:
-        return state, f"{subject} is not {done}."
-    result = (
-        f"is not fully {done}"
-        if any(step.existed and step.is_node for step in view.steps.values())
-        else f"is not {done}"
-    )
+        return f"is not {done}"
+    reason = f"{_REASONS[finished.outcome]} after {took}"
     if finished.was_deployed:
-        result = "was not fully updated, but it is still deployed"
-    return state, f"{subject} {result}: {_REASONS[finished.outcome]} after {took}."
+        return f"was not fully updated, but it is still deployed: {reason}"
+    had_nodes = any(step.existed and step.is_node for step in view.steps.values())
+    return f"is not {'fully ' if had_nodes else ''}{done}: {reason}"
 
 
 def name_state(step: StepView) -> str:
@@ -140,22 +137,25 @@ def draw_progress(
     lines = _draw_with_badge(view, canvas, purges=purges) if has_badge else draw_headline(canvas, *_state_run(view)[:2])
     if view.finished is not None and (view.finished.exit_code == 0 or not view.steps):
         return lines
-    seconds_left = view.estimate_time_left(now)
-    time = f"{clock(view.elapsed(now))} elapsed" + (f", about {clock(seconds_left)} left" if seconds_left else "")
-    if retries := view.list_failing_links():
-        time = f"retrying for {clock(max(0.0, *(each.time + each.seconds_left - now for each in retries)))} more"
+    time = _describe_time(view, now)
     if view.started is None:  # the plan is not known yet, so a bar would say nothing
         note = "  Then the gateways, the nodes and the checks follow." if view.steps else ""
         return [*lines, canvas.fit((note.ljust(canvas.width - len(time)) + time, "dim"))]
-    done = sum(step.state in DONE for step in view.steps.values())
-    busy = count_steps(step for step in view.steps.values() if step.state == "running" or step.state in BAD)
-    counts = [(f"{done} of {plural(len(view.steps), 'step')} done", ""), *([(", ", "dim"), *busy] if busy else [])]
+    counts = [(f"{len(view.list_steps(*DONE))} of {plural(len(view.steps), 'step')} done", "")]
+    if busy := count_steps(view.list_steps("running", *BAD)):
+        counts += [(", ", "dim"), *busy]
     # the bar has a steady width, and gives way to the longest counts and times
     cells = max(0, min(40, canvas.width - 64 - 2 * len(str(len(view.steps)))))
     cells = min(cells, max(0, canvas.width - measure(counts) - len(time) - 5))
-    left = ["  ", *_draw_bar(view, cells, canvas), " " if cells else "", *counts]
-    used = sum(cell_len(span if isinstance(span, str) else span[0]) for span in left)
-    return [*lines, canvas.fit(*left, " " * max(2, canvas.width - used - len(time)), (time, "dim"))]
+    left = [("  ", ""), *_draw_bar(view, cells, canvas), (" " if cells else "", ""), *counts]
+    return [*lines, canvas.fit(*left, " " * max(2, canvas.width - measure(left) - len(time)), (time, "dim"))]
+
+
+def _describe_time(view: RunView, now: float) -> str:
+    if retries := view.list_failing_links():
+        return f"retrying for {clock(max(0.0, *(each.time + each.seconds_left - now for each in retries)))} more"
+    seconds_left = view.estimate_time_left(now)
+    return f"{clock(view.elapsed(now))} elapsed" + (f", about {clock(seconds_left)} left" if seconds_left else "")
 
 
 def _draw_with_badge(view: RunView, canvas: Canvas, *, purges: bool) -> list[Line]:
@@ -173,7 +173,7 @@ def _draw_with_badge(view: RunView, canvas: Canvas, *, purges: bool) -> list[Lin
 
 def _draw_bar(view: RunView, cells: int, canvas: Canvas) -> list[Span]:
     total = max(1, len(view.steps))
-    done = cells * sum(step.state in DONE for step in view.steps.values()) // total
-    failed = min(cells - done, -(-cells * sum(step.state in BAD for step in view.steps.values()) // total))
+    done = cells * len(view.list_steps(*DONE)) // total
+    failed = min(cells - done, -(-cells * len(view.list_steps(*BAD)) // total))
     full, empty = ("█", "░") if canvas.unicode else ("#", ".")
     return [(full * done, "green"), (full * failed, style("failed")), (empty * (cells - done - failed), "dim")]

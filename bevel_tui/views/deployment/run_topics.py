@@ -36,18 +36,27 @@ def assign_topics(view: RunView) -> dict[str, RunTopic]:
         for step in view.steps.values()
         if (title := _find_title(step, has_gateway=step.cluster in with_gateway))
     }
+    _assign_preparations(view, topics)
+    for step in view.steps.values():
+        if step.id not in topics:  # such as a copy for another cluster: it belongs to what it copies
+            needs = [need for need in _list_local_needs(view, step) if need in topics]
+            topics[step.id] = RunTopic(topics[needs[-1]].title, is_counted=False) if needs else RunTopic(SETUP)
+    return topics
+
+
+def _assign_preparations(view: RunView, topics: dict[str, RunTopic]) -> None:
+    """Give each step without a topic that of the nearest step that needs it."""
     waiting = deque(name for name, topic in topics.items() if topic.title != CHECKS)
     while waiting:
         step = view.steps[waiting.popleft()]
-        for need in step.needs:
-            if need in view.steps and need not in topics and view.steps[need].cluster == step.cluster:
+        for need in _list_local_needs(view, step):
+            if need not in topics:
                 topics[need] = RunTopic(topics[step.id].title, is_counted=False)
                 waiting.append(need)
-    for step in view.steps.values():
-        if step.id not in topics:  # such as a copy for another cluster: it belongs to what it copies
-            needs = [need for need in step.needs if need in topics and view.steps[need].cluster == step.cluster]
-            topics[step.id] = RunTopic(topics[needs[-1]].title, is_counted=False) if needs else RunTopic(SETUP)
-    return topics
+
+
+def _list_local_needs(view: RunView, step: StepView) -> list[str]:
+    return [need.id for need in view.list_needs(step) if need.cluster == step.cluster]
 
 
 def _find_title(step: StepView, *, has_gateway: bool) -> str:
@@ -55,12 +64,15 @@ def _find_title(step: StepView, *, has_gateway: bool) -> str:
         return _BY_KIND[step.kind]
     if step.is_node:
         role = name_role(step.label, step.organization or "")
-        role = role[:1].upper() + role[1:]
-        return role if role.endswith("s") else f"{role[:-1]}ies" if role.endswith("ry") else f"{role}s"
+        return _make_plural(role[:1].upper() + role[1:])
     if step.organization is None:
         return GATEWAY if has_gateway and step.kind != "handoff" else ""
     words = (step.chart or "").split("-")
     return next((title for word, title in _BY_CHART_WORD.items() if word in words), "")
+
+
+def _make_plural(role: str) -> str:
+    return f"{role[:-1]}ies" if role.endswith("ry") else f"{role.removesuffix('s')}s"
 
 
 def order_titles(view: RunView, topics: Mapping[str, RunTopic]) -> tuple[str, ...]:

@@ -5,13 +5,14 @@ Logs and messages can contain instructions that an attacker wrote, so each of th
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
 from bevel_tui.diagnosis.short_findings import get_short_cause, list_new_evidence, split_cause
-from bevel_tui.records.findings import Diagnosis
+from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.masking.object_masking import mask_embedded
 from bevel_tui.records.masking.redaction import Redaction
 from bevel_tui.records.snapshot import LedgerFigures, Snapshot
@@ -61,6 +62,23 @@ def bound_lines(lines: Iterable[str], size: int, *, keeps_end: bool = False) -> 
 
 def describe_findings(snapshot: Snapshot, diagnosis: Diagnosis) -> Iterator[str]:
     """The networks and clusters, then each root cause with its remedy, its evidence and some consequences."""
+    yield from _describe_scope(snapshot)
+    if not diagnosis.findings:
+        yield "No problem found. The rules read only some kinds of objects, and the logs of failing containers."
+    counts: Counter[str] = Counter()
+    for finding in diagnosis.findings:  # each root cause stands before its consequences
+        if finding.caused_by is None:
+            yield from _describe_root(finding)
+            continue
+        root = diagnosis.chain(finding)[-1].id
+        counts[root] += 1
+        if counts[root] <= _CONSEQUENCES:
+            yield f"  consequence {_name_finding(finding)}: {get_short_cause(finding)}"
+        elif counts[root] == _CONSEQUENCES + 1:
+            yield "  (further consequences are left out)"
+
+
+def _describe_scope(snapshot: Snapshot) -> Iterator[str]:
     for network in snapshot.networks:
         organizations = ", ".join(f"{name} in {cluster}" for name, cluster in network.organizations.items())
         yield f"network {network.name} ({network.platform}): {organizations}"
@@ -68,29 +86,20 @@ def describe_findings(snapshot: Snapshot, diagnosis: Diagnosis) -> Iterator[str]
     for cluster in snapshot.clusters:
         unread = f"; not read: {', '.join(cluster.unreadable)}" if cluster.unreadable else ""
         yield f"cluster {cluster.cluster}: {cluster.access.state}, Kubernetes {cluster.access.version or 'unknown'}{unread}"
-    if not diagnosis.findings:
-        yield "No problem found. The rules read only some kinds of objects, and the logs of failing containers."
-    counts = {root.id: 0 for root in diagnosis.roots}
-    causes = {finding.id: finding.caused_by for finding in diagnosis.findings}
-    for finding in diagnosis.findings:  # each root cause stands before its consequences
-        place = "/".join(filter(None, (finding.cluster, finding.namespace, finding.kind, finding.name)))
-        if finding.caused_by is None:
-            sentence, *details = split_cause(finding)
-            yield f"{finding.severity} {finding.code} {place}: {sentence}"
-            yield from (f"  detail: {detail}" for detail in details)
-            yield f"  remedy: {finding.remedy}"
-            if finding.command:
-                yield f"  command ({finding.effect or 'effect unknown'}): {finding.command}"
-            yield from (f"  evidence: {line}" for line in list_new_evidence(finding))
-            continue
-        root = finding.caused_by
-        while (cause := causes.get(root)) is not None:
-            root = cause
-        counts[root] = counts.get(root, 0) + 1
-        if counts[root] <= _CONSEQUENCES:
-            yield f"  consequence {finding.code} {place}: {get_short_cause(finding)}"
-        elif counts[root] == _CONSEQUENCES + 1:
-            yield "  (further consequences are left out)"
+
+
+def _name_finding(finding: Finding) -> str:
+    return f"{finding.code} " + "/".join(filter(None, (finding.cluster, finding.namespace, finding.kind, finding.name)))
+
+
+def _describe_root(finding: Finding) -> Iterator[str]:
+    sentence, *details = split_cause(finding)
+    yield f"{finding.severity} {_name_finding(finding)}: {sentence}"
+    yield from (f"  detail: {detail}" for detail in details)
+    yield f"  remedy: {finding.remedy}"
+    if finding.command:
+        yield f"  command ({finding.effect or 'effect unknown'}): {finding.command}"
+    yield from (f"  evidence: {line}" for line in list_new_evidence(finding))
 
 
 def describe_nodes(snapshot: Snapshot) -> Iterator[str]:

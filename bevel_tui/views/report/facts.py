@@ -2,19 +2,20 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import asdict
 from datetime import UTC, datetime
-from typing import Any
 
 from bevel_tui import __version__
-from bevel_tui.records.checks import CATEGORIES
+from bevel_tui.records.checks import CATEGORIES, CheckResult
+from bevel_tui.records.events import ReleaseApplied, RunFinished
 from bevel_tui.views.checks import ledger
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.host_rows import HERE, list_rows_by_origin
 from bevel_tui.views.host_table import draw_answer, draw_table, list_check_problems
-from bevel_tui.views.run_parts import BAD, StepView
+from bevel_tui.views.run_parts import BAD, ClusterProgress, StepView
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas
@@ -25,11 +26,9 @@ FORMAT = 1
 _DRAWING_WIDTH = 106
 
 
-def of(view: RunView) -> dict[str, Any]:
+def of(view: RunView) -> dict[str, object]:
     """The report of a run, finished or not. Times are ISO 8601 in UTC, durations are seconds."""
-    finished = view.finished
-    begun = view.started or 0.0
-    path = set(critical_path(view))
+    finished, begun, path, steps = view.finished, view.started or 0.0, critical_path(view), _in_order(view)
     works = ledger(view.checks)
     return {
         "format": FORMAT,
@@ -43,33 +42,17 @@ def of(view: RunView) -> dict[str, Any]:
         "helm": view.helm,
         "started": _format_time(begun),
         "finished": _format_time(finished.time) if finished else None,
-        "duration": _round_seconds(view.elapsed()),
-        "outcome": finished.outcome if finished else "unfinished",
-        "exit_code": finished.exit_code if finished else None,
-        "error": finished.error if finished else None,
-        "remedy": finished.remedy if finished else None,
+        "duration": round(view.elapsed(), 2),
+        **_outcome_facts(finished),
         "ledger": {"status": works.status, "summary": works.summary} if works else None,
-        "counts": {state: count for state, count in sorted(view.counts().items()) if count},
-        "clusters": [_cluster_facts(view, name) for name in view.clusters if name],
-        "drawing": [[list(span) for span in line] for line in _draw_network(view)],
-        "timeline": [_step_facts(step, begun, critical=step.id in path) for step in _in_order(view)],
+        "counts": dict(sorted(view.counts().items())),
+        "clusters": [_cluster_facts(cluster) for cluster in view.clusters.values() if cluster.name],
+        "drawing": [list(map(list, line)) for line in _draw_network(view)],
+        "timeline": [_step_facts(step, begun, critical=step.id in path) for step in steps],
         "critical_path": _path_facts(view),
         "endpoints": [endpoint.model_dump(mode="json") for endpoint in view.endpoints],
-        "checks": [
-            check.model_dump(mode="json")
-            for check in sorted(view.checks, key=lambda c: (c.cluster, CATEGORIES.index(c.category), c.id, c.target))
-        ],
-        "problems": _problem_facts(view),
-        "findings": [
-            {"step": step, "open": (step, finding) in view.open_findings, **finding.model_dump(mode="json")}
-            for step, finding in view.findings
-        ],
-        "failures": [
-            {"step": s.id, "state": s.state, "reason": s.reason, "remedy": s.remedy}
-            for s in _in_order(view)
-            if s.state in BAD
-        ],
-        "skipped": [{"step": s.id, "reason": s.reason} for s in _in_order(view) if s.state in ("skipped", "cancelled")],
+        "checks": [check.model_dump(mode="json") for check in sorted(view.checks, key=_order_check)],
+        **_trouble_facts(view, steps),
         "handoffs": [
             {"step": h.step, "source": h.source, "target": h.target, "bytes": h.bytes, "held_back": list(h.stripped)}
             for h in view.handoffs
@@ -79,7 +62,31 @@ def of(view: RunView) -> dict[str, Any]:
     }
 
 
-def _problem_facts(view: RunView) -> list[dict[str, Any]]:
+def _outcome_facts(finished: RunFinished | None) -> dict[str, object]:
+    if finished is None:
+        return {"outcome": "unfinished", "exit_code": None, "error": None, "remedy": None}
+    return {name: getattr(finished, name) for name in ("outcome", "exit_code", "error", "remedy")}
+
+
+def _order_check(check: CheckResult) -> tuple[str, int, str, str]:
+    return check.cluster, CATEGORIES.index(check.category), check.id, check.target
+
+
+def _trouble_facts(view: RunView, steps: list[StepView]) -> dict[str, object]:
+    return {
+        "problems": _problem_facts(view),
+        "findings": [
+            {"step": step, "open": (step, finding) in view.open_findings, **finding.model_dump(mode="json")}
+            for step, finding in view.findings
+        ],
+        "failures": [
+            {"step": s.id, "state": s.state, "reason": s.reason, "remedy": s.remedy} for s in steps if s.state in BAD
+        ],
+        "skipped": [{"step": s.id, "reason": s.reason} for s in steps if s.state in ("skipped", "cancelled")],
+    }
+
+
+def _problem_facts(view: RunView) -> list[dict[str, object]]:
     """The open problems of steps and checks, each cause once."""
     return [
         {name: list(value) if isinstance(value, tuple) else value for name, value in asdict(problem).items()}
@@ -100,42 +107,37 @@ def critical_path(view: RunView) -> tuple[str, ...]:
     """The chain of steps that decided the duration: the step that ended last, the requirement of it that ended last,
     and so on.
     """
-    finished_steps = [step for step in view.steps.values() if step.finished is not None and step.started is not None]
-    if not finished_steps:
-        return ()
-    step: StepView | None = max(finished_steps, key=lambda s: (s.finished or 0.0, s.id))
-    path_ids: list[str] = []
-    while step is not None and step.id not in path_ids:
-        path_ids.append(step.id)
-        needed_steps = [view.steps[need] for need in step.needs if need in view.steps]
-        ended = [
-            needed_step
-            for needed_step in needed_steps
-            if needed_step.finished is not None and needed_step.started is not None
-        ]
-        step = max(ended, key=lambda s: (s.finished or 0.0, s.id), default=None)
-    return tuple(reversed(path_ids))
+    path: list[str] = []
+    step = _find_last(view.steps.values())
+    while step is not None and step.id not in path:
+        path.append(step.id)
+        step = _find_last(view.list_needs(step))
+    return tuple(reversed(path))
 
 
-def _path_facts(view: RunView) -> list[dict[str, Any]]:
+def _find_last(steps: Iterable[StepView]) -> StepView | None:
+    ended = [step for step in steps if step.finished is not None and step.started is not None]
+    return max(ended, key=lambda step: (step.finished, step.id), default=None)
+
+
+def _path_facts(view: RunView) -> list[dict[str, object]]:
     """The critical path with the seconds that each step added to the duration. Steps of one path may run at the same
     time, because a step may start as soon as a part of another one is ready."""
-    rows = []
+    rows: list[dict[str, object]] = []
     end = 0.0
     for step in map(view.steps.__getitem__, critical_path(view)):
         finished = step.finished or 0.0
-        rows.append({"step": step.id, "seconds": _round_seconds(max(0.0, finished - max(step.started or 0.0, end)))})
+        rows.append({"step": step.id, "seconds": round(max(0.0, finished - max(step.started or 0.0, end)), 2)})
         end = max(end, finished)
     return rows
 
 
 def _in_order(view: RunView) -> list[StepView]:
     """The steps by start time. Steps that never started come last, in the plan's order."""
-    order = {name: i for i, name in enumerate(view.steps)}
-    return sorted(view.steps.values(), key=lambda s: (s.started is None, s.started or 0.0, order[s.id]))
+    return sorted(view.steps.values(), key=lambda step: (step.started is None, step.started or 0.0))
 
 
-def _step_facts(step: StepView, begun: float, *, critical: bool) -> dict[str, Any]:
+def _step_facts(step: StepView, begun: float, *, critical: bool) -> dict[str, object]:
     return {
         "step": step.id,
         "label": step.label,
@@ -144,18 +146,18 @@ def _step_facts(step: StepView, begun: float, *, critical: bool) -> dict[str, An
         "namespace": step.namespace,
         "organization": step.organization,
         "state": step.state,
-        "begin": _round_seconds(max(0.0, step.started - begun)) if step.started is not None else None,
-        "seconds": _round_seconds(step.duration),
+        "begin": round(max(0.0, step.started - begun), 2) if step.started is not None else None,
+        "seconds": round(step.duration, 2),
         "attempts": step.attempt,
         "critical": critical,
         "needs": list(step.needs),
     }
 
 
-def _cluster_facts(view: RunView, name: str) -> dict[str, Any]:
-    cluster = view.clusters[name]
+def _cluster_facts(cluster: ClusterProgress) -> dict[str, object]:
+    releases = {name: _release_facts(own.steps.values()) for name, own in cluster.organizations.items()}
     return {
-        "name": name,
+        "name": cluster.name,
         "simulated": cluster.simulated,
         "gateway": cluster.service,
         "addresses": list(cluster.addresses),
@@ -163,51 +165,36 @@ def _cluster_facts(view: RunView, name: str) -> dict[str, Any]:
             {"domain": domain, "ready": list(dns.ready) if dns.ready is not None else None}
             for domain, dns in cluster.domains.items()
         ],
-        "organizations": [
-            {
-                "name": organization.name,
-                "releases": [
-                    {"name": step.label, "namespace": step.namespace, "chart": step.chart, "state": step.state}
-                    for step in organization.steps.values()
-                    if step.kind == "release" and not _is_removed(step)
-                ],
-            }
-            for organization in cluster.organizations.values()
-            if any(step.kind == "release" and not _is_removed(step) for step in organization.steps.values())
-        ],
+        "organizations": [{"name": name, "releases": own} for name, own in releases.items() if own],
     }
 
 
-def _is_removed(step: StepView) -> bool:
-    """Whether this run uninstalled the release."""
-    return step.applied is not None and step.applied.action == "uninstall" and step.state == "ok"
+def _release_facts(steps: Iterable[StepView]) -> list[dict[str, object]]:
+    """The releases that this run has not uninstalled."""
+    return [
+        {"name": step.label, "namespace": step.namespace, "chart": step.chart, "state": step.state}
+        for step in steps
+        if step.kind == "release" and not (step.state == "ok" and step.applied and step.applied.action == "uninstall")
+    ]
 
 
-def _installed_charts(view: RunView) -> list[dict[str, Any]]:
+def _installed_charts(view: RunView) -> list[dict[str, object]]:
     """Each chart that this run installed, once."""
-    charts: dict[tuple[str, str, str], dict[str, Any]] = {}
+    charts: dict[tuple[str, str, str], list[ReleaseApplied]] = {}
     for step in view.steps.values():
-        applied = step.applied
-        if applied is None:
-            continue
-        key = (applied.chart, applied.chart_version, applied.chart_digest)
-        entry = charts.setdefault(
-            key,
-            {
-                "chart": applied.chart,
-                "version": applied.chart_version,
-                "source": applied.chart_source,
-                "digest": applied.chart_digest,
-                "stand_in": applied.stand_in,
-                "releases": [],
-            },
-        )
-        entry["releases"].append(step.id)
-    return [charts[key] for key in sorted(charts)]
-
-
-def _round_seconds(value: float) -> float:
-    return round(value, 2)
+        if (applied := step.applied) is not None:
+            charts.setdefault((applied.chart, applied.chart_version, applied.chart_digest), []).append(applied)
+    return [
+        {
+            "chart": chart,
+            "version": version,
+            "source": releases[0].chart_source,
+            "digest": digest,
+            "stand_in": releases[0].stand_in,
+            "releases": [release.step for release in releases],
+        }
+        for (chart, version, digest), releases in sorted(charts.items())
+    ]
 
 
 def _format_time(seconds: float) -> str | None:

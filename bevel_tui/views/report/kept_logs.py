@@ -6,6 +6,7 @@ and its journal keeps them.
 
 from __future__ import annotations
 
+from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
 
@@ -14,7 +15,7 @@ from pydantic import ValidationError
 from bevel_tui import locations
 from bevel_tui.records.events import EVENTS, FindingRaised
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.records.objects import get_metadata, parse_time
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.text_files import read_lines
 
@@ -45,7 +46,7 @@ def find_recorded(snapshot: Snapshot, cluster: str, namespace: str | None, job: 
     earlier Job of the same name."""
     observed_cluster = snapshot.cluster(cluster)
     observed_job = observed_cluster.find("Job", namespace, job) if observed_cluster is not None else None
-    created = parse_time(get_metadata(observed_job or {}).get("creationTimestamp")) or 0.0
+    created = KubeObject(observed_job).created_at or 0.0
     for journal in locations.list_journals()[:_RUNS]:
         for event in reversed(_read_findings(journal, journal.stat().st_mtime_ns)):
             finding = event.finding
@@ -59,12 +60,10 @@ def find_recorded(snapshot: Snapshot, cluster: str, namespace: str | None, job: 
 def _read_findings(journal: Path, _modified: int) -> tuple[FindingRaised, ...]:
     """The findings about failed Jobs in a journal, which is read again only after a change."""
     events = []
-    try:
+    with suppress(OSError, ValidationError):
         for line in read_lines(journal):
             if _CODE in line:
                 event = EVENTS.validate_json(line)
                 if isinstance(event, FindingRaised) and event.finding.code == _CODE:
                     events.append(event)
-    except (OSError, ValidationError):
-        return tuple(events)
     return tuple(events)

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
-from typing import Any
+from collections.abc import Iterable, Mapping
 
+from bevel_tui.records.objects import JsonView
 from bevel_tui.records.problem import Problem
 from bevel_tui.views.problems import format_problem
 from bevel_tui.views.state_labels import clean, word
@@ -24,22 +24,25 @@ OUTCOMES = {
 }
 
 
-def render(report: dict[str, Any]) -> str:
+def render(facts: Mapping[str, object]) -> str:
     """The whole report, with a final newline."""
-    parts = [
-        _head_section(report),
-        _problems_section(report),
-        _resolved_section(report),
-        _clusters_section(report),
-        _endpoints_section(report),
-        _checks_section(report),
-        _timeline_section(report),
-        _skipped_section(report),
-        _handoffs_section(report),
-        _versions_section(report),
-        _notices_section(report),
-    ]
-    return "\n\n".join(part for part in parts if part) + "\n"
+    report = JsonView(facts)
+    sections = {
+        "Problems": _list_problems(report),
+        "Resolved during the run": _list_resolved(report),
+        "Clusters": _list_clusters(report),
+        "Endpoints": _list_endpoints(report),
+        "Checks": _list_checks(report),
+        "Timeline": _draw_timeline(report),
+        "Skipped": table(("Step", "Why"), [(s["step"], s.text("reason")) for s in report.parts("skipped")]),
+        "Handoffs": _list_handoffs(report),
+        "Versions": _list_versions(report),
+        "Notices": "\n".join(f"- {notice['level']}: {text(notice['text'])}" for notice in report.parts("notices")),
+    }
+    return (
+        "\n\n".join([_write_head(report), *(f"## {title}\n\n{body}" for title, body in sections.items() if body)])
+        + "\n"
+    )
 
 
 def text(value: object) -> str:
@@ -55,11 +58,14 @@ def table(head: tuple[str, ...], rows: Iterable[tuple[object, ...]]) -> str:
     return "\n".join([f"| {' | '.join(head)} |", f"|{'---|' * len(head)}", *body])
 
 
-def _titled_section(title: str, body: str) -> str:
-    return f"## {title}\n\n{body}" if body else ""
+def describe_domain(domain: JsonView, prefix: str = "") -> str:
+    """The addresses of a domain of the report after `prefix`, or that it has none."""
+    if domain["ready"] is None:
+        return "does not resolve to the gateway yet"
+    return prefix + ", ".join(domain.texts("ready"))
 
 
-def _head_section(report: dict[str, Any]) -> str:
+def _write_head(report: JsonView) -> str:
     lines = [f"# {text(report['network'] or report['run'])}: {report['command']} {OUTCOMES[report['outcome']]}", ""]
     if report["simulated"]:
         lines += [f"**Simulated** clusters: {text(', '.join(report['simulated']))}. No containers were started.", ""]
@@ -80,102 +86,71 @@ def _head_section(report: dict[str, Any]) -> str:
     return "\n".join([*lines, table(("", ""), [(a, b) for a, b in facts if b not in (None, "")])])
 
 
-def _problems_section(report: dict[str, Any]) -> str:
+def _list_problems(report: JsonView) -> str:
     lines = []
-    for problem in (Problem(**fields) for fields in report["problems"]):
+    for problem in (Problem(**fields) for fields in report.parts("problems")):
         cause, *paragraphs = format_problem(problem, evidence=True).splitlines() or [""]
         lines.append(f"- **{problem.severity}** {text(problem.code)}: {text(cause)}")
         lines += [f"  - {text(paragraph.strip().removeprefix('- '))}" for paragraph in paragraphs]
-    return _titled_section("Problems", "\n".join(lines))
+    return "\n".join(lines)
 
 
-def _resolved_section(report: dict[str, Any]) -> str:
-    rows = [
-        (f["code"], f["cluster"], f"{f['kind']} {f['name']}", f["cause"]) for f in report["findings"] if not f["open"]
-    ]
-    return _titled_section("Resolved during the run", table(("Code", "Cluster", "Object", "Cause"), rows))
+def _list_resolved(report: JsonView) -> str:
+    findings = [finding for finding in report.parts("findings") if not finding.flag("open")]
+    rows = [(f["code"], f["cluster"], f"{f['kind']} {f['name']}", f["cause"]) for f in findings]
+    return table(("Code", "Cluster", "Object", "Cause"), rows)
 
 
-def _clusters_section(report: dict[str, Any]) -> str:
+def _list_clusters(report: JsonView) -> str:
     rows = []
-    for cluster in report["clusters"]:
-        domains = ", ".join(
-            f"{item['domain']} ({', '.join(item['ready']) if item['ready'] is not None else 'does not resolve to the gateway yet'})"
-            for item in cluster["domains"]
-        )
-        releases = sum(len(o["releases"]) for o in cluster["organizations"])
-        names = ", ".join(o["name"] or "gateway" for o in cluster["organizations"])
-        simulated = " (simulated)" if cluster["simulated"] else ""
-        rows.append((cluster["name"] + simulated, names, releases, ", ".join(cluster["addresses"]), domains))
-    return _titled_section("Clusters", table(("Cluster", "Organizations", "Releases", "Gateway", "Names"), rows))
+    for cluster in report.parts("clusters"):
+        domains = ", ".join(f"{domain['domain']} ({describe_domain(domain)})" for domain in cluster.parts("domains"))
+        releases = sum(len(each["releases"]) for each in cluster.parts("organizations"))
+        names = ", ".join(each.text("name") or "gateway" for each in cluster.parts("organizations"))
+        name = cluster.text("name") + (" (simulated)" if cluster.flag("simulated") else "")
+        rows.append((name, names, releases, ", ".join(cluster.texts("addresses")), domains))
+    return table(("Cluster", "Organizations", "Releases", "Gateway", "Names"), rows)
 
 
-def _endpoints_section(report: dict[str, Any]) -> str:
+def _list_endpoints(report: JsonView) -> str:
+    endpoints = report.parts("endpoints")
     rows = [
-        (e["organization"], e["id"], e["url"], "" if e["exposed"] else "inside the cluster only")
-        for e in report["endpoints"]
+        (e["organization"], e["id"], e["url"], "" if e["exposed"] else "inside the cluster only") for e in endpoints
     ]
-    return _titled_section("Endpoints", table(("Organization", "Endpoint", "Address", ""), rows))
+    return table(("Organization", "Endpoint", "Address", ""), rows)
 
 
-def _checks_section(report: dict[str, Any]) -> str:
-    checks = report["checks"]
-    body = table(
-        ("Status", "Check", "Cluster", "Target", "From", "Result"),
-        [(word(c["status"]), c["id"], c["cluster"], c["target"], c["vantage"], c["summary"]) for c in checks],
-    )
-    return _titled_section("Checks", body)
+def _list_checks(report: JsonView) -> str:
+    checks = report.parts("checks")
+    rows = [(word(c["status"]), c["id"], c["cluster"], c["target"], c["vantage"], c["summary"]) for c in checks]
+    return table(("Status", "Check", "Cluster", "Target", "From", "Result"), rows)
 
 
-def _timeline_section(report: dict[str, Any]) -> str:
-    rows = [
-        (
-            duration(step["begin"]),
-            duration(step["seconds"]),
-            step["cluster"],
-            step["label"],
-            word(step["state"]),
-            "yes" if step["critical"] else "",
-        )
-        for step in report["timeline"]
-        if step["begin"] is not None
-    ]
+def _draw_timeline(report: JsonView) -> str:
+    rows = []
+    for step in report.parts("timeline"):
+        if step["begin"] is not None:
+            times = duration(step["begin"]), duration(step["seconds"])
+            rows.append(
+                (*times, step["cluster"], step["label"], word(step["state"]), "yes" if step["critical"] else "")
+            )
     body = table(("After", "Took", "Cluster", "Step", "State", "Critical path"), rows)
-    path = " -> ".join(f"{text(part['step'])} ({duration(part['seconds'])})" for part in report["critical_path"])
-    return _titled_section("Timeline", f"Critical path: {path}\n\n{body}" if path else body)
+    path = " -> ".join(f"{text(part['step'])} ({duration(part['seconds'])})" for part in report.parts("critical_path"))
+    return f"Critical path: {path}\n\n{body}" if path else body
 
 
-def _skipped_section(report: dict[str, Any]) -> str:
-    return _titled_section(
-        "Skipped", table(("Step", "Why"), [(s["step"], s["reason"] or "") for s in report["skipped"]])
-    )
+def _list_handoffs(report: JsonView) -> str:
+    rows = [(h["source"], h["target"], h["bytes"], ", ".join(h.texts("held_back"))) for h in report.parts("handoffs")]
+    return table(("From", "To", "Bytes", "Held back"), rows)
 
 
-def _handoffs_section(report: dict[str, Any]) -> str:
-    rows = [(h["source"], h["target"], h["bytes"], ", ".join(h["held_back"])) for h in report["handoffs"]]
-    return _titled_section("Handoffs", table(("From", "To", "Bytes", "Held back"), rows))
+def name_source(chart: JsonView) -> str:
+    """Where a chart of the report came from."""
+    return chart.text("source") + (" (placeholder)" if chart.flag("stand_in") else "")
 
 
-def _versions_section(report: dict[str, Any]) -> str:
-    rows = [
-        (
-            c["chart"],
-            c["version"],
-            c["source"] + (" (placeholder)" if c["stand_in"] else ""),
-            c["digest"],
-            len(c["releases"]),
-        )
-        for c in report["charts"]
-    ]
+def _list_versions(report: JsonView) -> str:
+    rows = [(c["chart"], c["version"], name_source(c), c["digest"], len(c["releases"])) for c in report.parts("charts")]
     tools = f"bevel-tui {text(report['bevel_tui'])}" + (f", Helm {text(report['helm'])}" if report["helm"] else "")
     charts = table(("Chart", "Version", "Source", "Digest", "Releases"), rows)
-    return _titled_section("Versions", f"{tools}\n\n{charts}" if charts else tools)
-
-
-def _notices_section(report: dict[str, Any]) -> str:
-    return _titled_section("Notices", "\n".join(_notice_lines(report)))
-
-
-def _notice_lines(report: dict[str, Any]) -> Iterator[str]:
-    for notice in report["notices"]:
-        yield f"- {notice['level']}: {text(notice['text'])}"
+    return f"{tools}\n\n{charts}" if charts else tools

@@ -6,13 +6,13 @@ The page has no scripts and loads nothing. It works on phones, in light and dark
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Mapping, Sequence
 from html import escape
-from typing import Any
 
+from bevel_tui.records.objects import JsonView
 from bevel_tui.records.problem import Problem
 from bevel_tui.views.problems import format_problem
-from bevel_tui.views.report.markdown import OUTCOMES
+from bevel_tui.views.report.markdown import OUTCOMES, describe_domain, name_source
 from bevel_tui.views.state_labels import clean, plural, word
 from bevel_tui.views.time_formats import duration
 
@@ -63,12 +63,13 @@ def escape_text(value: object, most: int = _MOST) -> str:
     return escape(text if len(text) <= most else text[: most - 1] + "…")
 
 
-def render(report: dict[str, Any]) -> str:
+def render(run_facts: Mapping[str, object]) -> str:
     """The whole page."""
+    report = JsonView(run_facts)
     name = report["network"] or report["run"]
     headline = f"{_COMMANDS.get(report['command'], 'Run')} {OUTCOMES[report['outcome']]}"
     colour = {"ok": "ok", "unfinished": "busy", "interrupted": "warn"}.get(report["outcome"], "bad")
-    when = (report["started"] or "").replace("T", " ").replace("+00:00", " UTC")
+    when = report.text("started").replace("T", " ").replace("+00:00", " UTC")
     facts = [
         f"{report['platform'].capitalize()} network" if report["platform"] else "",
         when,
@@ -95,7 +96,7 @@ def render(report: dict[str, Any]) -> str:
         _endpoints_section(report),
         _checks_section(report),
         _timeline_section(report),
-        _support_details(report),
+        *_list_support_details(report),
     ]
     body = "\n".join(part for part in parts if part)
     return (
@@ -109,8 +110,7 @@ def render(report: dict[str, Any]) -> str:
 # ---------------------------------------------------------------- what everybody reads
 
 
-def _main_numbers(report: dict[str, Any]) -> str:
-    """The four main numbers."""
+def _main_numbers(report: JsonView) -> str:
     steps, counts = report["timeline"], report["counts"]
     finished_steps = counts.get("ok", 0) + counts.get("unchanged", 0)
     checks = [check for check in report["checks"] if check["status"] != "skipped"]
@@ -126,7 +126,7 @@ def _main_numbers(report: dict[str, Any]) -> str:
     return f'<div class="numbers">{cells}</div>'
 
 
-def _drawing_section(report: dict[str, Any]) -> str:
+def _drawing_section(report: JsonView) -> str:
     """The drawing of the screens, character by character."""
     colours = {"dim": "dim", "green": "ok", "cyan": "busy", "yellow": "warn", "bold red": "bad", "bold": "strong"}
     lines = [
@@ -139,7 +139,7 @@ def _drawing_section(report: dict[str, Any]) -> str:
     return '<pre class="card drawing">' + "\n".join(lines) + "</pre>" if lines else ""
 
 
-def _problems_section(report: dict[str, Any]) -> str:
+def _problems_section(report: JsonView) -> str:
     """Each open problem once, with cause and remedy. The evidence is folded."""
     problems = [Problem(**fields) for fields in report["problems"]]
     title = "Problems" if any(problem.severity == "error" for problem in problems) else "Warnings"
@@ -155,32 +155,27 @@ def _problem_card(problem: Problem) -> str:
     return f'<div class="card {edge}"><h3>{escape_text(cause)}</h3><p class="dim">{escape_text(problem.code)}</p>{body}{proof}</div>'
 
 
-def _clusters_section(report: dict[str, Any]) -> str:
-    """A card for each cluster: its gateway, its domains, and the states of releases by organization."""
-    cards = []
-    for cluster in report["clusters"]:
-        rows = []
-        for organization in cluster["organizations"]:
-            states = Counter(release["state"] for release in organization["releases"])
-            state_counts = ", ".join(
-                f'<span class="{_state_colour(state)}">{plural(count, "release")} {word(state)}</span>'
-                for state, count in states.items()
-            )
-            rows.append(f"<dt>{escape_text(organization['name'] or 'gateway')}</dt><dd>{state_counts}</dd>")
-        for domain in cluster["domains"]:
-            ready = domain["ready"] is not None
-            domain_text = (
-                f"resolves to {', '.join(domain['ready'])}" if ready else "does not resolve to the gateway yet"
-            )
-            rows.append(
-                f'<dt>{escape_text(domain["domain"])}</dt><dd class="{"ok" if ready else "warn"}">{escape_text(domain_text)}</dd>'
-            )
-        address = ", ".join(cluster["addresses"])
-        gateway_text = f'<p class="dim">Gateway {escape_text(address)}</p>' if address else ""
-        cards.append(
-            f'<div class="card"><h3>{escape_text(cluster["name"])}</h3>{gateway_text}<dl>{"".join(rows)}</dl></div>'
+def _clusters_section(report: JsonView) -> str:
+    cards = "".join(map(_cluster_card, report.parts("clusters")))
+    return f'<h2>Clusters</h2>\n<div class="cards">{cards}</div>' if cards else ""
+
+
+def _cluster_card(cluster: JsonView) -> str:
+    """Its gateway, the states of its releases by organization, and its domains."""
+    rows = []
+    for organization in cluster.parts("organizations"):
+        states = Counter(release.text("state") for release in organization.parts("releases"))
+        state_counts = ", ".join(
+            f'<span class="{_state_colour(state)}">{plural(count, "release")} {word(state)}</span>'
+            for state, count in states.items()
         )
-    return f'<h2>Clusters</h2>\n<div class="cards">{"".join(cards)}</div>' if cards else ""
+        rows.append(f"<dt>{escape_text(organization['name'] or 'gateway')}</dt><dd>{state_counts}</dd>")
+    for domain in cluster.parts("domains"):
+        colour, text = "warn" if domain["ready"] is None else "ok", describe_domain(domain, "resolves to ")
+        rows.append(f'<dt>{escape_text(domain["domain"])}</dt><dd class="{colour}">{escape_text(text)}</dd>')
+    address = ", ".join(cluster.texts("addresses"))
+    gateway = f'<p class="dim">Gateway {escape_text(address)}</p>' if address else ""
+    return f'<div class="card"><h3>{escape_text(cluster["name"])}</h3>{gateway}<dl>{"".join(rows)}</dl></div>'
 
 
 def _state_colour(state: str) -> str:
@@ -195,32 +190,30 @@ def _foldable_section(title: str, note: str, body: str) -> str:
     return f"<details><summary>{title}{note_text}</summary>\n{body}</details>" if body else ""
 
 
-def _html_table(head: tuple[str, ...], rows: Iterable[tuple[object, ...]]) -> str:
+def _fold_table(title: str, head: Sequence[str], rows: Sequence[Sequence[object]], note: str | None = None) -> str:
+    """Without a `note`, the title has the number of rows."""
     body = "".join(f"<tr>{''.join(f'<td>{escape_text(cell)}</td>' for cell in row)}</tr>" for row in rows)
-    return f"<table><tr>{''.join(f'<th>{name}</th>' for name in head)}</tr>{body}</table>" if body else ""
+    table = f"<table><tr>{''.join(f'<th>{name}</th>' for name in head)}</tr>{body}</table>" if body else ""
+    return _foldable_section(title, str(len(rows)) if note is None else note, table)
 
 
-def _endpoints_section(report: dict[str, Any]) -> str:
+def _endpoints_section(report: JsonView) -> str:
     endpoints = sorted(report["endpoints"], key=lambda e: not e["exposed"])
     rows = [(e["organization"], "" if e["exposed"] else "inside the cluster", e["url"]) for e in endpoints]
-    return _foldable_section(
-        "Endpoints", str(len(rows)), _html_table(("Organization", "Reachable from", "Address"), rows)
-    )
+    return _fold_table("Endpoints", ("Organization", "Reachable from", "Address"), rows)
 
 
-def _checks_section(report: dict[str, Any]) -> str:
+def _checks_section(report: JsonView) -> str:
     """A row for each kind of check and its state."""
     kinds = Counter((c["cluster"], c["id"], c["vantage"], c["status"]) for c in report["checks"])
     rows = [
         (word(status), cluster, "this machine" if vantage == "here" else f"cluster {vantage}", f"{name}: {count}")
         for (cluster, name, vantage, status), count in kinds.items()
     ]
-    return _foldable_section(
-        "Checks", str(len(report["checks"])), _html_table(("State", "Cluster", "From", "Check"), rows)
-    )
+    return _fold_table("Checks", ("State", "Cluster", "From", "Check"), rows, note=str(kinds.total()))
 
 
-def _timeline_section(report: dict[str, Any]) -> str:
+def _timeline_section(report: JsonView) -> str:
     """A bar for each step, from start to end."""
     steps = [step for step in report["timeline"] if step["begin"] is not None]
     total_seconds = max([step["begin"] + step["seconds"] for step in steps] + [report["duration"], 0.1])
@@ -238,45 +231,22 @@ def _timeline_section(report: dict[str, Any]) -> str:
     return _foldable_section("Timeline", plural(len(steps), "step"), path_text + "".join(rows) if rows else "")
 
 
-def _support_details(report: dict[str, Any]) -> str:
-    """Details for support."""
-    skipped = [(s["step"], s["reason"] or "") for s in report["skipped"]]
+def _list_support_details(report: JsonView) -> list[str]:
+    resolved = [(f["code"], f["cause"]) for f in report.parts("findings") if not f.flag("open")]
     handoffs = [
-        (h["bytes"], ", ".join(h["held_back"]) or "nothing", f"{h['source']} to {h['target']}")
-        for h in report["handoffs"]
+        (h["bytes"], ", ".join(h.texts("held_back")) or "nothing", f"{h['source']} to {h['target']}")
+        for h in report.parts("handoffs")
     ]
-    charts = [
-        (c["chart"], c["version"], f"{c['source']}{' (placeholder)' if c['stand_in'] else ''} {c['digest']}")
-        for c in report["charts"]
+    charts = [(c["chart"], c["version"], f"{name_source(c)} {c['digest']}") for c in report.parts("charts")]
+    keys = {"Run": "run", "Plan": "plan", "Exit code": "exit_code", "bevel-tui": "bevel_tui", "Helm": "helm"}
+    run = [(title, report[key]) for title, key in keys.items() if report.text(key)]
+    return [
+        _fold_table("Resolved problems", ("Code", "Cause"), resolved),
+        _fold_table(
+            "Skipped steps", ("Step", "Reason"), [(s["step"], s.text("reason")) for s in report.parts("skipped")]
+        ),
+        _fold_table("Public material exchanged between clusters", ("Bytes", "Held back", "From and to"), handoffs),
+        _fold_table("Charts", ("Chart", "Version", "Source and digest"), charts),
+        _fold_table("Notices", ("Level", "Text"), [(n["level"], n["text"]) for n in report.parts("notices")]),
+        _fold_table("About this run", ("", ""), run, note=""),
     ]
-    healed = [f for f in report["findings"] if not f["open"]]
-    run = [
-        ("Run", report["run"]), ("Plan", report["plan"]), ("Exit code", report["exit_code"]),
-        ("bevel-tui", report["bevel_tui"]), ("Helm", report["helm"]),
-    ]  # fmt: skip
-    notices = [(n["level"], n["text"]) for n in report["notices"]]
-    return "\n".join(
-        filter(
-            None,
-            [
-                _foldable_section(
-                    "Resolved problems",
-                    str(len(healed)),
-                    _html_table(("Code", "Cause"), [(f["code"], f["cause"]) for f in healed]),
-                ),
-                _foldable_section("Skipped steps", str(len(skipped)), _html_table(("Step", "Reason"), skipped)),
-                _foldable_section(
-                    "Public material exchanged between clusters",
-                    str(len(handoffs)),
-                    _html_table(("Bytes", "Held back", "From and to"), handoffs),
-                ),
-                _foldable_section(
-                    "Charts", str(len(charts)), _html_table(("Chart", "Version", "Source and digest"), charts)
-                ),
-                _foldable_section("Notices", str(len(notices)), _html_table(("Level", "Text"), notices)),
-                _foldable_section(
-                    "About this run", "", _html_table(("", ""), [(k, v) for k, v in run if v not in (None, "")])
-                ),
-            ],
-        )
-    )

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import json
 import os
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from pathlib import Path
-from typing import Any, Literal
+from typing import Literal
 
 from bevel_tui import locations
 from bevel_tui.records.errors import BevelError, Code
@@ -20,7 +20,7 @@ Form = Literal["md", "html", "json"]
 NAMES: dict[Form, str] = {"md": "report.md", "html": "report.html", "json": "report.json"}
 
 
-def render(report: dict[str, Any], form: Form) -> str:
+def render(report: Mapping[str, object], form: Form) -> str:
     """The report in one format."""
     if form == "json":
         return json.dumps(report, indent=2, ensure_ascii=False) + "\n"
@@ -54,28 +54,24 @@ def journal(run: str | None) -> Path:
     Raises BevelError(USAGE) if none matches, or more than one.
     """
     if run is not None:
-        path = Path(run)
-        for candidate in (path, path / locations.JOURNAL):
+        for candidate in (Path(run), Path(run) / locations.JOURNAL):
             if candidate.is_file():
                 return candidate
-    run_folders = [path.parent for path in reversed(locations.list_journals())]
-    latest = ", ".join(path.name for path in run_folders[-3:])
-    if run is not None:
-        exact = [path for path in run_folders if path.name == run]
-        run_folders = exact or [path for path in run_folders if path.name.startswith(run)]
-        if len(run_folders) > 1:
-            raise BevelError(
-                Code.USAGE,
-                f"{len(run_folders)} runs begin with {run}",
-                remedy="Name one: " + ", ".join(path.name for path in run_folders[-8:]),
-            )
-    if not run_folders:
+    names = {path.parent.name: path for path in reversed(locations.list_journals())}
+    matches = list(names)[-1:] if run is None else _match_runs(run, list(names))
+    if len(matches) > 1:
         raise BevelError(
-            Code.USAGE,
-            f"run {run} was not found" if run else "there are no runs yet",
-            remedy=f"Runs are stored in {locations.runs()}; {f'the latest are {latest}' if latest else 'each deployment or removal records a run'}.",
+            Code.USAGE, f"{len(matches)} runs begin with {run}", remedy=f"Name one: {', '.join(matches[-8:])}"
         )
-    return run_folders[-1] / locations.JOURNAL
+    if not matches:
+        hint = f"the latest are {', '.join(list(names)[-3:])}" if names else "each deployment or removal records a run"
+        message = f"run {run} was not found" if run else "there are no runs yet"
+        raise BevelError(Code.USAGE, message, remedy=f"Runs are stored in {locations.runs()}; {hint}.")
+    return names[matches[0]]
+
+
+def _match_runs(run: str, names: list[str]) -> list[str]:
+    return [run] if run in names else [name for name in names if name.startswith(run)]
 
 
 def events(path: Path) -> Iterator[AnyEvent]:
@@ -100,6 +96,6 @@ def events(path: Path) -> Iterator[AnyEvent]:
         )
 
 
-def of(run: str | None) -> dict[str, Any]:
+def of(run: str | None) -> dict[str, object]:
     """The report of a run. Raises BevelError(USAGE)."""
     return facts.of(RunView.of(events(journal(run))))

@@ -57,7 +57,7 @@ def image_gone(snapshot: Snapshot | None = None) -> Snapshot:
     assert isinstance(east, ClusterSnapshot)
     pods = []
     message = 'Back-off pulling image "hyperledger/besu:23.10.99"'
-    for pod in map(copy.deepcopy, map(dict, east.of("Pod"))):
+    for pod in copy.deepcopy(east.objects["Pod"]):
         if pod["metadata"]["name"] == POD:
             pod["status"] = {
                 "phase": "Pending",
@@ -87,11 +87,11 @@ def image_gone(snapshot: Snapshot | None = None) -> Snapshot:
         '"docker.io/hyperledger/besu:23.10.99": docker.io/hyperledger/besu:23.10.99: not found',
     }
     sets = []
-    for workload in map(copy.deepcopy, map(dict, east.of("StatefulSet"))):
+    for workload in copy.deepcopy(east.objects["StatefulSet"]):
         if workload["metadata"]["name"] == POD.removesuffix("-0"):
             workload["status"]["readyReplicas"] = 0
         sets.append(workload)
-    objects = {**east.objects, "Pod": tuple(pods), "StatefulSet": tuple(sets), "Event": (*east.of("Event"), event)}
+    objects = {**east.objects, "Pod": tuple(pods), "StatefulSet": tuple(sets), "Event": (*east.objects["Event"], event)}
     return _with(snapshot, "east", objects=objects)
 
 
@@ -101,7 +101,7 @@ def argocd() -> Snapshot:
     east = snapshot.cluster("east")
     assert isinstance(east, ClusterSnapshot)
     sets = []
-    for workload in map(copy.deepcopy, map(dict, east.of("StatefulSet"))):
+    for workload in copy.deepcopy(east.objects["StatefulSet"]):
         meta = workload["metadata"]
         mark = f"founder:apps/StatefulSet:{meta['namespace']}/{meta['name']}"
         meta["annotations"] = {"argocd.argoproj.io/tracking-id": mark}
@@ -120,8 +120,8 @@ def job_failed(snapshot: Snapshot | None = None) -> Snapshot:
         "spec": {},
         "status": {"failed": 7, "conditions": [{"type": "Failed", "status": "True", "reason": "BackoffLimitExceeded"}]},
     }
-    others = [other for other in east.of("Job") if other["metadata"]["name"] != JOB]
-    pods = [pod for pod in east.of("Pod") if not pod["metadata"]["name"].startswith(JOB)]
+    others = [other for other in east.objects["Job"] if other["metadata"]["name"] != JOB]
+    pods = [pod for pod in east.objects["Pod"] if not pod["metadata"]["name"].startswith(JOB)]
     return _with(snapshot, "east", objects={**east.objects, "Job": (*others, job), "Pod": tuple(pods)})
 
 
@@ -130,7 +130,7 @@ def emptied(*clusters: str, records: tuple[str, ...] = ()) -> Snapshot:
     snapshot = healthy()
     for name in clusters:
         kept = dict.fromkeys(snapshot.cluster(name).objects, ())
-        kept["Node"] = snapshot.cluster(name).of("Node")
+        kept["Node"] = snapshot.cluster(name).objects["Node"]
         kept["ConfigMap"] = tuple({"metadata": {"name": record, "namespace": "bevel-tui"}} for record in records)
         snapshot = _with(snapshot, name, objects=kept, releases=(), certificates=())
     checks = tuple(check for check in snapshot.checks if check.cluster not in clusters)

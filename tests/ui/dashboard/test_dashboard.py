@@ -35,8 +35,8 @@ from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.wizard.session import Setup
-from bevel_tui.views.causes import group_by_cause
-from bevel_tui.views.deployment.run_panels import problem
+from bevel_tui.views.finding_groups import group_by_cause
+from bevel_tui.views.problems import draw_problem, from_finding
 from bevel_tui.views.text_width import Canvas
 from tests.stories import T0
 from tests.ui.contrast import legible
@@ -411,7 +411,7 @@ async def test_the_badge_and_the_menu_follow_the_state() -> None:
         await drawn(pilot, source, 2)
         await pilot.press("m")
         await settle(pilot)
-        assert pilot.app.focused.id == "answer-resume"
+        assert "Resume" in str(pilot.app.focused.label)
         await pilot.press("escape")
         played.queue.put_nowait(emptied("east", "west"))
         await drawn(pilot, source, 3)
@@ -432,7 +432,7 @@ async def test_repair_begins_what_the_remedy_names(code, command, verb) -> None:
     async with dashboard(Played(healthy())) as (pilot, source):
         source.manage = lambda *action: begun.append(action)
         place = {"cluster": "east", "namespace": "a-net", "kind": "Secret", "name": "tls"}
-        offer_actions(pilot.app.screen, source, Finding(code=code, cause="", remedy="", command=command, **place), None)
+        offer_actions(pilot.app.screen, source, Finding(code=code, cause="", remedy="", command=command, **place))
     assert begun == [(verb, "east", "a-net")]
 
 
@@ -441,7 +441,8 @@ async def test_missing_release_is_repaired_by_a_deployment() -> None:
     async with dashboard(Played(healthy())) as (pilot, source):
         place = {"cluster": "east", "namespace": "supplychain-bes", "kind": "Release", "name": "not-installed"}
         finding = Finding(code="HELM-MISSING", cause="", remedy="", command="bevel-tui deploy net", **place)
-        offer_actions(pilot.app.screen, source, finding, retried.append)
+        source.retry = retried.append
+        offer_actions(pilot.app.screen, source, finding)
         await settle(pilot)
         await pilot.press("d")
         await settle(pilot)
@@ -490,7 +491,7 @@ def test_lost_organization_is_not_headed_by_a_release() -> None:
     place = {"cluster": "east", "namespace": "a-net", "kind": "Release", "name": "ledger-policies"}
     for verb, names_release in (("restore", False), ("deploy", True)):
         finding = Finding(code="HELM-MISSING", cause="", remedy="", command=f"bevel-tui {verb}", **place)
-        for heading in (finding_label([finding]), problem(finding, Canvas(80))):
+        for heading in (finding_label([finding]), draw_problem(from_finding(finding), Canvas(80))):
             assert ("ledger-policies" in str(heading)) == names_release
 
 

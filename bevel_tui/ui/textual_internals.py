@@ -1,6 +1,6 @@
-"""Textual's driver for terminals that send unexpected bytes or disappear.
+"""All code that uses private names of Textual, each part with its reason. Textual has no public means for these.
 
-Textual ends the application at a byte that is not UTF-8, reads a closed terminal for ever, and blocks after a failed write.
+`tests/ui/test_textual_internals.py` fails if a release of Textual changes one of them, or if another module overrides one.
 """
 
 from __future__ import annotations
@@ -14,14 +14,45 @@ from contextlib import suppress
 from typing import TextIO, cast
 
 from textual._xterm_parser import XTermParser
+from textual.app import App
+from textual.css.query import NoMatches
 from textual.drivers.linux_driver import LinuxDriver
+from textual.geometry import Size
 from textual.message import Message
+from textual.screen import Screen
+from textual.widget import MountError
+from textual.worker import WorkerFailed
 
 from bevel_tui.ui.signals import TerminalClosed, forget_terminal
 
 #: a mouse report in the X10 form, which terminals send after a reattach. Its three bytes could pass for keys
 _OLD_MOUSE_REPORT = re.compile(rb"\x1b\[M...", re.DOTALL)
 _BEGINNING_OF_REPORT = re.compile(rb"(\x1b\[(M.{0,2})?)?\Z", re.DOTALL)
+
+
+class GuardedApp(App[int]):
+    """An application whose crashes are real, and show no secrets."""
+
+    def _handle_exception(self, error: Exception) -> None:
+        """A callback that was due when the application began to exit may find its widgets gone. That is no crash."""
+        cause = error.error if isinstance(error, WorkerFailed) else error
+        if not (self._exit and isinstance(cause, MountError | NoMatches)):
+            super()._handle_exception(error)
+
+    def _fatal_error(self) -> None:
+        """End with a traceback. Textual's own one shows local variables, which may hold a passphrase."""
+        from rich.traceback import Traceback
+
+        self.panic(Traceback())
+
+
+class SteadyScreen(Screen[None]):
+    """A screen that is laid out once before its first frame."""
+
+    def _screen_resized(self, size: Size) -> None:
+        """Ignore a resize to the size that the screen already has. Textual sends one after the first layout."""
+        if size != self._compositor.size:
+            super()._screen_resized(size)
 
 
 class InputReader:
@@ -62,7 +93,10 @@ class _LossyOutput:
 
 
 class TerminalDriver(LinuxDriver):
-    """Posts `TerminalClosed` when the input ends."""
+    """The driver for terminals that send unexpected bytes or disappear. It posts `TerminalClosed` when the input ends.
+
+    Textual's own ends the application at a byte that is not UTF-8, reads a closed terminal for ever, and blocks after a failed write.
+    """
 
     def start_application_mode(self) -> None:
         """Take over the terminal."""

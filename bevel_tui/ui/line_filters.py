@@ -1,12 +1,10 @@
-"""Lets failures stand out with NO_COLOR.
-
-Textual turns each colour into the grey of its brightness. Red becomes a darker grey than green, so a failure would be fainter
-than a success. This filter runs before that, for all widgets at once.
-"""
+"""Filters for all widgets at once, between their lines and the terminal."""
 
 from __future__ import annotations
 
 import math
+import re
+from collections.abc import Sequence
 
 from rich.segment import Segment
 from rich.style import Style
@@ -14,13 +12,44 @@ from textual.color import Color
 from textual.filter import LineFilter
 from textual.theme import Theme
 
+#: C0 and C1 controls, and characters that change the text direction. They have no width, so removing them moves
+#: nothing
+_CONTROLS = re.compile("[\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]")
+
+
+class ControlCharacterFilter(LineFilter):
+    """A line filter that applies the other filters, then removes control characters.
+
+    It catches text from clusters that a widget has not cleaned: Textual would write control characters to the terminal,
+    where they could clear the screen or reverse text. Textual copies each line once per filter, so one filter is faster
+    than several.
+    """
+
+    def __init__(self, others: Sequence[LineFilter]) -> None:
+        super().__init__()
+        self._others = tuple(others)
+
+    def apply(self, segments: list[Segment], background: Color) -> list[Segment]:
+        """The filtered line."""
+        for line_filter in self._others:
+            segments = line_filter.apply(segments, background)
+        if _CONTROLS.search("".join([segment.text for segment in segments])) is None:
+            return segments
+        return [
+            segment if segment.control else Segment(_CONTROLS.sub("", segment.text), segment.style)
+            for segment in segments
+        ]
+
 
 def _is_near(one: tuple[int, int, int], other: tuple[int, int, int]) -> bool:
     return math.dist(one, other) < 3  # Textual rounds a theme's colours on their way into styles
 
 
 class FailureMarker(LineFilter):
-    """Draws failures and warnings in bold with the most contrast, and successes muted."""
+    """With NO_COLOR, draws failures and warnings in bold with the most contrast, and successes muted.
+
+    It runs before Textual turns each colour into the grey of its brightness, where red would be fainter than green.
+    """
 
     def __init__(self, theme: Theme) -> None:
         super().__init__()

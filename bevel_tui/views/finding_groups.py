@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from bevel_tui.diagnosis.rules.manual_changes import summarize_changes
@@ -40,15 +40,18 @@ def list_consequences(diagnosis: Diagnosis, finding: Finding) -> Iterator[Findin
 
 def describe_cause(diagnosis: Diagnosis, group: Sequence[Finding], *, is_brief: bool = False) -> Problem:
     """The problem of findings with one cause, with what fails as a result. `is_brief` keeps only the first of long details."""
-    following = [below for finding in group for below in list_consequences(diagnosis, finding)]
-    objects = {(finding.kind, finding.cluster, finding.namespace, finding.name) for finding in following}
-    kinds = Counter(kind for kind, *_ in objects)
+    kinds = _count_kinds(below for finding in group for below in list_consequences(diagnosis, finding))
     consequences = [plural(kinds[kind], noun) for kind, noun in _COUNTED.items() if kinds[kind]]
     if kinds["Ledger"] and group[0].kind != "Ledger":
         consequences.append("the ledger")
     problem = merge_equal(map(from_finding, group))[0]
     is_too_long = is_brief and sum(map(len, problem.details)) > _BRIEF_DETAILS
     return replace(problem, consequences=tuple(consequences), details=problem.details[: 1 if is_too_long else None])
+
+
+def _count_kinds(findings: Iterable[Finding]) -> Counter[str]:
+    objects = {(finding.kind, finding.cluster, finding.namespace, finding.name) for finding in findings}
+    return Counter(kind for kind, *_ in objects)
 
 
 def describe_harmless_changes(snapshot: Snapshot, diagnosis: Diagnosis) -> str:

@@ -1,0 +1,98 @@
+"""The start screen's ways that begin with complete answers: a preset, Bevel's network.yaml, or a network of another tool.
+
+Each one opens the review, with the first step below it.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import suppress
+from functools import partial
+from pathlib import Path
+
+from textual.app import App
+
+from bevel_tui import api
+from bevel_tui.network import shipped
+from bevel_tui.ui.widgets.dialog import DialogButton, offer_answers, show_dialog, show_errors
+from bevel_tui.ui.wizard.file_dialog import FileDialog
+from bevel_tui.ui.wizard.session import Setup
+from bevel_tui.ui.wizard.step import screen_of
+
+_ADOPTION = (
+    "You can adopt networks that Helm, Flux, Argo CD or Bevel's playbooks have deployed. With Argo CD, the kubeconfig also needs a "
+    "context for its cluster. The start screen lists the networks of bevel-tui."
+)
+
+
+def _open_review(app: App[int], setup: Setup, title: str = "", notes: str = "") -> None:
+    app.push_screen(screen_of("clusters", setup))
+    app.push_screen(screen_of("review", setup))
+    if notes:
+        offer_answers(app, title, notes, DialogButton("c", "Continue"))
+
+
+def ask_for_preset(app: App[int], setup: Setup) -> None:
+    """Offer the presets of the current folder and the shipped ones, and open the chosen one."""
+    offers = {}
+    for path in sorted((*Path().glob("*.yaml"), *Path().glob("*.yml"))):
+        if _is_preset(path):
+            offers[path.name] = "Your preset in this folder."
+    offers |= {name: shipped.about(name) for name in shipped.names()}
+    show_dialog(app, FileDialog("Open a preset", "", saving=False, names=offers), partial(open_preset, app, setup))
+
+
+def _is_preset(path: Path) -> bool:
+    with suppress(OSError):
+        if path.is_file():
+            with path.open("rb") as file:
+                return b"bevel-tui/v1" in file.read(8192)
+    return False
+
+
+def open_preset(app: App[int], setup: Setup, path: Path) -> None:
+    """`path` is a file, or the name of a shipped preset."""
+    with show_errors(app):
+        setup.begin(api.load(str(path)), path if path.is_file() else None)
+        if path.is_file() and setup.recent is not None:
+            setup.recent.add(path)
+        _open_review(app, setup)
+
+
+def ask_for_import(app: App[int], setup: Setup) -> None:
+    """Ask for Bevel's network.yaml, and import it."""
+
+    def import_file(path: Path) -> None:
+        with show_errors(app):
+            imported = api.import_network_yaml(path)
+            setup.begin(imported.network)
+            _open_review(app, setup, "Import notes", "\n".join(map(str, imported.notes)))
+
+    show_dialog(app, FileDialog("Import network.yaml", "network.yaml", saving=False), import_file)
+
+
+async def adopt_network(app: App[int], setup: Setup) -> None:
+    """Find the networks that others have deployed, and open the preset of one. Of several, the user chooses."""
+    from bevel_tui.operations.adopt.releases_to_networks import NoNetworkError, RunningNetwork
+
+    async def describe(network: RunningNetwork) -> None:
+        with show_errors(app):
+            description = await asyncio.to_thread(network.describe)
+            setup.begin(description.network)
+            unknown = "\n".join(f"{path}: {sentence}" for path, sentence in description.unknown)
+            _open_review(app, setup, "Not in the clusters", unknown)
+
+    def choose(network: RunningNetwork) -> None:
+        app.run_worker(describe(network), name="adopt", group="adopt", exclusive=True)
+
+    with show_errors(app):
+        try:
+            networks = await api.running_networks(kubeconfig=setup.kubeconfig)
+        except NoNetworkError as error:
+            offer_answers(app, "Nothing to adopt", f"{error.message}\n\n{_ADOPTION}", DialogButton("b", "Back"))
+            return
+        if len(networks) == 1:
+            await describe(networks[0])
+        else:
+            answers = (DialogButton(str(n), each.label, partial(choose, each)) for n, each in enumerate(networks, 1))
+            offer_answers(app, "Which network?", "A preset describes one network.", *answers)
