@@ -8,27 +8,16 @@ from typing import Literal, overload
 
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.logs.log_lines import remove_escape_codes, shorten_line
-from bevel_tui.records.objects import (
-    ContainerSpec,
-    ContainerStatus,
-    KubeEvent,
-    KubeObject,
-    KubeService,
-    Object,
-    Pod,
-    Workload,
-    parse_time,
-)
+from bevel_tui.records.objects import ContainerSpec, KubeEvent, KubeObject, KubeService, Object, Pod, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot, object_key
 
 #: maximum length of a quoted message in characters
 _MAX = 600
 
 
-def age(snapshot: ClusterSnapshot, time: object) -> float:
+def age(snapshot: ClusterSnapshot, time: float | None) -> float:
     """Seconds since `time` on the cluster's clock. 0 if it is unknown or in the future."""
-    then = time if isinstance(time, int | float) else parse_time(time)
-    return 0.0 if then is None else max(0.0, snapshot.now - then)
+    return 0.0 if time is None else max(0.0, snapshot.now - time)
 
 
 def identify_object(kind: str, obj: KubeObject) -> str:
@@ -183,9 +172,9 @@ def reports_back_off(event: KubeEvent) -> bool:
     return event.reason == "BackOff" or bool(_BACK_OFF.search(event.message.strip()))
 
 
-def has_ready_containers(pod: Object) -> bool:
+def has_ready_containers(pod: Pod) -> bool:
     """Whether all containers in a pod's status are ready. Also true if the status lists none."""
-    return all(container.is_ready for container in Pod(pod).all_statuses)
+    return all(container.is_ready for container in pod.all_statuses)
 
 
 def has_address(obj: KubeObject) -> bool:
@@ -212,11 +201,6 @@ def quote(text: object) -> str:
     return shorten_line(_RULER.sub("", line), _MAX)
 
 
-def containers(pod: Object) -> Iterator[tuple[str, ContainerStatus]]:
-    """(name, container status) of a pod's init containers, then its containers."""
-    return ((container.name, container) for container in Pod(pod).all_statuses)
-
-
 def has_available_pod(deployment: KubeObject) -> bool:
     """Whether a Deployment still serves. Its condition Available is already false when one of two pods is lost."""
     return deployment.status.flag("availableReplicas")
@@ -225,11 +209,6 @@ def has_available_pod(deployment: KubeObject) -> bool:
 def count_ready_pods(workload: KubeObject) -> int:
     """The ready pods of a workload. A DaemonSet has a field of its own for them."""
     return workload.status.number("readyReplicas") or workload.status.number("numberReady")
-
-
-def has_ended(pod: Object) -> bool:
-    """Whether a pod has ended or is being deleted, so that its state is irrelevant."""
-    return Pod(pod).has_ended
 
 
 def workload_of(snapshot: ClusterSnapshot, obj: Object, kind: str) -> tuple[str, str]:

@@ -157,9 +157,8 @@ def find_stopped_component(snapshot: ClusterSnapshot, component: str) -> tuple[s
     return tuple(identify_object("Pod", pod) for pod in pods)
 
 
-def is_pod_of(pod: Object, workload: Object) -> bool:
+def is_pod_of(pod: Pod, workload: Workload) -> bool:
     """Whether a pod runs a program. A static pod is its own workload."""
-    pod, workload = Pod(pod), Workload(workload)
     if pod.namespace != workload.namespace:
         return False
     selector = workload.match_labels

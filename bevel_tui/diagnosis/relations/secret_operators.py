@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bevel_tui.records.objects import KubeObject, Object
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import object_key
 from bevel_tui.records.steps import ObjectRef
 
@@ -17,16 +17,14 @@ SECRET_DEFINITIONS = {
 SECRET_STORES = ("SecretStore", "ClusterSecretStore")
 
 
-def identify_secret(definition: Object) -> str:
+def identify_secret(definition: KubeObject) -> str:
     """The key (``Secret/namespace/name``) of the Secret that an operator creates from a definition."""
-    definition = KubeObject(definition)
     target = definition.spec.part("target") or definition.spec.part("destination")
     return object_key("Secret", definition.namespace, target.text("name") or definition.name)
 
 
-def find_store(definition: Object) -> ObjectRef | None:
+def find_store(definition: KubeObject) -> ObjectRef | None:
     """The store of an ExternalSecret. None for other definitions."""
-    definition = KubeObject(definition)
     store = definition.spec.part("secretStoreRef")
     if not store:
         return None

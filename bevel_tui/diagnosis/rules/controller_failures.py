@@ -20,7 +20,7 @@ from bevel_tui.diagnosis.relations.awaited_controllers import list_actors
 from bevel_tui.diagnosis.rules.missing_objects import MISSING_ACCOUNT
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.gateways.external_dns_annotations import announced
-from bevel_tui.records.objects import KubeObject, Object, Pod
+from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: provisioners name a volume after the uid of its claim, and their helper pods after the volume
@@ -55,9 +55,8 @@ def report_programs_without_pods(snapshot: ClusterSnapshot, pending: Pending) ->
         )
 
 
-def is_failed_helper(obj: Object) -> bool:
+def is_failed_helper(pod: Pod) -> bool:
     """Whether a pod that a storage driver started for one volume has failed."""
-    pod = Pod(obj)
     return pod.phase == "Failed" and not pod.owner and bool(_VOLUME.search(pod.name))
 
 

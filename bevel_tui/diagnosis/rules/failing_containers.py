@@ -26,7 +26,7 @@ from bevel_tui.diagnosis.relations.rollouts import is_newly_ready, is_replaced
 from bevel_tui.diagnosis.rules.fallback_rules import JUDGED
 from bevel_tui.platforms.common.pod_policy import NODE_ROLE, find_purpose
 from bevel_tui.records.findings import Facts, Finding
-from bevel_tui.records.objects import ContainerState, ContainerStatus, KubeEvent, Object, Pod
+from bevel_tui.records.objects import ContainerState, ContainerStatus, KubeEvent, Pod
 from bevel_tui.records.pods import RESOURCE_FIELDS
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.text.quantities import number
@@ -190,17 +190,16 @@ def find_unusual_warning(snapshot: ClusterSnapshot, pod: Pod) -> str:
     return ""
 
 
-def has_failed_last_run(status: Object) -> bool:
+def has_failed_last_run(container: ContainerStatus) -> bool:
     """Whether a container's last run failed. This includes containers in CrashLoopBackOff with any exit code, because
     Besu ends with 0 when its disk is full."""
-    container = ContainerStatus(status)
     ended = _find_last_end(container)
     return bool(ended.exit_code) or (bool(ended) and container.waiting.reason == "CrashLoopBackOff")
 
 
-def has_killed_container(pod: Object) -> bool:
+def has_killed_container(pod: Pod) -> bool:
     """Whether the last run of one of a pod's containers has ended with SIGKILL."""
-    return any(_find_last_end(container).exit_code == _KILLED for container in Pod(pod).all_statuses)
+    return any(_find_last_end(container).exit_code == _KILLED for container in pod.all_statuses)
 
 
 def _find_last_end(container: ContainerStatus) -> ContainerState:

@@ -9,7 +9,7 @@ from bevel_tui.diagnosis.finding import Pending, kubectl, lacks_remedy, make_fin
 from bevel_tui.diagnosis.messages.kubernetes_messages import Subject, explain, extract_core_message, find_meaning
 from bevel_tui.diagnosis.object_fields import identify_object, quote
 from bevel_tui.records.findings import Facts, Finding
-from bevel_tui.records.objects import KubeObject, Object, ObjectReference
+from bevel_tui.records.objects import KubeObject, ObjectReference
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ObjectRef
 
@@ -32,9 +32,8 @@ def identify_helm_release(release: KubeObject) -> tuple[str | None, str]:
     return target or release.namespace, release.spec.text("releaseName") or default_name
 
 
-def list_suspect_sources(obj: Object) -> list[ObjectRef]:
+def list_suspect_sources(release: KubeObject) -> list[ObjectRef]:
     """The repository of a HelmRelease or Kustomization, then its HelmChart. Empty unless the object is waiting for them."""
-    release = KubeObject(obj)
     if release.condition("Ready").reason not in _NO_CHART:
         return []
     spec = release.spec
@@ -79,9 +78,8 @@ def _list_failed_sources(snapshot: ClusterSnapshot, obj: KubeObject) -> list[tup
     return [(kind, source) for kind, source in sources if source and has_failed(source)]
 
 
-def is_of_network(snapshot: ClusterSnapshot, obj: Object) -> bool:
+def is_of_network(snapshot: ClusterSnapshot, kustomization: KubeObject) -> bool:
     """Whether a Kustomization applies objects of a network. One that has applied none yet shows this in its error or its name."""
-    kustomization = KubeObject(obj)
     identity = (kustomization.namespace, kustomization.name)
     if any((ref.namespace, ref.name) == identity for ref in list_kustomizations(snapshot)):
         return True
@@ -96,15 +94,14 @@ def is_of_network(snapshot: ClusterSnapshot, obj: Object) -> bool:
     return False
 
 
-def find_target_namespace(obj: Object) -> str | None:
+def find_target_namespace(kustomization: KubeObject) -> str | None:
     """The namespace in which a Kustomization probably creates objects."""
-    kustomization = KubeObject(obj)
     return kustomization.spec.text("targetNamespace") or kustomization.namespace
 
 
-def has_failed(obj: Object) -> bool:
+def has_failed(obj: KubeObject) -> bool:
     """Whether an object of Flux is not ready, for another reason than its progress."""
-    ready = KubeObject(obj).condition("Ready")
+    ready = obj.condition("Ready")
     return ready.is_false and ready.reason not in _PROGRESS
 
 
