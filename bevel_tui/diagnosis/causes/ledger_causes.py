@@ -140,7 +140,9 @@ class LedgerCauses:
         yield from filter(self._explains_halt, roots)
         if rounds := self.find_outage(ROUNDS):
             yield rounds
-        yield from (*obstacles, *self.list_changes(outage), *roots)
+        yield from (*obstacles, *self.list_changes(outage))
+        if not self.health.strangers:  # otherwise the outage names a cause, and the complaints follow from it
+            yield from roots
 
     def _explains_halt(self, root: Finding) -> bool:
         """Whether a finding names another reason for missing blocks than waiting validators, such as a block that they refuse."""
