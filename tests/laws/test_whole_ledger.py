@@ -368,7 +368,7 @@ def test_a_yes_holds_only_while_nothing_is_new(colleague):
     assert raised.value.code is Code.CONFIRMATION
 
 
-@pytest.mark.parametrize("typed", [(), ("quorum",)])
+@pytest.mark.parametrize("typed", [(), ("quorum",), ("genesis",), ("mint",)])
 def test_an_effect_that_was_not_shown_needs_a_new_yes(typed):
     world = Chain(chain(rpc="token"))
     shown = replace(describe_shown(world.propose(chain())), effects=frozenset())

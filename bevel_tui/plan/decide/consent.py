@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running import stored_records
-from bevel_tui.platforms.common.membership import QUORUM
 from bevel_tui.records.effects import ShownEffects
 from bevel_tui.records.errors import BevelError, Code
 
@@ -20,21 +19,18 @@ def read_stored_preset(proposal: Proposal) -> str:
 
 def describe_shown(proposal: Proposal) -> ShownEffects:
     """Return what a user confirms who has seen this proposal."""
-    return ShownEffects(frozenset(proposal.effects), read_stored_preset(proposal), frozenset(proposal.command.allowed))
+    return ShownEffects(frozenset(proposal.effects), read_stored_preset(proposal))
 
 
 def require_consent(proposal: Proposal) -> None:
     """Check that the proposal does no more than the user has confirmed. Raises BevelError(CONFIRMATION)."""
     shown = proposal.command.shown
-    # a new network has nothing to lose when its gateways, which came first, change once more for their final names
-    if shown is None or (shown.stored_preset is None and proposal.former_state is None):
+    if shown is None:
         return
     news = []
     if shown.stored_preset not in (None, read_stored_preset(proposal)):
         news.append("another run has stored another preset")
-    # other consents that the user has typed since can change the plan, for example into that of a new ledger
-    if set(proposal.command.allowed) <= {*shown.allowed, QUORUM}:
-        news += [str(effect) for effect in proposal.effects if effect not in shown.effects]
+    news += [str(effect) for effect in proposal.effects if effect not in shown.effects]
     if news:
         raise BevelError(
             Code.CONFIRMATION,

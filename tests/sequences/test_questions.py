@@ -1,0 +1,19 @@
+"""A user answers one question for one deployment, unless the run would do more than the question has shown."""
+
+import pytest
+
+from tests.sequences.operator import PRESET, Operator
+from tests.sequences.player import play_story
+
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
+
+
+@pytest.mark.parametrize("platform", ["besu", "fabric"])
+def test_names_from_the_gateways_address_need_one_yes(platform):
+    async def story(operator: Operator) -> None:
+        clusters = [{**cluster, "domain": "auto"} for cluster in operator.preset["clusters"]]
+        operator.write_preset({**operator.preset, "clusters": clusters}, "the gateways' addresses give the names")
+        result = await operator.confirm(f"bevel-tui deploy --preset {PRESET}")
+        assert (result.code, result.output.count("[y/N]")) == (0, 1), result
+
+    play_story(platform, 2, story)
