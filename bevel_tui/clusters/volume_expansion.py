@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import dataclass
+from functools import lru_cache
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
@@ -23,9 +24,6 @@ from bevel_tui.records.text.quantities import quantity
 ALLOW_EXPANSION = {"allowVolumeExpansion": True}
 #: seconds between attempts while the API server's cache has not seen the change of a StorageClass
 _PAUSES = (0.2, 0.5, 1.0, 3.0)
-#: by the identity of a step, because its values are not hashable. The entry keeps the step, so no other gets its identity
-_rendered: dict[int, tuple[ReleaseStep, tuple[Workload, ...]]] = {}
-_MOST_RENDERED = 256
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,13 +86,10 @@ def list_planned_claims(step: ReleaseStep, get: Callable[[ObjectRef], Object | N
     return claims
 
 
+@lru_cache(maxsize=256)
 def _render_stateful_sets(step: ReleaseStep) -> tuple[Workload, ...]:
     """Rendering is slow, and a rule about claims is evaluated once for each round of an observation."""
-    if id(step) not in _rendered:
-        if len(_rendered) >= _MOST_RENDERED:
-            _rendered.clear()
-        _rendered[id(step)] = step, tuple(Workload(obj) for obj in manifests(step) if obj["kind"] == "StatefulSet")
-    return _rendered[id(step)][1]
+    return tuple(Workload(obj) for obj in manifests(step) if obj["kind"] == "StatefulSet")
 
 
 async def find_class_to_change(client: ClusterClient, planned: PlannedClaim) -> ObjectRef | None:

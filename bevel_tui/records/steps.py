@@ -408,6 +408,10 @@ class ReleaseStep(Step):
     #: `Network.has_current_defaults`
     has_current_defaults: bool = False
 
+    def __hash__(self) -> int:
+        """Only the id counts, because values cannot be hashed."""
+        return hash(self.id)
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class HandoffStep(Step):
