@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
+from tests.sequences import facts
 from tests.sequences.operator import PRESET, Operator
 
 #: kinds that other people's applications consist of here
@@ -64,6 +65,8 @@ class Judge:
         self.foreign = self._foreign()
         #: the hash of block 1, as long as a node has had it
         self.block: str | None = None
+        #: whether a deployment has completed, or a node has started a ledger
+        self.has_run = False
         #: the volumes that have held the ledger
         self.volumes: set[tuple[str, ...]] = set()
 
@@ -123,6 +126,9 @@ class Judge:
         present = self._keys()
         if not present and not self._has_records():  # nobody can tell that there was a ledger
             self.keys = {}
+        self.has_run |= self.operator.deployed is not None or bool(facts.read_voters(self.operator.world))
+        if not self.has_run and not any("genesis" in name for *_, name in present):  # a founding can begin again
+            self.keys = {place: content for place, content in self.keys.items() if place in present}
         if self.operator.renewed:
             self.keys, self.operator.renewed = {**self.keys, **present}, False
         for place, content in self.keys.items():
