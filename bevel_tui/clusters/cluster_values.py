@@ -11,14 +11,12 @@ from collections.abc import Awaitable, Callable
 from typing import Any
 
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.survey.providers import DEFAULT_CLASS, find_default_class
+from bevel_tui.clusters.survey.providers import find_default_class
 from bevel_tui.plan.object_values import put_object_values
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, find_placeholders
 from bevel_tui.records.trees import map_leaves
-
-__all__ = ["ADDRESSES", "DEFAULT_CLASS", "AddressOf", "fill_cluster_values", "fill_object_values"]
 
 ADDRESSES = frozenset({"gateway-address", "node-address"})
 #: returns the address that a fact refers to, in any cluster

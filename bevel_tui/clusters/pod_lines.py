@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncGenerator
 from contextlib import aclosing
-from typing import TYPE_CHECKING, cast
+from typing import TYPE_CHECKING
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import JobFailed, require_job_rights, start_job
@@ -17,7 +17,7 @@ from bevel_tui.records.objects import Object
 from bevel_tui.tasks import run_tasks
 
 if TYPE_CHECKING:
-    from bevel_tui.clusters.kube.client import KubeClient
+    pass
 
 #: log lines that are read after a lost connection
 _LINES = 100_000
@@ -58,9 +58,7 @@ async def _follow_log(
     while True:
         place = ("", 0)
         try:
-            lines = cast("KubeClient", access.client).follow_logs(
-                command.namespace, pod, command.role, tail=_LINES, timestamps=True
-            )
+            lines = access.client.follow_logs(command.namespace, pod, command.role, tail=_LINES, timestamps=True)
             async for line in lines:
                 time, _, text = line.partition(" ")
                 place = (time, place[1] + 1 if time == place[0] else 0)

@@ -142,13 +142,11 @@ class Effect:
 class ShownEffects:
     """What a user has seen before a yes. A run that gets it refuses to do more.
 
-    `stored_preset` is the text that the clusters stored at that time (None: it is not compared), and `allowed` are the
-    values of ``--allow-destructive`` with which the effects were found.
+    `stored_preset` is the text that the clusters stored at that time. None: it is not compared.
     """
 
     effects: frozenset[Effect] = frozenset()
     stored_preset: str | None = field(default=None, repr=False)
-    allowed: frozenset[str] = frozenset()
 
 
 def make_effect(code: str, subject: str, sentence: str, kind: Kind = "note", consent: str = "") -> Effect:

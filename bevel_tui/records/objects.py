@@ -29,7 +29,7 @@ Value = TypeVar("Value")
 View = TypeVar("View", bound="JsonView")
 
 
-class JsonView(Mapping[str, Any]):
+class JsonView(Mapping[str, Any]):  # noqa: PLW1641 - like its JSON, a view has no hash
     """A JSON object that is read by paths. `json` is the wrapped value, for code that stores or sends it."""
 
     def __init__(self, json: Object | None = None) -> None:
@@ -37,6 +37,9 @@ class JsonView(Mapping[str, Any]):
 
     def __getitem__(self, key: str) -> Any:
         return self.json[key]
+
+    def __eq__(self, other: object) -> bool:
+        return self.json == (other.json if isinstance(other, JsonView) else other)  # Mapping's own would copy both
 
     def __bool__(self) -> bool:
         return bool(self.json)

@@ -62,11 +62,13 @@ async def render(
 
     with renderer:
         try:
-            async with run_tasks(keep_ticking()):
+            async with run_tasks(keep_ticking()) as (ticker,):
                 async for event in events:
                     renderer.handle(event)
                     if isinstance(event, RunFinished):
                         finished = event
+                if ticker.done():
+                    ticker.result()  # it only ends with an error
         except (Exception, asyncio.CancelledError, KeyboardInterrupt) as error:
             if finished is None:
                 renderer.handle(_explain_end(error))

@@ -94,19 +94,15 @@ def normalise(tree: Mapping[str, bytes]) -> Tree:
 
 def _flatten(tree: Mapping[str, bytes], subcharts: set[str]) -> Tree:
     """Remove the lock files, and the dependencies of these subcharts."""
+    locks = {"Chart.lock", "requirements.lock"}
     flat: Tree = {}
     for path, content in tree.items():
-        match path.split("/"):
-            case ["Chart.lock" | "requirements.lock"]:
-                pass
-            case ["charts", name, "charts" | "requirements.yaml" | "requirements.lock" | "Chart.lock", *_] if (
-                name in subcharts
-            ):
-                pass
-            case ["charts", name, "Chart.yaml"] if name in subcharts:
-                flat[path] = _with_dependencies(content, ())
-            case _:
-                flat[path] = content
+        parts = path.split("/")
+        in_subchart = len(parts) > 2 and parts[0] == "charts" and parts[1] in subcharts
+        if path in locks or (in_subchart and parts[2] in {*locks, "charts", "requirements.yaml"}):
+            continue
+        is_subchart_metadata = in_subchart and parts[2:] == ["Chart.yaml"]
+        flat[path] = _with_dependencies(content, ()) if is_subchart_metadata else content
     return flat
 
 

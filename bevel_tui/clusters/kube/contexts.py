@@ -349,7 +349,8 @@ def _read_entries(document: JsonView, section: str, path: Path) -> list[dict[str
         name = entry.get("name") or "" if isinstance(entry, dict) else None
         if not isinstance(name, str):
             raise BevelError(Code.KUBECONFIG, f"The kubeconfig {path} has an entry without a name in {section}.")
-        for key, kind in _find_wrong_types(entry.get(body), _TYPES[body]):
+        if wrong_types := list(_find_wrong_types(entry.get(body), _TYPES[body])):
+            key, kind = wrong_types[0]
             subject = f"{key} of {section} entry {name!r}" if key else f"{section} entry {name!r}"
             raise BevelError(Code.KUBECONFIG, f"In the kubeconfig {path}, {subject} is not a {kind}.")
         if name in entries_by_name:

@@ -85,9 +85,8 @@ async def _wait_for_deletion(access: ConnectedCluster, backup: Backup) -> None:
     """Wait until a namespace of the backup is gone if it is being deleted. Raises BevelError and ApiError."""
     for name in list_namespaces(backup):
         ref = ObjectRef("v1", "Namespace", name)
-        if not KubeObject(
-            await evaluate_in(access, partial(Running.get, cluster=access.name, ref=ref))
-        ).is_being_deleted:
+        namespace = KubeObject(await evaluate_in(access, partial(Running.get, cluster=access.name, ref=ref)))
+        if not namespace.is_being_deleted:
             continue
         try:
             async with asyncio.timeout(_DELETION):

@@ -50,10 +50,11 @@ async def check_network(run: Run) -> bool:
     async def perform(task: Task, hold: TaskHold) -> Result:
         step = by_id[task.id]
         own_access = run.clusters.get(step.cluster)
-        access = own_access or next(iter(run.clusters.values()))
+        any_access = next(iter(run.clusters.values()))
+        access = own_access or any_access
         with explain_api_errors(access.client):
             if not step.managed:
-                return await ask_elsewhere(reach, next(iter(run.clusters.values())), step, run.emit)
+                return await ask_elsewhere(reach, any_access, step, run.emit)
             if own_access is None:
                 return await _check_unreadable_cluster(run, reach, access, step, cluster_errors[step.cluster])
             result = await run_checks(asking, access, step)

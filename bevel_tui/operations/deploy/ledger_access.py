@@ -5,14 +5,12 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncGenerator, AsyncIterator, Iterator, Mapping, Sequence
 from contextlib import AsyncExitStack, aclosing, asynccontextmanager, contextmanager
-from typing import cast
 
 from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_access import make_resolver, read_dialer
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.kube.client import ApiError, KubeClient
-from bevel_tui.clusters.kube.port_forward import forward_port
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.clusters.pod_lines import follow_pod_lines
 from bevel_tui.clusters.secret_references import read_secret
@@ -119,10 +117,10 @@ class ClusterLedger(ClusterPods):
     @asynccontextmanager
     async def forward_port(self, cluster: str, namespace: str, pod: str, port: int) -> AsyncIterator[int]:
         """A port on 127.0.0.1 that leads to a pod's port. Raises LedgerUnreadable."""
-        client = cast("KubeClient", self._clusters[cluster].client)
+        client = self._clusters[cluster].client
         async with AsyncExitStack() as stack:
             try:
-                local_port = await stack.enter_async_context(forward_port(client, namespace, pod, port))
+                local_port = await stack.enter_async_context(client.forward_port(namespace, pod, port))
             except ApiError as error:
                 remedy = f"The pod must run, and you need the rights get and create for pods/portforward in namespace {namespace}."
                 raise LedgerUnreadable(error.message, remedy) from None

@@ -37,9 +37,8 @@ def mask_object(obj: Object) -> MutableObject:
     masked: MutableObject = _mask_fields(
         {key: value for key, value in obj.items() if key not in ("data", "stringData", "binaryData")}
     )
-    is_opaque = (
-        obj.get("kind") == "Secret" or KubeObject(obj).labels.get("owner") == "helm"
-    )  # Helm's record has the values
+    # Helm's record has the values
+    is_opaque = obj.get("kind") == "Secret" or KubeObject(obj).labels.get("owner") == "helm"
     for field in ("data", "stringData", "binaryData"):
         if isinstance(obj.get(field), Mapping):
             is_hidden = is_opaque or field == "binaryData"

@@ -17,8 +17,8 @@ from typing import Any, TypeVar
 import looptime
 import pytest
 
-from bevel_tui.clusters.cluster_values import DEFAULT_CLASS
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.survey.providers import DEFAULT_CLASS
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.entry_points import deploy
 from bevel_tui.operations.deploy.run.event_log import Emitter

@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from bevel_tui.clusters.cluster_values import DEFAULT_CLASS
+from bevel_tui.clusters.survey.providers import DEFAULT_CLASS
 from bevel_tui.operations.backup.backup_file import SavedVolume
 from bevel_tui.plan.running.running import Forbidden, Running
 from bevel_tui.records.errors import BevelError, Code

@@ -8,9 +8,9 @@ from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 
-from bevel_tui.clusters.cluster_values import DEFAULT_CLASS
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.survey.providers import DEFAULT_CLASS
 from bevel_tui.clusters.volume_expansion import (
     ALLOW_EXPANSION,
     PlannedClaim,
@@ -100,7 +100,8 @@ def _find_former_template(former: ReleaseStep | None, planned: PlannedClaim) -> 
 
 def _get_class_name(claim: Object) -> str | None:
     """None asks for the default class, and an empty name for no class."""
-    return KubeObject(claim).spec.mapping().get("storageClassName")
+    name: str | None = KubeObject(claim).spec.value("storageClassName")
+    return name
 
 
 def _check_template(step: ReleaseStep, planned: PlannedClaim, installed: Object | None) -> tuple[str, str] | None:

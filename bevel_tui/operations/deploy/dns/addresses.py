@@ -107,7 +107,7 @@ async def locate_endpoints(endpoints: Iterable[Endpoint], client: ClusterClient,
     An unknown address keeps its description. Raises ApiError.
     """
     objects: dict[ObjectRef, KubeObject] = {}
-    current: dict[ClusterFact | None, str | None] = {None: None}
+    current: dict[ClusterFact | None, str | None] = {}
     located_endpoints = []
     for endpoint in endpoints:
         recorded, fact, written = endpoint.recorded, endpoint.address, None
@@ -119,7 +119,7 @@ async def locate_endpoints(endpoints: Iterable[Endpoint], client: ClusterClient,
             current[fact] = None
             with suppress(BevelError):
                 current[fact] = await find_address(fact, endpoint.cluster, client, plan)
-        host = written or current[fact] or endpoint.host
+        host = written or current.get(fact) or endpoint.host
         if fact is None and host != endpoint.host:
             # The ledger has recorded another address than the preset. A check must show whether it still leads to this
             # cluster.

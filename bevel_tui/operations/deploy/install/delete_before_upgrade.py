@@ -60,9 +60,8 @@ async def _read_jobs_and_sets(ctx: RunContext, step: ReleaseStep) -> tuple[list[
     refs = [*_planned_objects(step, "Job"), *_planned_objects(step, "StatefulSet")]
     answers = await ctx.evaluate(lambda now: apply_to_each(partial(now.running.get, step.cluster), refs))
     existing = {ref: Workload(obj) for ref, obj in zip(refs, answers, strict=True) if obj is not None}
-    return [obj for ref, obj in existing.items() if ref.kind == "Job"], [
-        ref.name for ref in existing if ref.kind != "Job"
-    ]
+    jobs = [obj for ref, obj in existing.items() if ref.kind == "Job"]
+    return jobs, [ref.name for ref in existing if ref.kind == "StatefulSet"]
 
 
 def _planned_objects(step: ReleaseStep, kind: str) -> list[ObjectRef]:

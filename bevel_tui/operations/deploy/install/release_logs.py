@@ -102,7 +102,8 @@ class ReleaseLogs:
                 matters = is_own_job or (failed and workload in watched_workloads)
                 if end and matters and key not in fetched:
                     fetched.add(key)
-                    job, restarts = workload.name if is_own_job else None, not status.terminated
+                    job = workload.name if is_own_job else None
+                    restarts = not status.terminated
                     ended_containers.append(
                         _EndedContainer(str(pod.namespace), pod.name, status.name, restarts, failed, job)
                     )

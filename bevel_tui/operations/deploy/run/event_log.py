@@ -66,6 +66,7 @@ _SHORTEST = 4
 _WORDS = frozenset(
     {
         "type",
+        "code",
         "kind",
         "outcome",
         "action",
