@@ -15,6 +15,7 @@ from collections import defaultdict
 from collections.abc import Mapping, Sequence
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.simulation import CONFIGMAP_KEY, CONFIGMAP_NAME, CONFIGMAP_NAMESPACE, Simulation
 from bevel_tui.records.text import address_names
 from bevel_tui.sandbox.apiserver.command_result import CommandResult
@@ -29,6 +30,7 @@ from bevel_tui.sandbox.workloads import commands
 from bevel_tui.sandbox.workloads.behaviour_lookup import Catalogue
 from bevel_tui.sandbox.workloads.shared_state import Follower, Site, World
 from bevel_tui.sandbox.workloads.simulator import Simulator
+from bevel_tui.tasks import gather_outcomes, stop_tasks
 
 log = logging.getLogger(__name__)
 
@@ -74,7 +76,7 @@ class Descriptions:
         config_map = site.view.get("ConfigMap", CONFIGMAP_NAMESPACE, CONFIGMAP_NAME)
         if config_map is None and await self._create(site, data):
             return
-        if (config_map or {}).get("data") != data:
+        if KubeObject(config_map).data != data:
             await site.cluster_writer.patch("ConfigMap", CONFIGMAP_NAMESPACE, CONFIGMAP_NAME, {"data": data})
 
     async def _create(self, site: Site, data: Mapping[str, str]) -> bool:
@@ -143,8 +145,6 @@ class SandboxRuntime:
 
     async def stop(self) -> None:
         """Stop the simulation. The clusters' objects are kept."""
-        for task in self._tasks:
-            task.cancel()
-        await asyncio.gather(*self._tasks, return_exceptions=True)
-        await asyncio.gather(*(simulator.stop() for simulator in self._simulators), return_exceptions=True)
+        await stop_tasks(*self._tasks)
+        await gather_outcomes(simulator.stop() for simulator in self._simulators)
         await self.world.names.stop()

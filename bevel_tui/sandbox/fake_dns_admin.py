@@ -40,15 +40,14 @@ def networks_in(site: Site) -> list[tuple[Network, Cluster]]:
     """The networks that include this cluster, each with its entry for the cluster. The context may have another name
     in a user's kubeconfig."""
     network_entries = []
-    for obj in site.view.all("ConfigMap", INVENTORY_NAMESPACE):
-        data = obj.get("data") or {}
-        text, cluster_name = data.get(INVENTORY_KEY), data.get("cluster")
-        if not text or not obj["metadata"]["name"].startswith(INVENTORY_PREFIX):
+    for obj in site.view.read_all("ConfigMap", INVENTORY_NAMESPACE):
+        text, cluster_name = obj.data.get(INVENTORY_KEY), obj.data.get("cluster")
+        if not text or not obj.name.startswith(INVENTORY_PREFIX):
             continue
         try:
             network = _parse_network(text)
         except (yaml.YAMLError, ValidationError) as error:
-            log.warning("%s: the inventory cannot be read: %s", obj["metadata"]["name"], error)
+            log.warning("%s: the inventory cannot be read: %s", obj.name, error)
             continue
         network_entries += [
             (network, cluster)

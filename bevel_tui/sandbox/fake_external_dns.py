@@ -16,7 +16,7 @@ from datetime import UTC, datetime
 from bevel_tui.gateways.external_dns import find_settings
 from bevel_tui.reachability.dns.external_dns import ExternalDnsController, find_controllers, owner_of
 from bevel_tui.records.gateways.external_dns_annotations import TARGETS, announced
-from bevel_tui.records.objects import MutableObject, get_annotations, get_name
+from bevel_tui.records.objects import KubeService, MutableObject
 from bevel_tui.sandbox.fake_dns_admin import networks_in
 from bevel_tui.sandbox.workloads.services import balancer_addresses
 from bevel_tui.sandbox.workloads.shared_state import Site, World
@@ -75,10 +75,10 @@ class FakeExternalDns:
                 f"failed to fetch records via AXFR: failed to connect for transfer: dial tcp {host}:0: connect: "
                 'connection refused (consecutive soft errors: 1)"'
             )
-            for pod in site.view.all("Pod", controller.namespace):
-                if get_name(pod).startswith(f"{controller.name}-"):
+            for pod in site.view.read_all("Pod", controller.namespace):
+                if pod.name.startswith(f"{controller.name}-"):
                     await site.logs(
-                        controller.namespace, get_name(pod), controller.container, [line], restart=False, end=False
+                        controller.namespace, pod.name, controller.container, [line], restart=False, end=False
                     )
 
     def _run_round(self, site: Site) -> bool:
@@ -171,5 +171,5 @@ def _announced_names(controller: ExternalDnsController, service: MutableObject) 
 
 
 def _record_ttl(service: MutableObject) -> int:
-    text = str(get_annotations(service).get(TTL_ANNOTATION, ""))
+    text = KubeService(service).annotations.get(TTL_ANNOTATION, "")
     return int(text) if text.isdigit() else 300

@@ -9,7 +9,7 @@ from bevel_tui.plan.route_chart import list_needs
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_GROUP
 from bevel_tui.records.gateways.listeners import list_missing_listeners
 from bevel_tui.records.kubernetes.readiness import judge_readiness
-from bevel_tui.records.objects import Object, get_name
+from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ReleaseStep
 
 _DEFINITION = ("apiextensions.k8s.io/v1", "CustomResourceDefinition")
@@ -42,10 +42,10 @@ async def create_gateways(network: Network, kubeconfig: str) -> None:
 
 
 async def _define_kinds(client: KubeClient) -> None:
-    awaited = {get_name(await client.apply(_build_definition(*entry))) for entry in _VERSIONS.items()}
+    awaited = {KubeObject(await client.apply(_build_definition(*entry))).name for entry in _VERSIONS.items()}
     async for change, definition in client.watch(*_DEFINITION):
         if change != "SYNCED" and judge_readiness(_DEFINITION[1], definition).state == "ready":
-            awaited.discard(get_name(definition))
+            awaited.discard(KubeObject(definition).name)
         if not awaited:
             return
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager
 
-from bevel_tui.clusters.kube.client import KubeClient, ref_of
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.kube.contexts import read
 from bevel_tui.gateways import external_dns
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.gateways.external_dns_annotations import CREDENTIAL_KEYS
-from bevel_tui.records.objects import get_name, get_namespace
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.faults.partition import set_firewall
 from bevel_tui.sandbox.gateway_owner import create_gateways
 from bevel_tui.sandbox.process import start
@@ -65,20 +65,20 @@ async def break_something(kubeconfig: str, turn: int = 0) -> str:
     """
     for context in reversed(read(kubeconfig).contexts):
         async with await KubeClient.connect(context.name, kubeconfig) as client:
-            services = {(get_namespace(s), get_name(s)): s for s in await client.list("v1", "Service")}
+            services = {(s.namespace, s.name): s for s in map(KubeObject, await client.list("v1", "Service"))}
             nodes = [
                 (node, services[key])
-                for node in reversed(await client.list("apps/v1", "StatefulSet"))
-                if (key := (get_namespace(node), node["spec"].get("serviceName") or get_name(node))) in services
+                for node in map(KubeObject, reversed(await client.list("apps/v1", "StatefulSet")))
+                if (key := (node.namespace, node.spec.text("serviceName") or node.name)) in services
             ]
             if not nodes:
                 continue
             node, service = nodes[turn // 2 % len(nodes)]
             if turn % 2:
-                await client.patch(ref_of(node), {"spec": {"replicas": 0}})
+                await client.patch(node.ref, {"spec": {"replicas": 0}})
             else:
-                await client.delete(ref_of(service))
-            return f"{get_namespace(node)}/{get_name(node if turn % 2 else service)}"
+                await client.delete(service.ref)
+            return f"{node.namespace}/{node.name if turn % 2 else service.name}"
     raise BevelError(
         Code.USAGE, "No ledger node is deployed on the simulated clusters.", remedy="Deploy a network first."
     )

@@ -10,7 +10,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any, Literal
 
-from bevel_tui.records.objects import MutableObject, get_metadata
+from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, get_mutable
 from bevel_tui.sandbox.apiserver import fieldset, structure
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal, apply_conflict, bad_request
 from bevel_tui.sandbox.apiserver.fieldset import FieldSet, Path
@@ -74,7 +74,7 @@ Managers = dict[Writer, ManagedFields]
 def managers_of(obj: MutableObject | None) -> Managers:
     """The managers in an object's metadata. Raises ValueError if managedFields is malformed."""
     managers: Managers = {}
-    for item in get_metadata(obj or {}).get("managedFields") or ():
+    for item in JsonView(obj).value("metadata", "managedFields") or ():
         try:
             writer = Writer(item["manager"], item["operation"], item["apiVersion"], item.get("subresource", ""))
             managers[writer] = ManagedFields(fieldset.decode(item.get("fieldsV1") or {}), item.get("time") or "")
@@ -107,7 +107,7 @@ def with_managers(obj: MutableObject, managers: Managers) -> MutableObject:
 def ownable_fields(obj: MutableObject, type_: Type, reset: tuple[str, ...] = ()) -> dict[Path, Any]:
     """The fields of an object that can have owners, without the top-level members in `reset`."""
     body = _without_members(obj, reset)
-    if "managedFields" in get_metadata(body):
+    if "managedFields" in get_mutable(body, "metadata"):
         body["metadata"] = {k: v for k, v in body["metadata"].items() if k != "managedFields"}
     flat = fieldset.flatten(body, type_)
     return {path: value for path, value in flat.items() if path not in _UNOWNED}
@@ -162,7 +162,7 @@ def apply(
     reset: tuple[str, ...] = (),
 ) -> MutableObject:
     """The object after an apply of `config`, with its ownership. Raises Refusal: 409 on conflicts unless forced."""
-    if get_metadata(config).get("managedFields"):
+    if JsonView(config).flag("metadata", "managedFields"):
         raise bad_request("metadata.managedFields must be nil")
     config = {k: v for k, v in config.items() if k not in reset}
     managers = managers_of(live)
@@ -215,7 +215,7 @@ def check_typed(config: MutableObject, type_: Type, group: str, *, custom: bool)
         texts.append(f"{fieldset.format_path(path)}: duplicate entries for key {item}")
     if not texts:
         return
-    meta = get_metadata(config)
+    meta = KubeObject(config).meta
     error_list = texts[0] if len(texts) == 1 else "errors:\n" + "\n".join(f"  {text}" for text in texts)
     version = str(config.get("apiVersion")).rpartition("/")[2]
     object_description = (

@@ -6,7 +6,13 @@ import datetime
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
-from bevel_tui.records.objects import MutableObject, get_annotations, get_labels, get_spec, get_status
+from bevel_tui.records.objects import (
+    JsonView,
+    KubeObject,
+    KubeService,
+    MutableObject,
+    Pod,
+)
 
 #: computes the column's value for an object
 Cell = Callable[[MutableObject], Any]
@@ -89,63 +95,57 @@ def _labels_cell(*keys: str) -> Cell:
     return lambda obj: ",".join(f"{k}={v}" for k, v in sorted((cell(obj) or {}).items()))
 
 
+def _describe_end(state: JsonView) -> str:
+    return state.text("reason") or f"ExitCode:{state.get('exitCode')}"
+
+
+def _find_init_status(pod: Pod) -> str | None:
+    """The STATUS column of a pod whose init containers have not all succeeded."""
+    for n, container in enumerate(pod.init_statuses):
+        if container.value("state", "terminated") is not None:
+            if container.terminated.exit_code == 0:
+                continue
+            return f"Init:{_describe_end(container.terminated)}"
+        if container.waiting.reason not in {"", "PodInitializing"}:
+            return f"Init:{container.waiting.reason}"
+        return f"Init:{n}/{len(pod.pod_spec.init_containers)}"
+    return None
+
+
 def _pod_status(obj: MutableObject) -> str:
     """The STATUS column: the phase, or a more precise reason."""
-    status = get_status(obj)
-    reason = status.get("reason") or status.get("phase", "")
-    initializing = False
-    inits = status.get("initContainerStatuses") or ()
-    for n, container in enumerate(inits):
-        state = container.get("state") or {}
-        ended, waits = state.get("terminated"), state.get("waiting")
-        if ended is not None and ended.get("exitCode", 0) == 0:
-            continue
-        if ended is not None:
-            reason = "Init:" + (ended.get("reason") or f"ExitCode:{ended.get('exitCode')}")
-        elif waits and waits.get("reason") and waits["reason"] != "PodInitializing":
-            reason = "Init:" + waits["reason"]
-        else:
-            reason = f"Init:{n}/{len(obj['spec'].get('initContainers') or ())}"
-        initializing = True
-        break
-    if not initializing:
-        running = False
-        for container in reversed(status.get("containerStatuses") or ()):
-            state = container.get("state") or {}
-            if (state.get("waiting") or {}).get("reason"):
-                reason = state["waiting"]["reason"]
-            elif state.get("terminated") is not None:
-                reason = state["terminated"].get("reason") or f"ExitCode:{state['terminated'].get('exitCode')}"
-            elif container.get("ready") and state.get("running") is not None:
-                running = True
-        if reason == "Completed" and running:
-            reason = "Running"
-    if obj["metadata"].get("deletionTimestamp"):
-        reason = "Terminating"
-    return str(reason)
+    pod = Pod(obj)
+    if pod.is_being_deleted:
+        return "Terminating"
+    if init_status := _find_init_status(pod):
+        return init_status
+    reason, is_running = pod.status.text("reason") or pod.phase, False
+    for container in reversed(pod.statuses):
+        if container.waiting.reason:
+            reason = container.waiting.reason
+        elif container.value("state", "terminated") is not None:
+            reason = _describe_end(container.terminated)
+        elif container.is_ready and container.value("state", "running") is not None:
+            is_running = True
+    return "Running" if reason == "Completed" and is_running else reason
 
 
 def _pod_ready(obj: MutableObject) -> str:
-    ready = sum(1 for c in get_status(obj).get("containerStatuses") or () if c.get("ready"))
-    return f"{ready}/{len(obj['spec'].get('containers') or ())}"
+    pod = Pod(obj)
+    return f"{sum(container.is_ready for container in pod.statuses)}/{len(pod.pod_spec.containers)}"
 
 
 def _format_restarts(obj: MutableObject) -> str:
-    statuses = get_status(obj).get("containerStatuses") or ()
-    number = sum(c.get("restartCount", 0) for c in statuses)
-    last = (
-        max(((c.get("lastState") or {}).get("terminated") or {}).get("finishedAt") or "" for c in statuses)
-        if statuses
-        else ""
-    )
+    statuses = Pod(obj).statuses
+    number = sum(container.restarts for container in statuses)
+    last = max((container.last_terminated.text("finishedAt") for container in statuses), default="")
     return f"{number} ({format_age(last)} ago)" if number and last else str(number)
 
 
 def _format_external_address(obj: MutableObject) -> str:
     spec = obj["spec"]
     if spec.get("type") == "LoadBalancer":
-        ingress_points = (get_status(obj).get("loadBalancer") or {}).get("ingress") or ()
-        return ",".join(i.get("ip") or i.get("hostname", "") for i in ingress_points) or "<pending>"
+        return _format_addresses(obj) or "<pending>"
     return spec.get("externalName") or ",".join(spec.get("externalIPs") or ())
 
 
@@ -158,19 +158,19 @@ def _format_ports(obj: MutableObject) -> str:
 
 
 def _node_status(obj: MutableObject) -> str:
-    ready = next((c for c in get_status(obj).get("conditions") or () if c.get("type") == "Ready"), None)
-    text = "Unknown" if ready is None else "Ready" if ready.get("status") == "True" else "NotReady"
-    return text + (",SchedulingDisabled" if get_spec(obj).get("unschedulable") else "")
+    node = KubeObject(obj)
+    text = "Ready" if node.is_ready else "NotReady" if node.condition("Ready") else "Unknown"
+    return text + (",SchedulingDisabled" if node.spec.flag("unschedulable") else "")
 
 
 def _node_roles(obj: MutableObject) -> str:
     mark = "node-role.kubernetes.io/"
-    return ",".join(sorted(k[len(mark) :] for k in get_labels(obj) if k.startswith(mark)))
+    return ",".join(sorted(k[len(mark) :] for k in KubeObject(obj).labels if k.startswith(mark)))
 
 
 def _node_address(kind: str) -> Cell:
     return lambda obj: next(
-        (a["address"] for a in get_status(obj).get("addresses") or () if a["type"] == kind), "<none>"
+        (a["address"] for a in JsonView(obj).parts("status", "addresses") if a["type"] == kind), "<none>"
     )
 
 
@@ -179,29 +179,24 @@ def _format_hosts(obj: MutableObject) -> str:
 
 
 def _format_addresses(obj: MutableObject) -> str:
-    ingress_points = (get_status(obj).get("loadBalancer") or {}).get("ingress") or ()
-    return ",".join(i.get("ip") or i.get("hostname", "") for i in ingress_points)
+    return ",".join(entry.text("ip") or entry.text("hostname") for entry in KubeService(obj).balancer_entries)
 
 
 def _job_status(obj: MutableObject) -> str:
-    conditions = {c["type"] for c in get_status(obj).get("conditions") or () if c.get("status") == "True"}
-    other_status = "Terminating" if obj["metadata"].get("deletionTimestamp") else "Running"
-    return next(
-        (kind for kind in ("Complete", "Failed", "Suspended", "FailureTarget") if kind in conditions), other_status
-    )
+    job = KubeObject(obj)
+    for kind in ("Complete", "Failed", "Suspended", "FailureTarget"):
+        if job.condition(kind).is_true:
+            return kind
+    return "Terminating" if job.is_being_deleted else "Running"
 
 
 def _job_duration(obj: MutableObject) -> str:
-    status = get_status(obj)
-    if not status.get("startTime"):
+    status = KubeObject(obj).status
+    start = status.time("startTime")
+    if start is None:
         return ""
-    start = datetime.datetime.fromisoformat(status["startTime"])
-    end = (
-        datetime.datetime.fromisoformat(status["completionTime"])
-        if status.get("completionTime")
-        else datetime.datetime.now(datetime.UTC)
-    )
-    return format_duration(int((end - start).total_seconds()))
+    end = status.time("completionTime") or datetime.datetime.now(datetime.UTC).timestamp()
+    return format_duration(int(end - start))
 
 
 def _event_last(obj: MutableObject) -> str:
@@ -209,7 +204,7 @@ def _event_last(obj: MutableObject) -> str:
 
 
 def storage_class(obj: MutableObject) -> str:
-    default = get_annotations(obj).get("storageclass.kubernetes.io/is-default-class") == "true"
+    default = KubeObject(obj).annotations.get("storageclass.kubernetes.io/is-default-class") == "true"
     return f"{obj['metadata']['name']}{' (default)' if default else ''}"
 
 
@@ -219,7 +214,7 @@ def _format_access_modes(obj: MutableObject) -> str:
 
 
 def _format_quota_usage(obj: MutableObject, *, limits: bool) -> str:
-    hard, used = obj["status"]["hard"], obj["status"].get("used") or {}
+    hard, used = obj["status"]["hard"], JsonView(obj).mapping("status", "used")
     names = [n for n in sorted(hard) if n.startswith("limits.") == limits]
     return ", ".join(f"{n}: {used.get(n, 0)}/{hard[n]}" for n in names) or " "
 

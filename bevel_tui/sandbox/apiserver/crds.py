@@ -6,7 +6,7 @@ import asyncio
 import re
 from typing import Any
 
-from bevel_tui.records.objects import MutableObject, get_status
+from bevel_tui.records.objects import JsonView, MutableObject, get_mutable
 from bevel_tui.sandbox.apiserver import schema
 from bevel_tui.sandbox.apiserver.kinds import Kind, KindTable, from_discovery
 from bevel_tui.sandbox.apiserver.store import Store, StoreEvent
@@ -50,7 +50,7 @@ class Definitions:
         live = self._store.get(RESOURCE, None, name)
         if live is None:
             return
-        spec, status = live["spec"], get_status(live)
+        spec, status = live["spec"], get_mutable(live, "status")
         storing = [v["name"] for v in spec.get("versions") or () if v.get("storage")]
         accepted_status = {
             "conditions": status.get("conditions")
@@ -95,7 +95,7 @@ def _build_kind(spec: MutableObject, version: MutableObject) -> Kind:
             entry[key] = names[key]
     if subresources:
         entry["subresources"] = subresources
-    raw = (version.get("schema") or {}).get("openAPIV3Schema")
+    raw = JsonView(version).value("schema", "openAPIV3Schema")
     return from_discovery(
         spec["group"],
         version["name"],

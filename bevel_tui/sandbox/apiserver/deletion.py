@@ -8,10 +8,11 @@ from __future__ import annotations
 
 import asyncio
 import datetime
+from collections import Counter
 from collections.abc import Callable
 from typing import Any
 
-from bevel_tui.records.objects import MutableObject, get_spec, get_status
+from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Pod
 from bevel_tui.sandbox.apiserver.crds import build_condition
 from bevel_tui.sandbox.apiserver.errors import conflict, not_found
 from bevel_tui.sandbox.apiserver.kinds import Kind
@@ -93,7 +94,7 @@ class Lifecycle:
 " Upon completion, this namespace will automatically be purged by the system.")  # fmt: skip
         marked = _with_deletion_mark(live, list(live["metadata"].get("finalizers") or ()), 0)
         marked["metadata"].pop("deletionGracePeriodSeconds", None)
-        marked["status"] = {**get_status(live), "phase": "Terminating"}
+        marked["status"] = {**KubeObject(live).status, "phase": "Terminating"}
         if dry_run:
             return marked
         stored = self._store.put("namespaces", marked)
@@ -104,7 +105,7 @@ class Lifecycle:
         """Remove an object that is being deleted, after a write removed its last finalizer."""
         meta = obj["metadata"]
         if kind.resource == "namespaces":
-            if not get_spec(obj).get("finalizers"):
+            if not JsonView(obj).flag("spec", "finalizers"):
                 self._store.remove("namespaces", None, meta["name"])
         elif not meta.get("deletionGracePeriodSeconds"):
             self._store.remove(kind.resource, meta.get("namespace"), meta["name"])
@@ -239,7 +240,7 @@ class Lifecycle:
         if remaining_objects:
             self._report_remaining_objects(space, remaining_objects)
             return
-        space = {**space, "spec": {**get_spec(space), "finalizers": []}}
+        space = {**space, "spec": {**KubeObject(space).spec, "finalizers": []}}
         stored = self._store.put("namespaces", space)
         if not stored["metadata"].get("finalizers"):
             self._store.remove("namespaces", None, namespace)
@@ -248,12 +249,8 @@ class Lifecycle:
         self, space: MutableObject, remaining_objects: list[tuple[str, MutableObject]]
     ) -> None:
         """Report the remaining objects in the namespace's conditions."""
-        counts: dict[str, int] = {}
-        holders: dict[str, int] = {}
-        for resource, obj in remaining_objects:
-            counts[f"{resource}."] = counts.get(f"{resource}.", 0) + 1
-            for finalizer in obj["metadata"].get("finalizers") or ():
-                holders[finalizer] = holders.get(finalizer, 0) + 1
+        counts = Counter(f"{resource}." for resource, _ in remaining_objects)
+        holders = Counter(name for _, obj in remaining_objects for name in KubeObject(obj).meta.texts("finalizers"))
         remaining = ", ".join(f"{name} has {number} resource instances" for name, number in sorted(counts.items()))
         finalizers = ", ".join(f"{name} in {number} resource instances" for name, number in sorted(holders.items()))
         conditions = [
@@ -264,9 +261,10 @@ class Lifecycle:
         if finalizers:
             text = f"Some content in the namespace has finalizers remaining: {finalizers}"
             conditions.append(build_condition("NamespaceFinalizersRemaining", "SomeFinalizersRemain", text))
-        old = get_status(space).get("conditions") or ()
+        status = KubeObject(space).status
+        old = status.parts("conditions")
         if [(c["type"], c["message"]) for c in old] != [(c["type"], c["message"]) for c in conditions]:
-            self._store.put("namespaces", {**space, "status": {**get_status(space), "conditions": conditions}})
+            self._store.put("namespaces", {**space, "status": {**status, "conditions": conditions}})
 
 
 def evict_pod(
@@ -281,10 +279,10 @@ def evict_pod(
 def bind_pod(lifecycle: Lifecycle, kind: Kind, namespace: str, name: str, body: dict[str, Any]) -> None:
     """Handle POST pods/{name}/binding, with which a scheduler assigns a pod to a node. Raises Refusal(404, 409)."""
     live = lifecycle._api.get(kind, namespace, name)
-    spec = get_spec(live)
+    spec = Pod(live).spec
     if spec.get("nodeName"):
         raise conflict("pods/binding", "", name, f'pod {name} is already assigned to node "{spec["nodeName"]}"')
-    node = (body.get("target") or {}).get("name", "")
+    node = JsonView(body).text("target", "name")
     lifecycle._store.put(kind.resource, {**live, "spec": {**spec, "nodeName": node}})
 
 
@@ -292,8 +290,8 @@ def _grace_seconds(kind: Kind, live: MutableObject, options: dict[str, Any]) -> 
     """The seconds between the mark and the removal of an object. Only pods have a grace period."""
     if kind.resource != "pods":
         return 0
-    phase = get_status(live).get("phase")
-    if not get_spec(live).get("nodeName") or phase in {"Succeeded", "Failed"}:
+    pod = Pod(live)
+    if not pod.pod_spec.node_name or pod.phase in {"Succeeded", "Failed"}:
         return 0
     requested_seconds = options.get("gracePeriodSeconds")
     return int(

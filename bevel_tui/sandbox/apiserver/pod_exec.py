@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any
 from aiohttp import web
 
 from bevel_tui.clusters.kube import port_forward
-from bevel_tui.records.objects import get_spec, get_status
+from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal, bad_request
 from bevel_tui.sandbox.apiserver.pod_logs import container_of
 
@@ -47,13 +47,7 @@ async def pod_exec(cluster: ClusterState, request: web.BaseRequest, pod: Mutable
     if request.headers.get("Upgrade", "").lower() != "websocket":
         raise bad_request("Upgrade request required")
     container = container_of(pod, request.query.get("container"))
-    pod_status = get_status(pod)
-    container_statuses = (
-        *(pod_status.get("initContainerStatuses") or ()),
-        *(pod_status.get("containerStatuses") or ()),
-    )
-    states = {container_status["name"]: container_status.get("state") or {} for container_status in container_statuses}
-    if "running" not in states.get(container, {}):
+    if not any(status.name == container and "running" in status.part("state") for status in Pod(pod).all_statuses):
         raise bad_request(f"container {container} is not running in pod {pod['metadata']['name']}")
     volume = _find_mounted_volume(cluster, pod, container, command[-2:][0] if command[0] == "tar" else command[-1])
     socket = web.WebSocketResponse(protocols=_PROTOCOLS, max_msg_size=0)
@@ -146,5 +140,5 @@ def _find_mounted_volume(cluster: ClusterState, pod: MutableObject, container: s
     for volume in spec.get("volumes") or ():
         if volume["name"] in names and (claim := volume.get("persistentVolumeClaim")):
             stored_claim = cluster.store.get("persistentvolumeclaims", pod["metadata"]["namespace"], claim["claimName"])
-            return get_spec(stored_claim or {}).get("volumeName")
+            return KubeObject(stored_claim).spec.get("volumeName")
     return None

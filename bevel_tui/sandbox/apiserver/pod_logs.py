@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from aiohttp import web
 
-from bevel_tui.records.objects import get_spec, get_status
+from bevel_tui.records.objects import ContainerStatus, Pod
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal, bad_request, method_not_allowed, no_such_path, not_found
 from bevel_tui.sandbox.apiserver.logs import Log, send_log
 
@@ -17,26 +17,17 @@ if TYPE_CHECKING:
 
 def container_of(pod: MutableObject, asked: str | None) -> str:
     """The container that a request refers to. Raises Refusal(400) with Kubernetes' wording."""
-    name, spec = pod["metadata"]["name"], get_spec(pod)
-    mains = [c["name"] for c in spec.get("containers") or ()]
-    inits = [c["name"] for c in spec.get("initContainers") or ()]
+    name, spec = pod["metadata"]["name"], Pod(pod).pod_spec
+    mains = [container.name for container in spec.containers]
+    inits = [container.name for container in spec.init_containers]
     if asked:
         if asked not in mains + inits:
             raise bad_request(f"container {asked} is not valid for pod {name}")
         return asked
     if len(mains) == 1:
-        return str(mains[0])
+        return mains[0]
     extra = f" or one of the init containers: [{' '.join(inits)}]" if inits else ""
     raise bad_request(f"a container name must be specified for pod {name}, choose one of: [{' '.join(mains)}]{extra}")
-
-
-def _find_container_status(pod: MutableObject, container: str) -> Any:
-    status = get_status(pod)
-    for group in ("containerStatuses", "initContainerStatuses"):
-        for entry in status.get(group) or ():
-            if entry.get("name") == container:
-                return entry
-    return None
 
 
 async def pod_log(cluster: ClusterState, request: web.BaseRequest, pod: MutableObject) -> web.StreamResponse:
@@ -44,18 +35,16 @@ async def pod_log(cluster: ClusterState, request: web.BaseRequest, pod: MutableO
     query = request.query
     namespace, name = pod["metadata"]["namespace"], pod["metadata"]["name"]
     container = container_of(pod, query.get("container"))
-    status = _find_container_status(pod, container)
     previous = query.get("previous") in {"true", "1"}
     log = cluster.logs.get(namespace, name, container, previous=previous)
     if previous and log is None:
         raise bad_request(f'previous terminated container "{container}" in pod "{name}" not found')
     if log is None:
-        state = (status or {}).get("state") or {}
-        waiting = state.get("waiting")
-        if not get_spec(pod).get("nodeName"):
+        status = next((status for status in Pod(pod).all_statuses if status.name == container), ContainerStatus())
+        if not Pod(pod).pod_spec.node_name:
             raise bad_request(f"pod {name} does not have a host assigned")
-        if waiting or status is None:
-            waiting_reason = (waiting or {}).get("reason") or "ContainerCreating"
+        if status.waiting or not status:
+            waiting_reason = status.waiting.reason or "ContainerCreating"
             raise bad_request(f'container "{container}" in pod "{name}" is waiting to start: {waiting_reason}')
         # a follower gets the lines of a running container that has logged nothing yet
         log = cluster.logs.present(namespace, name, container) if query.get("follow") else Log()

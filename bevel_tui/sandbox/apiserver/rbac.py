@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from bevel_tui.records.objects import MutableObject, get_spec
+from bevel_tui.records.objects import JsonView, KubeObject, MutableObject
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal, Cause, forbidden, invalid
 from bevel_tui.sandbox.apiserver.store import Store
 
@@ -116,7 +116,7 @@ class AccessControl:
             free = Attributes("escalate", group, plural, "", namespace, name)
             rules = obj.get("rules") or ()
         else:
-            ref = obj.get("roleRef") or {}
+            ref = JsonView(obj).part("roleRef")
             role = "roles" if ref.get("kind") == "Role" else "clusterroles"
             free = Attributes("bind", group, role, "", namespace, ref.get("name", ""))
             rules = tuple(self._role_rules(obj, namespace or None))
@@ -151,10 +151,10 @@ class AccessControl:
                     yield from self._role_rules(binding, namespace)
 
     def _role_rules(self, binding: MutableObject, namespace: str | None) -> Iterator[Mapping[str, Any]]:
-        ref = binding.get("roleRef") or {}
+        ref = JsonView(binding).part("roleRef")
         local = ref.get("kind") == "Role"
         role = self._store.get(_ROLES if local else _CLUSTER_ROLES, namespace if local else None, ref.get("name", ""))
-        yield from (role or {}).get("rules") or ()
+        yield from JsonView(role).value("rules") or ()
 
 
 def _is_public(path: str) -> bool:
@@ -220,13 +220,13 @@ def _rule_covers(rule: Mapping[str, Any], attributes: Attributes) -> bool:
 def answer_review(access: AccessControl, user: User, kind: str, body: Any, namespace: str | None) -> MutableObject:
     """The answer to a POST of an access review or a SelfSubjectReview. Raises Refusal(422)."""
     obj: MutableObject = dict(body) if isinstance(body, dict) else {}
-    spec = get_spec(obj)
+    spec = KubeObject(obj).spec
     obj.setdefault("metadata", {})
     if kind == "SelfSubjectReview":
         info = {"username": user.name, "groups": list(user.groups)}
         return {**obj, "status": {"userInfo": info}}
     if kind == "SelfSubjectRulesReview":
-        rules = list(access.rules(user, spec.get("namespace") or ""))
+        rules = list(access.rules(user, spec.text("namespace")))
         status = {
             "resourceRules": [
                 _select_members(r, "verbs", "apiGroups", "resources", "resourceNames")
@@ -240,21 +240,20 @@ def answer_review(access: AccessControl, user: User, kind: str, body: Any, names
         }
         return {**obj, "status": status}
     if kind in {"SubjectAccessReview", "LocalSubjectAccessReview"}:
-        user = User(spec.get("user") or "", tuple(spec.get("groups") or ()))
+        user = User(spec.text("user"), spec.texts("groups"))
     if bool(spec.get("resourceAttributes")) == bool(spec.get("nonResourceAttributes")):
         text = "Invalid value: null: exactly one of nonResourceAttributes or resourceAttributes must be specified"
         cause = Cause("FieldValueInvalid", text, "spec.resourceAttributes")
         raise invalid("", "authorization.k8s.io", "", [cause])
-    resource_attributes = spec.get("resourceAttributes") or {}
-    path = (spec.get("nonResourceAttributes") or {}).get("path", "")
+    resource, other = spec.part("resourceAttributes"), spec.part("nonResourceAttributes")
     attributes = Attributes(
-        verb=resource_attributes.get("verb") or (spec.get("nonResourceAttributes") or {}).get("verb", ""),
-        group=resource_attributes.get("group", ""),
-        resource=resource_attributes.get("resource", ""),
-        subresource=resource_attributes.get("subresource", ""),
-        namespace=resource_attributes.get("namespace") or namespace or "",
-        name=resource_attributes.get("name", ""),
-        path=path,
+        verb=resource.text("verb") or other.text("verb"),
+        group=resource.text("group"),
+        resource=resource.text("resource"),
+        subresource=resource.text("subresource"),
+        namespace=resource.text("namespace") or namespace or "",
+        name=resource.text("name"),
+        path=other.text("path"),
     )
     return {**obj, "status": {"allowed": access.allowed(user, attributes)}}
 

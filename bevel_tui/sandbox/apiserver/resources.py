@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 from aiohttp import web
 
-from bevel_tui.records.objects import MutableObject, get_metadata
+from bevel_tui.records.objects import KubeObject, MutableObject
 from bevel_tui.sandbox.apiserver import patch, rbac, scale, selectors, structure, table
 from bevel_tui.sandbox.apiserver.bodies import Body
 from bevel_tui.sandbox.apiserver.deletion import bind_pod, evict_pod
@@ -336,14 +336,14 @@ class ResourceHandler:
             return _json_response(current)
         body = await Body.read(request)
         write = self._build_write(request, body, user, "scale")
-        scale_document: Any = body.value
+        scale_document = body.value
         if verb == "patch":
             match request.content_type:
                 case "application/json-patch+json":
                     scale_document = patch.json_patch(current, body.value)
                 case _:
                     scale_document = patch.merge_patch(current, body.value)
-        replicas, version = (scale.parse_replicas(scale_document), get_metadata(scale_document).get("resourceVersion"))
+        replicas, version = scale.parse_replicas(scale_document), KubeObject(scale_document).meta.get("resourceVersion")
 
         def change(obj: MutableObject) -> MutableObject:
             if version:

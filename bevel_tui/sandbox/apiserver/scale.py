@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from bevel_tui.records.objects import MutableObject, get_spec
+from bevel_tui.records.objects import KubeObject, MutableObject, Workload
 from bevel_tui.sandbox.apiserver.errors import bad_request
 from bevel_tui.sandbox.apiserver.kinds import Kind
 
@@ -22,7 +22,7 @@ def scale_of(kind: Kind, obj: MutableObject) -> MutableObject:
     keys = ("name", "namespace", "uid", "resourceVersion", "creationTimestamp")
     status: MutableObject = {"replicas": _member_at(obj, paths["statusReplicasPath"]) or 0}
     replica_count = _member_at(obj, paths["specReplicasPath"])
-    labels = (get_spec(obj).get("selector") or {}).get("matchLabels") if not kind.custom else None
+    labels = Workload(obj).match_labels if not kind.custom else None
     if labels:
         status["selector"] = ",".join(f"{k}={v}" for k, v in sorted(labels.items()))
     return {
@@ -36,7 +36,7 @@ def scale_of(kind: Kind, obj: MutableObject) -> MutableObject:
 
 def parse_replicas(scale: Any) -> int:
     """The number of replicas in a Scale. Raises Refusal(400)."""
-    number = get_spec(scale).get("replicas", 0) if isinstance(scale, dict) else None
+    number = KubeObject(scale).spec.get("replicas", 0) if isinstance(scale, dict) else None
     if not isinstance(number, int) or isinstance(number, bool) or number < 0:
         raise bad_request("spec.replicas must be a number that is not negative")
     return number

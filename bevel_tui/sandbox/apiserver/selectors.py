@@ -8,7 +8,7 @@ import re
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from bevel_tui.records.objects import Object, get_labels
+from bevel_tui.records.objects import JsonView, Object
 from bevel_tui.sandbox.apiserver.errors import Cause, bad_request, invalid
 from bevel_tui.sandbox.apiserver.kinds import Kind
 
@@ -22,16 +22,17 @@ _EXISTS = re.compile(r"^\s*(!?)\s*([^\s=!(),]+)\s*$")
 def parse_labels(selector: str) -> Predicate:
     """The selector as a predicate on objects. Raises Refusal(400) if it cannot be parsed."""
     tests = [_parse_requirement(part) for part in _split_selector(selector)]
-    return lambda obj: all(test(get_labels(obj)) for test in tests)
+    # without a view, because every list and watch tests each object
+    return lambda obj: all(test(obj["metadata"].get("labels") or {}) for test in tests)
 
 
 def label_map(selector: Mapping[str, Any] | None) -> Predicate:
     """A metav1.LabelSelector (matchLabels, matchExpressions) as a predicate on maps of labels."""
     tests: list[Predicate] = []
-    for key, value in ((selector or {}).get("matchLabels") or {}).items():
+    for key, value in JsonView(selector).mapping("matchLabels").items():
         tests.append(_label_equals(key, value))
-    for expression in (selector or {}).get("matchExpressions") or ():
-        key, values = expression.get("key", ""), set(expression.get("values") or ())
+    for expression in JsonView(selector).parts("matchExpressions"):
+        key, values = expression.text("key"), set(expression.texts("values"))
         match expression.get("operator"):
             case "In":
                 tests.append(_label_among(key, values))

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from aiohttp import web
 
-from bevel_tui.records.objects import get_status
+from bevel_tui.records.objects import Pod
 from bevel_tui.sandbox.apiserver.admission.quota import QuotaController
 from bevel_tui.sandbox.apiserver.crds import Definitions
 from bevel_tui.sandbox.apiserver.deletion import Lifecycle
@@ -101,7 +101,7 @@ class ClusterState:
         meta = event.obj["metadata"]
         if event.change == "DELETED":
             self.logs.forget(meta["namespace"], meta["name"])
-        elif get_status(event.obj).get("phase") in {"Succeeded", "Failed"}:
+        elif Pod(event.obj).phase in {"Succeeded", "Failed"}:
             self.logs.finish(meta["namespace"], meta["name"])
 
 

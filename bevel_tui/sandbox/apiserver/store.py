@@ -14,7 +14,7 @@ from typing import Any, Literal, NamedTuple
 
 from pydantic_core import to_json
 
-from bevel_tui.records.objects import MutableObject, get_metadata
+from bevel_tui.records.objects import MutableObject
 
 Change = Literal["ADDED", "MODIFIED", "DELETED"]
 
@@ -209,7 +209,7 @@ class Store:
 
 
 def _owner_uids(obj: MutableObject | None) -> set[str]:
-    return {ref.get("uid", "") for ref in get_metadata(obj or {}).get("ownerReferences") or ()}
+    return {ref.get("uid", "") for ref in obj["metadata"].get("ownerReferences") or ()} if obj else set()
 
 
 def copy_tree(value: Any) -> Any:

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
-from bevel_tui.records.objects import MutableObject, get_annotations, get_spec, get_status
+from bevel_tui.records.objects import KubeObject, MutableObject
 from bevel_tui.sandbox.apiserver import apply, structure, volume_claims
 from bevel_tui.sandbox.apiserver.admission import (
     admission_webhooks,
@@ -254,14 +254,10 @@ class Api:
         if kind.resource == "services":
             defaults.allocate_addresses(kind, obj, old, self.store.collection("services").all(None))
         elif kind.resource == "persistentvolumeclaims" and old is None and "storageClassName" not in obj["spec"]:
-            classes = [
-                c
-                for c in self.store.collection("storageclasses.storage.k8s.io").all(None)
-                if get_annotations(c).get(defaults.DEFAULT_CLASS) == "true"
-            ]
-            if classes:
-                newest = max(classes, key=lambda c: (c["metadata"]["creationTimestamp"], c["metadata"]["name"]))
-                obj["spec"]["storageClassName"] = newest["metadata"]["name"]
+            classes = map(KubeObject, self.store.collection("storageclasses.storage.k8s.io").all(None))
+            if default_classes := [c for c in classes if c.annotations.get(defaults.DEFAULT_CLASS) == "true"]:
+                newest = max(default_classes, key=lambda c: (c.meta.text("creationTimestamp"), c.name))
+                obj["spec"]["storageClassName"] = newest.name
         elif kind.resource == "pods" and old is None:
             mesh_injection.inject_proxies(self.store, obj)
             quota.apply_limits(self.store, obj)
@@ -383,7 +379,7 @@ def _desired_state(kind: Kind, obj: MutableObject) -> Any:
 def _keep_fixed_fields(kind: Kind, live: MutableObject, obj: MutableObject, subresource: str) -> MutableObject:
     """The new object, with the stored values of all fields that this endpoint cannot change."""
     if subresource == "status":
-        result = {**copy_tree(live), "status": get_status(obj)}
+        result = {**copy_tree(live), "status": KubeObject(obj).status.json}
         if not obj.get("status"):
             result.pop("status", None)
         meta = result["metadata"]
@@ -401,7 +397,7 @@ def _keep_fixed_fields(kind: Kind, live: MutableObject, obj: MutableObject, subr
         if "status" in live:
             obj["status"] = live["status"]
     if kind.resource == "namespaces" and subresource != "finalize":
-        obj["spec"] = {**get_spec(obj), "finalizers": get_spec(live).get("finalizers", [])}
+        obj["spec"] = {**KubeObject(obj).spec, "finalizers": KubeObject(live).spec.get("finalizers", [])}
     return obj
 
 

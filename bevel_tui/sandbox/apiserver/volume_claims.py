@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from decimal import Decimal
 
-from bevel_tui.records.objects import MutableObject, get_status
+from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Pod
 from bevel_tui.records.text.quantities import quantity
 from bevel_tui.sandbox.apiserver.errors import forbidden
 from bevel_tui.sandbox.apiserver.kinds import Kind
@@ -31,11 +31,11 @@ def check_size(store: Store, kind: Kind, obj: MutableObject, old: MutableObject)
     if kind.resource != "persistentvolumeclaims" or _requested_size(obj) <= _requested_size(old):
         return
     name = obj["metadata"]["name"]
-    if get_status(old).get("phase") != "Bound":
+    if KubeObject(old).phase != "Bound":
         raise forbidden(kind.plural, "", name, "Only bound persistent volume claims can be expanded")
     class_name = obj["spec"].get("storageClassName")
     storage_class = store.get("storageclasses.storage.k8s.io", None, class_name) if class_name else None
-    if not (storage_class or {}).get("allowVolumeExpansion"):
+    if not JsonView(storage_class).flag("allowVolumeExpansion"):
         refusal_reason = "only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize"
         raise forbidden(kind.plural, "", name, refusal_reason)
 
@@ -44,15 +44,15 @@ def in_use(store: Store, resource: str, obj: MutableObject) -> bool:
     """Whether a pod on a node uses the claim, or a claim uses the volume [kubernetes:
     controller/volume/pvcprotection, pvprotection]."""
     if resource == "persistentvolumes":
-        return bool(get_status(obj).get("phase") == "Bound")
+        return KubeObject(obj).phase == "Bound"
     name = obj["metadata"]["name"]
     return any(
-        (volume.get("persistentVolumeClaim") or {}).get("claimName") == name
-        for pod in store.collection("pods").all(obj["metadata"]["namespace"])
-        if pod["spec"].get("nodeName")
-        for volume in pod["spec"].get("volumes") or ()
+        volume.value("persistentVolumeClaim", "claimName") == name
+        for pod in map(Pod, store.collection("pods").all(obj["metadata"]["namespace"]))
+        if pod.pod_spec.node_name
+        for volume in pod.pod_spec.volumes
     )
 
 
 def _requested_size(claim: MutableObject) -> Decimal:
-    return quantity(((claim["spec"].get("resources") or {}).get("requests") or {}).get("storage") or "0")
+    return quantity(JsonView(claim).value("spec", "resources", "requests", "storage") or "0")

@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable
 from email.utils import formatdate
 from typing import TYPE_CHECKING, Any
 
-from bevel_tui.records.objects import get_annotations, get_status
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.clock import timestamp
 from bevel_tui.sandbox.faults.namespace_faults import Heal
@@ -40,7 +40,7 @@ async def node_network(site: Site, server: SimulatedCluster | None, target: str)
 async def _set_node_condition(site: Site, kind: str, state: str, reason: str, message: str) -> Heal:
     node = site.view.all("Node")[0]
     name = node["metadata"]["name"]
-    old_conditions = list(get_status(node).get("conditions") or ())
+    old_conditions = [condition.json for condition in KubeObject(node).conditions]
     entry = {"type": kind, "status": state, "reason": reason, "message": message, "lastTransitionTime": timestamp()}
     new_conditions = [*(c for c in old_conditions if c["type"] != kind), entry]
     await site.cluster_writer.patch(
@@ -99,11 +99,7 @@ async def webhook_down(site: Site, server: SimulatedCluster | None, target: str)
 async def no_storage_class(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Remove the default mark from every StorageClass."""
     key = "storageclass.kubernetes.io/is-default-class"
-    names = [
-        storage_class["metadata"]["name"]
-        for storage_class in site.view.all("StorageClass")
-        if get_annotations(storage_class).get(key) == "true"
-    ]
+    names = [c.name for c in site.view.read_all("StorageClass") if c.annotations.get(key) == "true"]
 
     async def mark(value: str) -> None:
         for name in names:

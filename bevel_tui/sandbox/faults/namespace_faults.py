@@ -10,7 +10,7 @@ import time
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Any
 
-from bevel_tui.records.objects import MutableObject, get_spec, get_status
+from bevel_tui.records.objects import KubeService, MutableObject, Pod
 from bevel_tui.records.steps import ObjectRef
 
 if TYPE_CHECKING:
@@ -118,7 +118,7 @@ async def security_constraint(site: Site, server: SimulatedCluster | None, targe
     role, store = "system:openshift:scc:anyuid", server.store
 
     def plugin(kind: Any, obj: MutableObject) -> None:
-        namespace, account = obj["metadata"].get("namespace"), get_spec(obj).get("serviceAccountName")
+        namespace, account = obj["metadata"].get("namespace"), Pod(obj).spec.get("serviceAccountName")
         if kind.resource != "pods" or not fnmatch.fnmatch(str(namespace), target):
             return
         bindings = store.collection("rolebindings.rbac.authorization.k8s.io").all(namespace)
@@ -196,7 +196,7 @@ async def claim_lost(site: Site, server: SimulatedCluster | None, target: str) -
         meta = claim["metadata"]
         await site.view.until(
             ["PersistentVolumeClaim"],
-            lambda: get_status(_find_live_object(site, claim)).get("phase") == "Bound",
+            lambda: site.view.read(claim["kind"], meta["namespace"], meta["name"]).phase == "Bound",
         )
         await site.cluster_writer.patch(
             "PersistentVolumeClaim",
@@ -209,19 +209,13 @@ async def claim_lost(site: Site, server: SimulatedCluster | None, target: str) -
     return _act_on_each(site, target, "PersistentVolumeClaim", lose)
 
 
-def _find_live_object(site: Site, obj: MutableObject) -> dict[str, Any]:
-    meta = obj["metadata"]
-    live_object: dict[str, Any] = dict(site.view.get(obj["kind"], meta["namespace"], meta["name"]) or {})
-    return live_object
-
-
 async def service_selector(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Change the selector of a Service."""
     old_selectors: list[tuple[str, str, dict[str, str]]] = []
 
     async def turn(service: MutableObject) -> None:
         meta = service["metadata"]
-        selector = service["spec"].get("selector") or {}
+        selector = KubeService(service).selector
         old_selectors.append((meta["namespace"], meta["name"], dict(selector)))
         mistyped = {**dict.fromkeys(selector), "mistyped": "yes"}
         await site.cluster_writer.patch("Service", meta["namespace"], meta["name"], {"spec": {"selector": mistyped}})

@@ -9,6 +9,7 @@ import fnmatch
 from collections.abc import Mapping
 
 from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 
@@ -27,8 +28,8 @@ async def set_firewall(
             for number, other in enumerate(clients, start=1)
             if other != name and fnmatch.filter((name,) if is_one_way else (name, other), pattern)
         ]
-        config_map = await client.get(ObjectRef("v1", "ConfigMap", INSIDE, INSIDE_NAMESPACE)) or {}
-        lines = [line for line in (config_map.get("data") or {}).get("paths", "").splitlines() if line not in rules]
+        config_map = KubeObject(await client.get(ObjectRef("v1", "ConfigMap", INSIDE, INSIDE_NAMESPACE)))
+        lines = [line for line in config_map.data.get("paths", "").splitlines() if line not in rules]
         metadata = {"name": INSIDE, "namespace": INSIDE_NAMESPACE}
         data = {"paths": "\n".join(lines + rules if is_cut else lines)}
         await client.apply({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data}, force=True)

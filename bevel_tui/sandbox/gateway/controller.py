@@ -7,7 +7,7 @@ import asyncio
 from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES
 from bevel_tui.records.gateways.listeners import find_listener, is_admitted, list_certificates, list_parents
 from bevel_tui.records.gateways.routes import Route, read_routes
-from bevel_tui.records.objects import Object, get_labels, get_name, get_namespace, get_spec
+from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.sandbox.workloads.services import balancer_addresses
 from bevel_tui.sandbox.workloads.shared_state import Site
 from bevel_tui.sandbox.workloads.watch_cache import WatchCache
@@ -33,7 +33,7 @@ class GatewayController:
     async def _reconcile(self, site: Site) -> None:
         async with self._writing:
             for gateway in site.view.all("Gateway"):
-                await _assign_address(site, gateway)
+                await _assign_address(site, KubeObject(gateway))
             for kind in GATEWAY_API_ROUTES:
                 for route in read_routes(kind, site.view.all(kind)):
                     reason = judge_route(site.view, route)
@@ -41,10 +41,10 @@ class GatewayController:
                     await site.cluster_writer.status(route.object, {"parents": [{"conditions": [condition]}]})
 
 
-async def _assign_address(site: Site, gateway: Object) -> None:
-    service = site.view.get("Service", get_namespace(gateway), get_name(gateway))
+async def _assign_address(site: Site, gateway: KubeObject) -> None:
+    service = site.view.get("Service", gateway.namespace, gateway.name)
     if service is None:
-        metadata = {"name": get_name(gateway), "namespace": get_namespace(gateway)}
+        metadata = {"name": gateway.name, "namespace": gateway.namespace}
         spec = {"type": "LoadBalancer", "ports": [{"port": 80}]}
         await site.cluster_writer.create({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": spec})
     else:
@@ -53,10 +53,10 @@ async def _assign_address(site: Site, gateway: Object) -> None:
         )
 
 
-def find_gateway(view: WatchCache, full_name: str | None) -> Object:
+def find_gateway(view: WatchCache, full_name: str | None) -> KubeObject:
     """The Gateway ``namespace/name``; empty if it does not exist."""
     namespace, _, name = str(full_name).partition("/")
-    return view.get("Gateway", namespace, name) or {}
+    return view.read("Gateway", namespace, name)
 
 
 def find_route_listener(gateway: Object, route: Route) -> Object | None:
@@ -72,8 +72,8 @@ def judge_route(view: WatchCache, route: Route) -> str:
     listener = find_route_listener(gateway, route)
     if listener is None:
         return "NoMatchingParent"
-    labels = {get_name(each): get_labels(each) for each in view.all("Namespace")}
-    is_allowed = is_admitted(gateway, listener, route.kind, str(get_namespace(route.object)), labels)
+    labels = {namespace.name: namespace.labels for namespace in view.read_all("Namespace")}
+    is_allowed = is_admitted(gateway, listener, route.kind, str(KubeObject(route.object).namespace), labels)
     return "Accepted" if is_allowed and _KINDS[listener["protocol"]] == route.kind else "NotAllowedByListeners"
 
 
@@ -82,9 +82,9 @@ def find_certificate(view: WatchCache, route: Route) -> tuple[str, str] | None:
     gateway = find_gateway(view, route.gateway)
     for namespace, name in list_certificates(gateway, find_route_listener(gateway, route) or {}):
         readers = {namespace}
-        for grant in map(get_spec, view.all("ReferenceGrant", namespace)):
-            if any(target.get("name", name) == name for target in grant["to"]):
-                readers.update(source["namespace"] for source in grant["from"])
-        if get_namespace(gateway) in readers:
+        for grant in view.read_all("ReferenceGrant", namespace):
+            if any(target.get("name", name) == name for target in grant.spec["to"]):
+                readers.update(source["namespace"] for source in grant.spec["from"])
+        if gateway.namespace in readers:
             return namespace, name
     return None

@@ -61,7 +61,7 @@ def _is_authorized(component: Component, request: web.BaseRequest) -> bool:
     if component.serves.token is None:
         return True
     name, key = component.serves.token
-    data = (component.site.view.get("Secret", component.pod["metadata"]["namespace"], name) or {}).get("data") or {}
+    data = component.site.view.read("Secret", component.pod["metadata"]["namespace"], name).data
     token = base64.b64decode(data.get(key, "")).decode().strip()
     return bool(token) and request.headers.get("Authorization") == f"Bearer {token}"
 

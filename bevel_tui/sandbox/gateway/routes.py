@@ -16,7 +16,7 @@ from typing import Any, Literal
 from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES, GATEWAYS
 from bevel_tui.records.gateways.listeners import list_parents
 from bevel_tui.records.gateways.routes import Route, covers_host, read_routes
-from bevel_tui.records.objects import MutableObject, Object, get_labels, get_status
+from bevel_tui.records.objects import JsonView, MutableObject, Object, Pod
 from bevel_tui.sandbox.gateway.controller import find_certificate, find_gateway, judge_route
 from bevel_tui.sandbox.workloads.service_backends import endpoint_pods
 from bevel_tui.sandbox.workloads.services import balancer_addresses, selected_pods, target_port
@@ -68,22 +68,19 @@ class OpenPort:
 
 def controller_kind(pod: Object) -> Kind | None:
     """The gateway that a pod runs, by its image and labels. None for other pods."""
-    description = " ".join(
-        [
-            *(str(c.get("image", "")) for c in pod["spec"].get("containers") or ()),
-            str(get_labels(pod).get("app.kubernetes.io/name", "")),
-        ]
-    )
+    view = Pod(pod)
+    images = [container.image for container in view.pod_spec.containers]
+    description = " ".join([*images, view.labels.get("app.kubernetes.io/name", "")])
     return next((kind for image_word, kind in _WORDS if image_word in description), None)
 
 
 def find_doors(site: Site) -> list[OpenPort]:
     """All open ports: those of LoadBalancer Services with an address and a Ready controller, and node ports."""
     open_doors = node_doors(site)
-    for gateway in site.view.all("Gateway"):
-        name = f"{gateway['metadata']['namespace']}/{gateway['metadata']['name']}"
-        ports = {listener["port"] for listener in gateway["spec"]["listeners"]}
-        for entry in get_status(gateway).get("addresses") or ():
+    for gateway in site.view.read_all("Gateway"):
+        name = f"{gateway.namespace}/{gateway.name}"
+        ports = {listener["port"] for listener in gateway.spec["listeners"]}
+        for entry in gateway.status.parts("addresses"):
             open_doors += [OpenPort(entry["value"], port, "gateway-api", port, name) for port in ports]
     for service in site.view.all("Service"):
         if service["spec"].get("type") != "LoadBalancer" or service["metadata"].get("deletionTimestamp"):
@@ -115,8 +112,8 @@ def node_doors(site: Site) -> list[OpenPort]:
     ]
     outer = [
         str(entry["address"])
-        for node in (site.view.all("Node") if ports else ())
-        for entry in get_status(node).get("addresses") or ()
+        for node in (site.view.read_all("Node") if ports else ())
+        for entry in node.status.parts("addresses")
         if entry.get("type") == "ExternalIP"
     ]
     return [OpenPort(address, port, "node", port) for address in outer for port in ports]
@@ -237,8 +234,7 @@ def insecure_action(host: Mapping[str, Any] | None) -> str:
     """The action for plain HTTP under a Host: Route, Redirect or Reject."""
     if host is None:
         return "Reject"
-    policy = ((host["spec"].get("requestPolicy") or {}).get("insecure") or {}).get("action")
-    return str(policy or "Redirect")
+    return JsonView(host).text("spec", "requestPolicy", "insecure", "action") or "Redirect"
 
 
 def host_certificate(view: WatchCache, name: str) -> tuple[bytes, bytes] | None:
@@ -246,7 +242,7 @@ def host_certificate(view: WatchCache, name: str) -> tuple[bytes, bytes] | None:
     host = best_host(view, name)
     if host is None:
         return None
-    secret = host["spec"].get("tlsSecret") or {}
+    secret = JsonView(host).part("spec", "tlsSecret")
     if not secret.get("name"):
         return None
     return secret_pair(view, secret.get("namespace") or host["metadata"]["namespace"], secret["name"])
@@ -299,7 +295,7 @@ def service_target(text: str, namespace: str, *, secure: bool = False, upgrade: 
 
 def secret_pair(view: WatchCache, namespace: str, name: str) -> tuple[bytes, bytes] | None:
     """Certificate and key of a kubernetes.io/tls Secret. None if it is missing or incomplete."""
-    data = (view.get("Secret", namespace, name) or {}).get("data") or {}
+    data = view.read("Secret", namespace, name).data
     if "tls.crt" not in data or "tls.key" not in data:
         return None
     return base64.b64decode(data["tls.crt"]), base64.b64decode(data["tls.key"])

@@ -12,7 +12,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Literal
 
-from bevel_tui.records.objects import Object, find_owner, get_metadata, get_name, get_namespace
+from bevel_tui.records.objects import Object, Pod
 
 At = Literal[
     "pull", "configure", "run", "serve", "answer", "vote", "mount", "sandbox", "schedule", "provision", "balance", "type", "announce"
@@ -103,9 +103,9 @@ class ActiveFaults:
         """Whether a trouble affects a pod that it has met first. It spares the pod's successors."""
         for key, (trouble, target) in self.active.items():
             if trouble.at == where and port in (trouble.ports or (port,)) and target_matches(target, cluster, pod):
-                _, owner = find_owner(pod) or ("", get_name(pod))
-                uid = str(get_metadata(pod).get("uid"))
-                if self.hung_pods.setdefault((key, cluster, get_namespace(pod) or "", owner), uid) == uid:
+                view = Pod(pod)
+                place = (key, cluster, view.namespace or "", view.owner.name or view.name)
+                if self.hung_pods.setdefault(place, view.uid) == view.uid:
                     return True
         return False
 

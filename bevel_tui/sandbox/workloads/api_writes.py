@@ -12,7 +12,7 @@ from collections.abc import Awaitable, Callable, Mapping
 from typing import Any, TypeVar
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
-from bevel_tui.records.objects import MutableObject, Object, get_status
+from bevel_tui.records.objects import KubeObject, MutableObject, Object
 from bevel_tui.sandbox.clock import timestamp
 from bevel_tui.sandbox.workloads.watch_cache import AWAY, WatchCache, object_ref
 
@@ -78,7 +78,7 @@ class ClusterWriter:
         meta = obj["metadata"]
         kind, namespace, name = obj["kind"], meta.get("namespace"), meta["name"]
         current_object = self.view.get(kind, namespace, name) or obj
-        have = get_status(current_object)
+        have = KubeObject(current_object).status
         # servers omit zeros and empty lists, as Go does
         if all((have.get(key) or None) == (value or None) for key, value in status.items()):
             return

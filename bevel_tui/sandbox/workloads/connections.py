@@ -10,7 +10,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from bevel_tui.reachability.dns_records import is_ip
-from bevel_tui.records.objects import Object, get_labels
+from bevel_tui.records.objects import Object, Pod
 from bevel_tui.sandbox.apiserver.selectors import label_map
 from bevel_tui.sandbox.workloads.fake_probe_pod import InsideFaults
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
@@ -88,7 +88,7 @@ _PORTS = {None, 53, "53", "dns"}
 def resolves(view: WatchCache, pod: Object) -> bool:
     """Whether the network policies allow a pod to use the name service: no policy restricts its egress, or one allows
     it."""
-    labels = get_labels(pod)
+    labels = Pod(pod).labels
     holding = [
         policy["spec"]
         for policy in view.all("NetworkPolicy", pod["metadata"]["namespace"])

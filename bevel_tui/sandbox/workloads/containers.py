@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from typing import Any, Protocol
 
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.records.objects import MutableObject, Object, get_status
+from bevel_tui.records.objects import KubeObject, MutableObject, Object
 from bevel_tui.sandbox.apiserver.admission.mesh_injection import PROXIES
 from bevel_tui.sandbox.clock import timestamp
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
@@ -299,10 +299,8 @@ class ContainerRun:
     def _is_volume_full(self, trouble: FaultEffect) -> bool:
         """Whether the sizes of the pod's volumes are unchanged since they were first full."""
         view, key = self.pod.site.view, (self.pod.namespace, self.pod.name)
-        claim_objects = [
-            view.get("PersistentVolumeClaim", self.pod.namespace, name) or {} for name in claim_names(self.pod.pod)
-        ]
-        sizes = [str((get_status(claim).get("capacity") or {}).get("storage")) for claim in claim_objects]
+        claims = [view.read("PersistentVolumeClaim", self.pod.namespace, name) for name in claim_names(self.pod.pod)]
+        sizes = [claim.status.text("capacity", "storage") for claim in claims]
         return not trouble.fills or self.pod.world.active_faults.full.setdefault(key, sizes) == sizes
 
     def _find_trouble(self) -> FaultEffect | None:
@@ -329,7 +327,7 @@ class ContainerRun:
             for name in {part.fill(serves.tls[0]) for serves in part.behaviour.serves if serves.tls}:
                 secret = self.pod.site.view.get("Secret", self.pod.namespace, name)
                 if secret is not None:
-                    shown_identities[name] = dict(secret.get("data") or {})
+                    shown_identities[name] = dict(KubeObject(secret).data)
 
     async def _do_work(self, part: ContainerBehaviourMatch | None) -> int | None:
         """Do the container's work. Returns an exit code, or None for a server that is now ready and keeps running."""

@@ -6,7 +6,7 @@ import copy
 from collections.abc import Mapping
 from typing import Any
 
-from bevel_tui.records.objects import MutableObject, get_annotations, get_status
+from bevel_tui.records.objects import MutableObject, Workload
 from bevel_tui.sandbox.clock import timestamp
 from bevel_tui.sandbox.workloads.api_writes import owner_reference
 from bevel_tui.sandbox.workloads.jobs import is_ready, phase
@@ -66,7 +66,7 @@ class Deployments(Controller):
         sets = dependents(self.view, "ReplicaSet", owner)
         new = next((s for s in sets if s["metadata"]["labels"].get("pod-template-hash") == digest), None)
         if new is None:
-            revision = 1 + max((int(get_annotations(s).get(REVISION, 0)) for s in sets), default=0)
+            revision = 1 + max((int(Workload(s).annotations.get(REVISION, 0)) for s in sets), default=0)
             new = await self._create_set(owner, digest, wanted_replicas, revision)
             if new is None:
                 self.queue.add_later(key, 0.1)
@@ -78,11 +78,11 @@ class Deployments(Controller):
                 )
                 or new
             )
-        counts = get_status(new)
+        counts = Workload(new).status
         old = [s for s in sets if s["metadata"]["uid"] != new["metadata"]["uid"] and s["spec"].get("replicas")]
-        is_complete = counts.get("readyReplicas", 0) >= wanted_replicas and counts.get("replicas", 0) == wanted_replicas
-        strategy = owner["spec"].get("strategy") or {}
-        recreate = strategy.get("type") == "Recreate" or (strategy.get("rollingUpdate") or {}).get("maxSurge") == 0
+        is_complete = counts.number("readyReplicas") >= wanted_replicas and counts.number("replicas") == wanted_replicas
+        strategy = Workload(owner).spec.part("strategy")
+        recreate = strategy.get("type") == "Recreate" or strategy.value("rollingUpdate", "maxSurge") == 0
         if is_complete or recreate:
             for old_set in old:
                 await self.cluster_writer.patch(
@@ -134,10 +134,11 @@ class Deployments(Controller):
         current_deployment = (
             self.view.get("Deployment", owner["metadata"]["namespace"], owner["metadata"]["name"]) or owner
         )
-        old_conditions = {c["type"]: c for c in get_status(current_deployment).get("conditions") or ()}
-        available = sum(get_status(s).get("availableReplicas", 0) for s in sets)
-        total = sum(get_status(s).get("replicas", 0) for s in sets)
-        updated = get_status(new).get("replicas", 0)
+        old_conditions = {condition.type: condition.json for condition in Workload(current_deployment).conditions}
+        statuses = [Workload(replica_set).status for replica_set in sets]
+        available = sum(counts.number("availableReplicas") for counts in statuses)
+        total = sum(counts.number("replicas") for counts in statuses)
+        updated = Workload(new).status.number("replicas")
         name = new["metadata"]["name"]
         if is_complete:
             progress = ("NewReplicaSetAvailable", f'ReplicaSet "{name}" has successfully progressed.')
@@ -210,7 +211,7 @@ class DaemonSets(Controller):
 
 def _node_affinity(owner: MutableObject, node: str) -> dict[str, Any]:
     """The affinity of a DaemonSet's pod, which the scheduler then places on this node."""
-    affinity = dict(owner["spec"]["template"]["spec"].get("affinity") or {})
+    affinity = Workload(owner).pod_spec.part("affinity")
     fields = [{"key": "metadata.name", "operator": "In", "values": [node]}]
     terms = {"nodeSelectorTerms": [{"matchFields": fields}]}
     return {**affinity, "nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": terms}}

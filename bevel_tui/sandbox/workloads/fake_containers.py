@@ -25,7 +25,7 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.http_exchange import exchange
 from bevel_tui.reachability.protocols.streams import ProbeError, Target, connected, secured
-from bevel_tui.records.objects import TOKEN_FOLDER, MutableObject, get_labels
+from bevel_tui.records.objects import TOKEN_FOLDER, KubeObject, MutableObject, Pod, get_mutable
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
 from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
@@ -66,10 +66,10 @@ class PodContext:
     @property
     def release(self) -> str:
         """The Helm release, from the workload's name or its labels."""
-        labels = get_labels(self.pod)
+        labels = Pod(self.pod).labels
         for key in ("app.kubernetes.io/release", "app.kubernetes.io/instance", "app"):
             if key in labels and "release" not in self.groups:
-                return str(labels[key])
+                return labels[key]
         return self.groups.get("release", "")
 
     @property
@@ -118,7 +118,7 @@ class PodContext:
             if not quiet:
                 self.log(f'Error from server (NotFound): {kind.lower()}s "{name}" not found')
             return None
-        data = stored_object.get("data") or {}
+        data = KubeObject(stored_object).data
         if kind == "Secret":
             return {key: base64.b64decode(value) for key, value in data.items()}
         return {key: str(value).encode() for key, value in data.items()}
@@ -160,7 +160,7 @@ class PodContext:
             return False
         try:
             self.site.view.put(
-                await self.site.client.replace({**config_map, "data": change(config_map.get("data") or {})})
+                await self.site.client.replace({**config_map, "data": change(get_mutable(config_map, "data"))})
             )
         except ApiError as error:
             if error.status != 409:

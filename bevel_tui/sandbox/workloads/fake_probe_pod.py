@@ -12,12 +12,12 @@ import asyncio
 import fnmatch
 import hashlib
 import ssl
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 
 from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.probe_pod.job import ROLE, ROLE_PROBE
 from bevel_tui.reachability.probe_pod.script import MARK, NO_ANSWER, HostQuestion
-from bevel_tui.records.objects import Object, get_labels, get_spec
+from bevel_tui.records.objects import Object, Pod
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, endpoint_pods, in_cluster
 from bevel_tui.sandbox.workloads.shared_state import Site, World
 
@@ -26,7 +26,7 @@ INSIDE, INSIDE_NAMESPACE = "bevel-tui-sandbox-inside", "kube-system"
 
 def own_role(pod: Object) -> str:
     """The role of a pod that bevel-tui itself created. Empty for other pods."""
-    return str(get_labels(pod).get(ROLE) or "")
+    return Pod(pod).labels.get(ROLE, "")
 
 
 def is_probe(pod: Object) -> bool:
@@ -86,11 +86,11 @@ def _resolve_host(world: World, site: Site, host: str) -> list[str]:
     if not host.endswith(".svc.cluster.local"):
         return sorted(world.names.addresses(host))
     name, namespace, *_ = host.split(".")
-    service = site.view.get("Service", namespace, name)
-    address = get_spec(service or {}).get("clusterIP")
-    if service is not None and address == "None":  # headless: its pods' own
+    service = site.view.read("Service", namespace, name)
+    address = service.spec.text("clusterIP")
+    if address == "None":  # headless: its pods' own
         return sorted(str(pod["status"]["podIP"]) for pod in endpoint_pods(site, service) if pod["status"].get("podIP"))
-    return [str(address)] if address else []
+    return [address] if address else []
 
 
 def _check_service(world: World, site: Site, host: str, port: int, address: str, kind: str, failure: str | None) -> str:
@@ -143,8 +143,7 @@ class InsideFaults:
     """The differences inside a cluster, from its ConfigMap `INSIDE`."""
 
     def __init__(self, site: Site) -> None:
-        config_map = site.view.get("ConfigMap", INSIDE_NAMESPACE, INSIDE)
-        self._data: Mapping[str, str] = (config_map or {}).get("data") or {}
+        self._data = site.view.read("ConfigMap", INSIDE_NAMESPACE, INSIDE).data
 
     def _parse_lines(self, key: str) -> Iterator[list[str]]:
         for line in self._data.get(key, "").splitlines():

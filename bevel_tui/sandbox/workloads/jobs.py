@@ -7,7 +7,7 @@ from typing import Any
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.reachability.probe_pod.job import ROLE
-from bevel_tui.records.objects import MutableObject, Object, get_labels, get_status
+from bevel_tui.records.objects import JsonView, MutableObject, Object, Pod, Workload
 from bevel_tui.sandbox.clock import Clock, moment, timestamp
 from bevel_tui.sandbox.workloads.api_writes import ClusterWriter
 from bevel_tui.sandbox.workloads.pod_templates import Controller, dependents
@@ -31,7 +31,7 @@ class Jobs(Controller):
         job = self.view.get("Job", *key)
         if job is None or job["metadata"].get("deletionTimestamp"):
             return
-        status = dict(get_status(job))
+        status = dict(Workload(job).status)
         spec = job["spec"]
         if any(c["type"] in {"Complete", "Failed"} and c["status"] == "True" for c in status.get("conditions") or ()):
             await self._delete_expired(job, key, status)
@@ -152,7 +152,7 @@ def seconds_until_deadline(job: Object, started: str, speed: float) -> float | N
 
 def _choose_speed(job: Object, sandbox_speed: float) -> float:
     """The speed of a Job's time limits. bevel-tui talks to its own Jobs and reads their logs in real time."""
-    return 1.0 if ROLE in get_labels(job) else sandbox_speed
+    return 1.0 if ROLE in Workload(job).labels else sandbox_speed
 
 
 def seconds_since(stamp: str) -> float:
@@ -162,22 +162,21 @@ def seconds_since(stamp: str) -> float:
 
 def phase(pod: Object) -> str:
     """A pod's phase (Pending if it has no status)."""
-    return str(get_status(pod).get("phase") or "Pending")
+    return Pod(pod).phase or "Pending"
 
 
 def is_ready(pod: Object) -> bool:
     """Whether a pod's Ready condition is true and the pod is not being deleted."""
     if pod["metadata"].get("deletionTimestamp"):
         return False
-    pod_conditions = get_status(pod).get("conditions") or ()
-    return any(c["type"] == "Ready" and c["status"] == "True" for c in pod_conditions)
+    # without a view for each condition, because every change of a pod leads here many times
+    conditions = JsonView(pod).value("status", "conditions") or ()
+    return any(condition["type"] == "Ready" and condition["status"] == "True" for condition in conditions)
 
 
 def restart_count(pod: Object) -> int:
     """The number of restarts of all containers of a pod, including init containers."""
-    status = get_status(pod)
-    both = [*(status.get("initContainerStatuses") or ()), *(status.get("containerStatuses") or ())]
-    return sum(int(c.get("restartCount", 0)) for c in both)
+    return sum(container.restarts for container in Pod(pod).all_statuses)
 
 
 def build_conditions(types: tuple[str, ...], reason: str, message: str, now: str) -> list[dict[str, Any]]:

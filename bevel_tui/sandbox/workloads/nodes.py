@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Mapping
+from collections import Counter
+from collections.abc import Mapping, Sequence
 from decimal import Decimal
 
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.records.objects import Object, get_labels, get_name, get_status
+from bevel_tui.records.objects import JsonView, KubeObject, Object, Pod
 from bevel_tui.records.text.quantities import quantity
 from bevel_tui.sandbox.clock import moment, timestamp
 from bevel_tui.sandbox.workloads.api_writes import ClusterWriter
@@ -91,11 +92,10 @@ async def keep_alive(cluster_writer: ClusterWriter) -> None:
 def sum_requests(pod: Object) -> dict[str, Decimal]:
     """The CPU and memory requests of a pod."""
     totals = {"cpu": Decimal(0), "memory": Decimal(0)}
-    for container in pod["spec"].get("containers") or ():
-        container_requests = (container.get("resources") or {}).get("requests") or {}
+    for container in Pod(pod).pod_spec.containers:
         for resource in totals:
-            if container_requests.get(resource):
-                totals[resource] += quantity(container_requests[resource])
+            if amount := container.requests.get(resource):
+                totals[resource] += quantity(amount)
     return totals
 
 
@@ -112,10 +112,9 @@ def host_ports(pod: Object) -> set[tuple[int, str]]:
 
 def assigned_node(pod: Object) -> str | None:
     """The node to which its DaemonSet binds a pod [kubernetes: pkg/controller/daemon/util/daemonset_util.go]."""
-    affinity = (pod["spec"].get("affinity") or {}).get("nodeAffinity") or {}
-    required = affinity.get("requiredDuringSchedulingIgnoredDuringExecution") or {}
-    for term in required.get("nodeSelectorTerms") or ():
-        for field in term.get("matchFields") or ():
+    affinity = JsonView(pod).part("spec", "affinity", "nodeAffinity")
+    for term in affinity.parts("requiredDuringSchedulingIgnoredDuringExecution", "nodeSelectorTerms"):
+        for field in term.parts("matchFields"):
             return str(field["values"][0])
     return None
 
@@ -125,73 +124,69 @@ def find_node(view: WatchCache, pod: Object, chosen: Mapping[str, str]) -> tuple
 
     `chosen` has the nodes of earlier pods by uid, because the view shows a binding only later.
     """
-    namespace = pod["metadata"]["namespace"]
-    for name in claim_names(pod):
-        claim = view.get("PersistentVolumeClaim", namespace, name)
-        if claim is None:
+    claims = {name: view.read("PersistentVolumeClaim", pod["metadata"]["namespace"], name) for name in claim_names(pod)}
+    for name, claim in claims.items():
+        if not claim:
             return None, f'persistentvolumeclaim "{name}" not found'
-    nodes = view.all("Node")
-    total = len(nodes)
-    for name in claim_names(pod):
-        claim = view.get("PersistentVolumeClaim", namespace, name) or {}
-        if get_status(claim).get("phase") != "Bound":
-            return None, _no_node_message(total, "pod has unbound immediate PersistentVolumeClaims")
-    reasons: dict[str, int] = {}
-    best: tuple[tuple[int, int], str] | None = None
-    pod_requests = sum_requests(pod)
-    selector, ports, only = pod["spec"].get("nodeSelector") or {}, host_ports(pod), assigned_node(pod)
+    nodes = view.read_all("Node")
+    if any(claim.phase != "Bound" for claim in claims.values()):
+        return None, _no_node_message(len(nodes), "pod has unbound immediate PersistentVolumeClaims")
+    reasons: Counter[str] = Counter()
+    ranks: dict[str, tuple[int, int]] = {}
     for node in nodes:
-        name = node["metadata"]["name"]
-        labels = get_labels(node)
-        here = [p for p in view.all("Pod") if p["spec"].get("nodeName") == name and phase(p) in {"Pending", "Running"}]
-        reason = None
-        if any(labels.get(k) != v for k, v in selector.items()) or only not in {None, name}:
-            reason = "node(s) didn't match Pod's node affinity/selector"
-        elif node["spec"].get("unschedulable"):
-            reason = "node(s) were unschedulable"
-        elif ports and any(ports & host_ports(placed_pod) for placed_pod in here):
-            reason = "node(s) didn't have free ports for the requested pod ports"
+        placed_pods = _list_placed_pods(view, node.name)
+        if reason := _find_obstacle(Pod(pod), node, placed_pods):
+            reasons[reason] += 1
         else:
-            free = get_status(node).get("allocatable") or CAPACITY
-            for resource, amount in pod_requests.items():
-                used = sum((sum_requests(p)[resource] for p in here), Decimal(0)) if amount else Decimal(0)
-                if amount and amount + used > quantity(free.get(resource, "0")):
-                    reason = f"Insufficient {resource}"
-                    break
-        if reason:
-            reasons[reason] = reasons.get(reason, 0) + 1
-        else:
-            rank = (_weigh_neighbours(view, pod, node, chosen), len(here))
-            if best is None or rank < best[0]:
-                best = (rank, name)
-    if best:
-        return best[1], ""
-    return None, _no_node_message(total, ", ".join(f"{count} {reason}" for reason, count in reasons.items()))
+            ranks[node.name] = (_weigh_neighbours(view, Pod(pod), node, chosen), len(placed_pods))
+    if ranks:
+        return min(ranks, key=lambda name: ranks[name]), ""
+    return None, _no_node_message(len(nodes), ", ".join(f"{count} {reason}" for reason, count in reasons.items()))
 
 
-def _weigh_neighbours(view: WatchCache, pod: Object, node: Object, chosen: Mapping[str, str]) -> int:
+def _list_placed_pods(view: WatchCache, node: str) -> list[Object]:
+    return [p for p in view.all("Pod") if p["spec"].get("nodeName") == node and phase(p) in {"Pending", "Running"}]
+
+
+def _find_obstacle(pod: Pod, node: KubeObject, placed_pods: Sequence[Object]) -> str | None:
+    """The scheduler's reason against a node. None if the pod fits beside the pods that are placed there."""
+    if not pod.pod_spec.node_selector.items() <= node.labels.items() or assigned_node(pod) not in {None, node.name}:
+        return "node(s) didn't match Pod's node affinity/selector"
+    if node.spec.flag("unschedulable"):
+        return "node(s) were unschedulable"
+    ports = host_ports(pod)
+    if ports and any(ports & host_ports(placed_pod) for placed_pod in placed_pods):
+        return "node(s) didn't have free ports for the requested pod ports"
+    allocatable = node.status.mapping("allocatable") or CAPACITY
+    for resource, amount in sum_requests(pod).items():
+        if not amount:
+            continue
+        used = sum(sum_requests(placed_pod)[resource] for placed_pod in placed_pods)
+        if amount + used > quantity(allocatable.get(resource, "0")):
+            return f"Insufficient {resource}"
+    return None
+
+
+def _weigh_neighbours(view: WatchCache, pod: Pod, node: KubeObject, chosen: Mapping[str, str]) -> int:
     """How much a pod's soft spread constraints and preferred anti-affinities speak against a node.
 
     The constraints are ignored on a node that lacks any of their keys [kubernetes: plugins/podtopologyspread/scoring.go].
     """
-    labels, spec = get_labels(node), pod["spec"]
-    constraints = [
-        one for one in spec.get("topologySpreadConstraints") or () if one["whenUnsatisfiable"] == "ScheduleAnyway"
-    ]
-    terms = [(100, one) for one in constraints] if all(one["topologyKey"] in labels for one in constraints) else []
-    anti_affinity = (spec.get("affinity") or {}).get("podAntiAffinity") or {}
-    for preference in anti_affinity.get("preferredDuringSchedulingIgnoredDuringExecution") or ():
-        terms.append((preference["weight"], preference["podAffinityTerm"]))
+    labels = node.labels
+    constraints = [c for c in pod.spec.parts("topologySpreadConstraints") if c["whenUnsatisfiable"] == "ScheduleAnyway"]
+    terms = [(100, c) for c in constraints] if all(c["topologyKey"] in labels for c in constraints) else []
+    for preference in pod.spec.parts("affinity", "podAntiAffinity", "preferredDuringSchedulingIgnoredDuringExecution"):
+        terms.append((preference["weight"], preference.part("podAffinityTerm")))
     total = 0
     for weight, term in terms:
-        key, wanted_labels = term["topologyKey"], (term.get("labelSelector") or {}).get("matchLabels") or {}
-        near = {
-            get_name(other) for other in view.all("Node") if key in labels and get_labels(other).get(key) == labels[key]
-        }
+        key, wanted_labels = term["topologyKey"], term.mapping("labelSelector", "matchLabels")
+        if key not in labels:
+            continue
+        near = {other.name for other in view.read_all("Node") if other.labels.get(key) == labels[key]}
         total += weight * sum(
             (other["spec"].get("nodeName") or chosen.get(other["metadata"]["uid"])) in near
             and ("namespaceSelector" in term or other["metadata"]["namespace"] == pod["metadata"]["namespace"])
-            and wanted_labels.items() <= get_labels(other).items()
+            and wanted_labels.items() <= Pod(other).labels.items()
             for other in view.all("Pod")
         )
     return total

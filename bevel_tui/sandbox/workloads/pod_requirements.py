@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from bevel_tui.records.objects import Object, get_status
+from bevel_tui.records.objects import JsonView, KubeObject, Object
 from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 
 
@@ -21,22 +21,20 @@ def _data_keys(obj: Object) -> set[str]:
 
 def read_value(obj: Object, key: str) -> bytes | None:
     """A data value of a ConfigMap or Secret."""
-    if obj["kind"] == "Secret":
-        value = (obj.get("data") or {}).get(key)
-        return None if value is None else base64.b64decode(value)
-    if key in (obj.get("data") or {}):
-        return str(obj["data"][key]).encode()
-    value = (obj.get("binaryData") or {}).get(key)
+    source = KubeObject(obj)
+    if source.kind != "Secret" and key in source.data:
+        return str(source.data[key]).encode()
+    value = source.value("data" if source.kind == "Secret" else "binaryData", key)
     return None if value is None else base64.b64decode(value)
 
 
 def _list_sources(volume: Object) -> Iterator[tuple[str, str, Mapping[str, Any]]]:
     """The ConfigMaps and Secrets behind a volume: kind, name, source."""
     if "configMap" in volume:
-        source = volume["configMap"] or {}
+        source = JsonView(volume["configMap"])
         yield "ConfigMap", source.get("name", ""), source
     elif "secret" in volume:
-        source = volume["secret"] or {}
+        source = JsonView(volume["secret"])
         yield "Secret", source.get("secretName", ""), source
     elif "projected" in volume:
         for part in volume["projected"].get("sources") or ():
@@ -77,7 +75,7 @@ def missing_environment(view: WatchCache, pod: Object, container: Object) -> str
             if reference and not reference.get("optional") and view.get(kind, namespace, reference["name"]) is None:
                 return f'{kind.lower()} "{reference["name"]}" not found'
     for variable in container.get("env") or ():
-        origin = variable.get("valueFrom") or {}
+        origin = JsonView(variable).part("valueFrom")
         for field, kind in (("configMapKeyRef", "ConfigMap"), ("secretKeyRef", "Secret")):
             reference = origin.get(field)
             if not reference or reference.get("optional"):
@@ -100,7 +98,7 @@ def environment(view: WatchCache, pod: Object, container: Object) -> dict[str, s
                 for key in _data_keys(obj):
                     variables[source.get("prefix", "") + key] = (read_value(obj, key) or b"").decode(errors="replace")
     for variable in container.get("env") or ():
-        origin = variable.get("valueFrom") or {}
+        origin = JsonView(variable).part("valueFrom")
         value: str | None = _expand_value(variable.get("value", ""), variables)
         if origin:
             value = _resolve_reference(view, pod, namespace, origin)
@@ -116,23 +114,23 @@ def _expand_value(value: str, variables: Mapping[str, str]) -> str:
     )
 
 
-def _resolve_reference(view: WatchCache, pod: Object, namespace: str, origin: Mapping[str, Any]) -> str | None:
+def _resolve_reference(view: WatchCache, pod: Object, namespace: str, origin: JsonView) -> str | None:
     for field, kind in (("configMapKeyRef", "ConfigMap"), ("secretKeyRef", "Secret")):
         if field in origin:
             obj = view.get(kind, namespace, origin[field]["name"])
             data = read_value(obj, origin[field]["key"]) if obj else None
             return None if data is None else data.decode(errors="replace")
-    path = (origin.get("fieldRef") or {}).get("fieldPath", "")
-    meta = pod["metadata"]
-    field_values = {
-        "metadata.name": meta["name"],
-        "metadata.namespace": namespace,
-        "metadata.uid": meta.get("uid", ""),
-        "spec.nodeName": pod["spec"].get("nodeName", ""),
-        "spec.serviceAccountName": pod["spec"].get("serviceAccountName", ""),
-        "status.podIP": get_status(pod).get("podIP", ""),
-    }
-    return field_values.get(path)
+    path = origin.text("fieldRef", "fieldPath")
+    if path in {
+        "metadata.name",
+        "metadata.namespace",
+        "metadata.uid",
+        "spec.nodeName",
+        "spec.serviceAccountName",
+        "status.podIP",
+    }:
+        return JsonView(pod).text(*path.split("."))
+    return None
 
 
 def files(view: WatchCache, pod: Object, container: Object) -> dict[str, bytes]:
@@ -177,18 +175,18 @@ def held_elsewhere(view: WatchCache, pod: Object) -> str:
     Otherwise empty."""
     namespace, node = pod["metadata"]["namespace"], pod["spec"].get("nodeName")
     for name in claim_names(pod):
-        claim = view.get("PersistentVolumeClaim", namespace, name) or {"spec": {}}
-        if set(claim["spec"].get("accessModes") or ()) & {"ReadWriteMany", "ReadOnlyMany"}:
+        claim = view.read("PersistentVolumeClaim", namespace, name)
+        if set(claim.spec.texts("accessModes")) & {"ReadWriteMany", "ReadOnlyMany"}:
             continue
         other_pods = [
-            str(other_pod["metadata"]["name"])
-            for other_pod in view.all("Pod", namespace)
-            if other_pod["spec"].get("nodeName") not in {None, node}
-            and get_status(other_pod).get("phase") not in {"Succeeded", "Failed"}
+            other_pod.name
+            for other_pod in view.read_all("Pod", namespace)
+            if other_pod.spec.get("nodeName") not in {None, node}
+            and other_pod.phase not in {"Succeeded", "Failed"}
             and name in claim_names(other_pod)
         ]
         if other_pods:
-            volume = claim["spec"].get("volumeName")
+            volume = claim.spec.get("volumeName")
             return f'Multi-Attach error for volume "{volume}" Volume is already used by pod(s) {", ".join(other_pods)}'
     return ""
 

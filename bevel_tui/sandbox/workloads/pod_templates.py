@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.records.objects import MutableObject, Object, get_metadata
+from bevel_tui.records.objects import MutableObject, Object, Pod
 from bevel_tui.sandbox.workloads.api_writes import ClusterWriter, controlled_by, owner_reference
 from bevel_tui.sandbox.workloads.pod_requirements import missing_account
 from bevel_tui.sandbox.workloads.watch_cache import WatchCache
@@ -36,7 +36,7 @@ async def create_pod(
 
     Raises ApiError(403) if the ServiceAccount is missing, like the admission of a real server.
     """
-    meta = get_metadata(template)
+    meta = Pod(template).meta
     namespace = owner["metadata"]["namespace"]
     body = {**copy.deepcopy(dict(template["spec"])), **(spec or {})}
     body.setdefault("restartPolicy", "Always")
@@ -51,8 +51,8 @@ async def create_pod(
             "metadata": {
                 "name": name,
                 "namespace": namespace,
-                "labels": {**(meta.get("labels") or {}), **labels},
-                "annotations": dict(meta.get("annotations") or {}),
+                "labels": {**meta.mapping("labels"), **labels},
+                "annotations": dict(meta.mapping("annotations")),
                 "ownerReferences": [owner_reference(owner)],
             },
             "spec": body,

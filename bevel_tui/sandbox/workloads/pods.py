@@ -10,7 +10,7 @@ import logging
 from typing import Any
 
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.records.objects import MutableObject, get_status
+from bevel_tui.records.objects import MutableObject, Object, Pod
 from bevel_tui.sandbox.clock import timestamp
 from bevel_tui.sandbox.workloads.containers import ContainerRun
 from bevel_tui.sandbox.workloads.deployments import build_condition
@@ -18,6 +18,7 @@ from bevel_tui.sandbox.workloads.jobs import phase
 from bevel_tui.sandbox.workloads.nodes import find_node
 from bevel_tui.sandbox.workloads.pod_requirements import held_elsewhere, missing_volume
 from bevel_tui.sandbox.workloads.shared_state import Site, World
+from bevel_tui.tasks import stop_tasks
 
 log = logging.getLogger(__name__)
 
@@ -75,15 +76,12 @@ class Kubelet:
 
     def _choose_address(self, pod: MutableObject) -> str:
         self._addresses += 1
-        current_address = get_status(pod).get("podIP")
+        current_address = Pod(pod).status.text("podIP")
         return current_address or f"10.{self.site.number}.{self._addresses // 250}.{self._addresses % 250 + 1}"
 
     async def stop(self) -> None:
         """End all pod tasks. The pods are kept."""
-        tasks = list(self._runs.values())
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
+        await stop_tasks(*self._runs.values())
         self._runs.clear()
 
 
@@ -99,7 +97,7 @@ class PodRun:
         self.namespace: str = pod["metadata"]["namespace"]
         self.name: str = pod["metadata"]["name"]
         self.started: str | None = None
-        self.conditions: dict[str, dict[str, Any]] = {c["type"]: c for c in get_status(pod).get("conditions") or ()}
+        self.conditions: dict[str, Object] = {condition.type: condition.json for condition in Pod(pod).conditions}
         spec = pod["spec"]
         self.init = [ContainerRun(self, c, init=True) for c in spec.get("initContainers") or ()]
         self.main = [ContainerRun(self, c, init=False) for c in spec.get("containers") or ()]
@@ -146,13 +144,13 @@ class PodRun:
 
     def _restore_containers(self) -> bool:
         """Restore a pod that an earlier simulator was running. Returns False if it must be started again."""
-        status = get_status(self.pod)
-        main_statuses = {c["name"]: c for c in (status.get("containerStatuses") or ())}
+        pod = Pod(self.pod)
+        main_statuses = {status.name: status for status in pod.statuses}
         if not all(c.restore(main_statuses.get(c.name)) for c in self.main):
             return False
-        for container, init_status in zip(self.init, status.get("initContainerStatuses") or (), strict=False):
+        for container, init_status in zip(self.init, pod.init_statuses, strict=False):
             container.restore(init_status)
-        self.started = status.get("startTime")
+        self.started = pod.status.get("startTime")
         self._phase = "Running"
         return True
 

@@ -6,7 +6,7 @@ import base64
 from collections.abc import Mapping
 from typing import Any
 
-from bevel_tui.records.objects import Object, get_labels
+from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import ServedPort
 from bevel_tui.sandbox.workloads.behaviour_lookup import ContainerBehaviourMatch, workload_of
 from bevel_tui.sandbox.workloads.services import target_port
@@ -21,12 +21,12 @@ def endpoint_pods(site: Site, service: Object) -> list[Mapping[str, Any]]:
     """The ready pods in the Service's EndpointSlices."""
     namespace, name = service["metadata"]["namespace"], service["metadata"]["name"]
     ready_pods: list[Mapping[str, Any]] = []
-    for piece in site.view.all("EndpointSlice", namespace):
-        if get_labels(piece).get("kubernetes.io/service-name") != name:
+    for endpoint_slice in site.view.read_all("EndpointSlice", namespace):
+        if endpoint_slice.labels.get("kubernetes.io/service-name") != name:
             continue
-        for endpoint in piece.get("endpoints") or ():
-            target = endpoint.get("targetRef") or {}
-            if (endpoint.get("conditions") or {}).get("ready", True) and target.get("kind") == "Pod":
+        for endpoint in endpoint_slice.parts("endpoints"):
+            target = endpoint.part("targetRef")
+            if endpoint.part("conditions").get("ready", True) and target.get("kind") == "Pod":
                 pod = site.view.get("Pod", namespace, target["name"])
                 if pod is not None:
                     ready_pods.append(pod)
@@ -80,7 +80,7 @@ def _with_certificate(
     # a server reads its certificate only at its start
     data = world.identities_shown.get(str(pod["metadata"].get("uid")), {}).get(part.fill(name))
     if data is None:
-        data = (site.view.get("Secret", pod["metadata"]["namespace"], part.fill(name)) or {}).get("data") or {}
+        data = dict(site.view.read("Secret", pod["metadata"]["namespace"], part.fill(name)).data)
     return Component(
         site,
         pod,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from bevel_tui.records.objects import MutableObject, Object, get_labels, get_status
+from bevel_tui.records.objects import JsonView, KubeService, MutableObject, Object, Pod
 from bevel_tui.records.text import address_names
 from bevel_tui.sandbox.clock import Clock
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
@@ -28,9 +28,7 @@ def selected_pods(view: WatchCache, service: Object) -> list[MutableObject]:
     if not selector:
         return []
     return [
-        pod
-        for pod in view.all("Pod", service["metadata"]["namespace"])
-        if all(get_labels(pod).get(k) == v for k, v in selector.items())
+        pod for pod in view.all("Pod", service["metadata"]["namespace"]) if selector.items() <= Pod(pod).labels.items()
     ]
 
 
@@ -63,10 +61,10 @@ class Endpoints:
         self.queue.add((obj["metadata"]["namespace"], obj["metadata"]["name"]))
 
     def _pod(self, _change: str, _kind: str, pod: MutableObject) -> None:
-        labels = get_labels(pod)
+        labels = Pod(pod).labels
         for service in self.view.all("Service", pod["metadata"]["namespace"]):
             selector = service["spec"].get("selector")
-            if selector and all(labels.get(k) == v for k, v in selector.items()):
+            if selector and selector.items() <= labels.items():
                 self._add(service)
 
     async def reconcile(self, key: Key) -> None:
@@ -78,7 +76,9 @@ class Endpoints:
         pods = [
             pod
             for pod in selected_pods(self.view, service)
-            if get_status(pod).get("podIP") and phase(pod) == "Running" and not pod["metadata"].get("deletionTimestamp")
+            if JsonView(pod).flag("status", "podIP")
+            and phase(pod) == "Running"
+            and not pod["metadata"].get("deletionTimestamp")
         ]
         pods.sort(key=lambda p: str(p["metadata"]["name"]))
         ports = [
@@ -223,7 +223,7 @@ class LoadBalancers:
             return
         address = self._choose_free_address()
         ingress = {"ip": address, "ipMode": "VIP"}
-        if any("eks.amazonaws.com/nodegroup" in get_labels(node) for node in self.view.all("Node")):
+        if any("eks.amazonaws.com/nodegroup" in node.labels for node in self.view.read_all("Node")):
             ingress = {"hostname": address_names.make_domain(address, BALANCER_ZONE)}
         await self.cluster_writer.patch(
             "Service", *key, {"status": {"loadBalancer": {"ingress": [ingress]}}}, subresource="status"
@@ -243,6 +243,5 @@ class LoadBalancers:
 
 def balancer_addresses(service: Object) -> list[str]:
     """The addresses of a Service's load balancer."""
-    ingress = (get_status(service).get("loadBalancer") or {}).get("ingress") or ()
-    entries = [str(i.get("ip") or i.get("hostname")) for i in ingress]
+    entries = [str(entry.get("ip") or entry.get("hostname")) for entry in KubeService(service).balancer_entries]
     return [address_names.read_address(entry, BALANCER_ZONE) or entry for entry in entries]

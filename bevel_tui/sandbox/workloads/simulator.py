@@ -24,6 +24,7 @@ from bevel_tui.sandbox.workloads.shared_state import LogSink, Site, World
 from bevel_tui.sandbox.workloads.statefulsets import StatefulSets
 from bevel_tui.sandbox.workloads.volumes import Volumes
 from bevel_tui.sandbox.workloads.watch_cache import WatchCache
+from bevel_tui.tasks import stop_tasks
 
 
 def log_sink(client: KubeClient) -> LogSink:
@@ -109,9 +110,7 @@ class Simulator:
         self.world.sites.pop(self.site.name, None)
         if self._kubelet is not None:
             await self._kubelet.stop()
-        for task in self._tasks:
-            task.cancel()
-        await asyncio.gather(*self._tasks, return_exceptions=True)
+        await stop_tasks(*self._tasks)
         if self._kubelets is not None:
             await self._kubelets.stop()
         await self.site.view.stop()

@@ -5,7 +5,7 @@ from __future__ import annotations
 import copy
 
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.records.objects import MutableObject, get_labels, get_status
+from bevel_tui.records.objects import KubeObject, MutableObject, Object, Pod, Workload
 from bevel_tui.sandbox.workloads.api_writes import ClusterWriter, owner_reference
 from bevel_tui.sandbox.workloads.jobs import is_ready, phase
 from bevel_tui.sandbox.workloads.pod_templates import Controller, create_pod, dependents, template_hash
@@ -13,6 +13,10 @@ from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 from bevel_tui.sandbox.workloads.work_queue import Key
 
 REVISION = "controller-revision-hash"
+
+
+def _revision_of(pod: Object) -> str | None:
+    return Pod(pod).labels.get(REVISION)
 
 
 class StatefulSets(Controller):
@@ -43,10 +47,10 @@ class StatefulSets(Controller):
         await self._run_pass(owner, pods, wanted_replicas, update)
         pods = self._find_pods(owner)
         current_set = self.view.get("StatefulSet", namespace, name) or owner
-        updated = [p for p in pods.values() if get_labels(p).get(REVISION) == update]
+        updated = [p for p in pods.values() if _revision_of(p) == update]
         ready_pods = [p for p in pods.values() if is_ready(p)]
-        current = get_status(current_set).get("currentRevision") or update
-        rolling = (owner["spec"].get("updateStrategy") or {}).get("type") != "OnDelete"
+        current = Workload(current_set).status.text("currentRevision") or update
+        rolling = Workload(owner).spec.text("updateStrategy", "type") != "OnDelete"
         if rolling and len(updated) == len(pods) == wanted_replicas and len(ready_pods) == wanted_replicas:
             current = update
         await self.cluster_writer.status(
@@ -56,7 +60,7 @@ class StatefulSets(Controller):
                 "replicas": len(pods),
                 "readyReplicas": len(ready_pods),
                 "availableReplicas": len(ready_pods),
-                "currentReplicas": sum(get_labels(p).get(REVISION) == current for p in pods.values()),
+                "currentReplicas": sum(_revision_of(p) == current for p in pods.values()),
                 "updatedReplicas": len(updated),
                 "currentRevision": current,
                 "updateRevision": update,
@@ -106,10 +110,10 @@ class StatefulSets(Controller):
             )
             if ordered:
                 return
-        strategy = owner["spec"].get("updateStrategy") or {}
+        strategy = Workload(owner).spec.part("updateStrategy")
         if strategy.get("type") == "OnDelete":
             return
-        partition = int((strategy.get("rollingUpdate") or {}).get("partition") or 0)
+        partition = strategy.number("rollingUpdate", "partition")
         for number in sorted((n for n in pods if partition <= n < wanted_replicas), reverse=True):
             if self._is_outdated(pods[number], update):
                 await self.cluster_writer.delete(pods[number])
@@ -121,7 +125,7 @@ class StatefulSets(Controller):
                 return
 
     def _is_outdated(self, pod: MutableObject, update: str) -> bool:
-        return bool(get_labels(pod).get(REVISION) != update and not pod["metadata"].get("deletionTimestamp"))
+        return _revision_of(pod) != update and not Pod(pod).is_being_deleted
 
     def _record_event(self, owner: MutableObject, reason: str, message: str) -> None:
         self.cluster_writer.event(
@@ -152,10 +156,7 @@ class StatefulSets(Controller):
                         "metadata": {
                             "name": claim,
                             "namespace": namespace,
-                            "labels": {
-                                **(owner["spec"]["selector"].get("matchLabels") or {}),
-                                **get_labels(template),
-                            },
+                            "labels": {**Workload(owner).match_labels, **KubeObject(template).labels},
                         },
                         "spec": {"volumeMode": "Filesystem", **copy.deepcopy(template["spec"])},
                     }

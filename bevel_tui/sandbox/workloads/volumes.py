@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from bevel_tui.records.objects import MutableObject, Object, get_annotations, get_status
+from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
 from bevel_tui.records.text.quantities import quantity
 from bevel_tui.sandbox.clock import Clock
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
@@ -89,9 +89,9 @@ class Volumes:
 
     def _volume(self, change: str, _kind: str, volume: MutableObject) -> None:
         """Queue the unbound claims if a volume without a claim appears."""
-        if change != "DELETED" and not (volume["spec"].get("claimRef") or {}).get("uid"):
+        if change != "DELETED" and not JsonView(volume).value("spec", "claimRef", "uid"):
             for claim in self.view.all("PersistentVolumeClaim"):
-                if get_status(claim).get("phase") != "Bound":
+                if KubeObject(claim).phase != "Bound":
                     self._handle_change("", "", claim)
 
     def _pod(self, change: str, _kind: str, pod: MutableObject) -> None:
@@ -107,7 +107,7 @@ class Volumes:
         claim = self.view.get("PersistentVolumeClaim", *key)
         if claim is None or claim["metadata"].get("deletionTimestamp"):
             return
-        if get_status(claim).get("phase") in {"Bound", "Lost"}:
+        if KubeObject(claim).phase in {"Bound", "Lost"}:
             await self._expand_volume(claim)
             return
         if await self._bind_existing(claim):
@@ -138,7 +138,7 @@ class Volumes:
                 claim, "Normal", "WaitForFirstConsumer", "waiting for first consumer to be created before binding"
             )
             return await self._set_pending(claim)
-        if (claim["spec"].get("dataSource") or {}).get("kind") == "VolumeSnapshot":
+        if JsonView(claim).text("spec", "dataSource", "kind") == "VolumeSnapshot":
             return await self._leave_to_driver(claim, str(storage_class["provisioner"]))
         if not self._has_driver(str(storage_class["provisioner"])):
             return await self._leave_to_driver(claim, str(storage_class["provisioner"]))
@@ -163,8 +163,8 @@ class Volumes:
         return self._cloud == driver
 
     def _has_cloud_volumes(self) -> bool:
-        for volume in self.view.all("PersistentVolume"):
-            provisioner = get_annotations(volume).get(PROVISIONED_BY, "")
+        for volume in self.view.read_all("PersistentVolume"):
+            provisioner = volume.annotations.get(PROVISIONED_BY, "")
             if CLOUD_DRIVERS.get(provisioner, provisioner) in CLOUD_DRIVERS.values():
                 return True
         return False
@@ -173,7 +173,7 @@ class Volumes:
         """Leave a claim to a driver that this module does not simulate, such as one with snapshots: it acts once the
         claim has its name [kubernetes: pkg/controller/volume/persistentvolume, provisionClaimOperationExternal]."""
         meta = claim["metadata"]
-        if self.binder and STORAGE_PROVISIONER not in (meta.get("annotations") or {}):
+        if self.binder and STORAGE_PROVISIONER not in KubeObject(claim).annotations:
             annotation_patch = {"metadata": {"annotations": {STORAGE_PROVISIONER: provisioner}}}
             await self.cluster_writer.patch("PersistentVolumeClaim", meta["namespace"], meta["name"], annotation_patch)
         self._report_waiting(
@@ -189,7 +189,7 @@ class Volumes:
     async def _release_volume(self, uid: str) -> None:
         """Release the volume of a deleted claim, and delete it if its reclaim policy is Delete."""
         for volume in self.view.all("PersistentVolume"):
-            if (volume["spec"].get("claimRef") or {}).get("uid") != uid:
+            if JsonView(volume).value("spec", "claimRef", "uid") != uid:
                 continue
             if self.binder:
                 await self.cluster_writer.status(volume, {"phase": "Released"})
@@ -198,8 +198,8 @@ class Volumes:
 
     async def _expand_volume(self, claim: MutableObject) -> None:
         """Expand a volume to the size that its claim requests, without a restart, like a CSI driver's resizer."""
-        requested_size = ((claim["spec"].get("resources") or {}).get("requests") or {}).get("storage")
-        current_size = (get_status(claim).get("capacity") or {}).get("storage")
+        requested_size = JsonView(claim).mapping("spec", "resources", "requests").get("storage")
+        current_size = JsonView(claim).value("status", "capacity", "storage")
         if not requested_size or not current_size or quantity(requested_size) <= quantity(current_size):
             return
         size, meta = {"storage": requested_size}, claim["metadata"]
@@ -225,7 +225,7 @@ class Volumes:
             return bool(volume_name)
         volume = self.view.get("PersistentVolume", None, volume_name) if volume_name else None
         for each in self.view.all("PersistentVolume") if not volume_name else ():
-            claim_reference = each["spec"].get("claimRef") or {}
+            claim_reference = JsonView(each).part("spec", "claimRef")
             if (claim_reference.get("namespace"), claim_reference.get("name")) == (
                 meta["namespace"],
                 meta["name"],
@@ -235,7 +235,7 @@ class Volumes:
             if volume_name:
                 await self._set_pending(claim)
             return bool(volume_name)
-        holder = volume["spec"].get("claimRef") or {}
+        holder = JsonView(volume).part("spec", "claimRef")
         if holder.get("uid") not in {None, meta["uid"]}:
             name = volume["metadata"]["name"]
             self._report_waiting(
@@ -257,9 +257,9 @@ class Volumes:
         return True
 
     def _find_default_class(self) -> str | None:
-        for storage_class in self.view.all("StorageClass"):
-            if get_annotations(storage_class).get(DEFAULT_CLASS) == "true":
-                return str(storage_class["metadata"]["name"])
+        for storage_class in self.view.read_all("StorageClass"):
+            if storage_class.annotations.get(DEFAULT_CLASS) == "true":
+                return storage_class.name
         return None
 
     def _report_waiting(self, claim: MutableObject, kind: str, reason: str, message: str) -> None:
@@ -274,7 +274,7 @@ class Volumes:
         meta = claim["metadata"]
         volume = f"pvc-{meta['uid']}"
         modes = claim["spec"].get("accessModes") or ["ReadWriteOnce"]
-        size = ((claim["spec"].get("resources") or {}).get("requests") or {}).get("storage", "1Gi")
+        size = JsonView(claim).mapping("spec", "resources", "requests").get("storage", "1Gi")
         await self.clock.sleep(BIND_SECONDS)
         created_volume = await self.cluster_writer.create(_build_volume(volume, claim, storage_class, modes, size))
         if not self.binder:

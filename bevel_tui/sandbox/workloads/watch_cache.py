@@ -14,8 +14,9 @@ from typing import TypeVar
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.records.gateways.facts import AMBASSADOR_API, GATEWAY_API, GATEWAY_API_ROUTES
-from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, MutableObject, Object, get_spec, get_status
+from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, KubeObject, MutableObject, Object
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.tasks import stop_tasks
 
 Listener = Callable[[str, str, MutableObject], None]
 T = TypeVar("T")
@@ -89,6 +90,14 @@ class WatchCache:
     def get(self, kind: str, namespace: str | None, name: str) -> MutableObject | None:
         """One object from the cache."""
         return self._objects[kind].get((namespace, name))
+
+    def read(self, kind: str, namespace: str | None, name: str) -> KubeObject:
+        """Like `get`, as a view. It is empty if the object does not exist."""
+        return KubeObject(self.get(kind, namespace, name))
+
+    def read_all(self, kind: str, namespace: str | None = None) -> list[KubeObject]:
+        """Like `all`, as views."""
+        return [KubeObject(obj) for obj in self.all(kind, namespace)]
 
     def all(self, kind: str, namespace: str | None = None) -> list[MutableObject]:
         """All objects of a kind, or those in one namespace."""
@@ -166,10 +175,7 @@ class WatchCache:
 
     async def stop(self) -> None:
         """End all watches."""
-        tasks = list(self._tasks.values())
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
+        await stop_tasks(*self._tasks.values())
         self._tasks.clear()
 
     def _follow(self, kind: str, api_version: str) -> asyncio.Future[None]:
@@ -214,20 +220,17 @@ class WatchCache:
                 self.put(obj)
 
     def _route_kinds(self, change: str, _: str, crd: MutableObject) -> None:
-        names = get_spec(crd).get("names", {})
-        kind = names.get("kind", "")
-        if kind not in ROUTES or crd["metadata"]["name"].partition(".")[2] != ROUTES[kind].partition("/")[0]:
+        definition = KubeObject(crd)
+        kind = definition.spec.text("names", "kind")
+        if kind not in ROUTES or definition.name.partition(".")[2] != ROUTES[kind].partition("/")[0]:
             return
-        established = any(
-            c["type"] == "Established" and c["status"] == "True" for c in get_status(crd).get("conditions") or ()
-        )
         running = self._tasks.get(kind)
         if change == "DELETED":
             if running is not None:
                 running.cancel()
             for obj in self.all(kind):
                 self.drop(obj)
-        elif established and (running is None or running.done()):
+        elif definition.condition("Established").is_true and (running is None or running.done()):
             # the result is not awaited, because routes apply only after the watch has reported them
             self._follow(kind, ROUTES[kind]).add_done_callback(lambda f: f.cancelled() or f.exception())
 

@@ -7,9 +7,8 @@ Service has a ready endpoint or if they are reached by a URL.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any
 
-from bevel_tui.records.objects import MutableObject, get_labels
+from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.apiserver.kinds import Kind
 from bevel_tui.sandbox.apiserver.selectors import label_map
@@ -24,7 +23,7 @@ def call_webhooks(store: Store, kind: Kind, obj: MutableObject, operation: str) 
     if kind.group == _GROUP:  # nothing may lock its own remedy out
         return
     for hook in _find_matching_webhooks(store, kind, obj, operation):
-        service = (hook.get("clientConfig") or {}).get("service") or {}
+        service = hook.part("clientConfig", "service")
         absence_reason = _find_absence_reason(store, service) if service else ""
         if absence_reason and hook.get("failurePolicy", "Fail") == "Fail":
             host = f"{service['name']}.{service['namespace']}.svc:{service.get('port') or 443}"
@@ -37,24 +36,23 @@ def call_webhooks(store: Store, kind: Kind, obj: MutableObject, operation: str) 
             )  # fmt: skip
 
 
-def _find_matching_webhooks(store: Store, kind: Kind, obj: MutableObject, operation: str) -> Iterator[dict[str, Any]]:
+def _find_matching_webhooks(store: Store, kind: Kind, obj: MutableObject, operation: str) -> Iterator[JsonView]:
     """The webhooks that match a write, mutating ones first."""
     namespace = obj["metadata"].get("namespace")
     space = store.get("namespaces", None, namespace) if namespace else None
-    around = get_labels(space or obj) if namespace or kind.kind == "Namespace" else None
+    labels = KubeObject(obj).labels
+    around = KubeObject(space or obj).labels if namespace or kind.kind == "Namespace" else None
     for plural in _PLURALS:
-        for config in sorted(
-            store.collection(plural).all(None), key=lambda configuration: str(configuration["metadata"]["name"])
-        ):
-            for hook in config.get("webhooks") or ():
-                matches_object = label_map(hook.get("objectSelector"))(get_labels(obj))
+        for config in sorted(map(KubeObject, store.collection(plural).all(None)), key=lambda config: config.name):
+            for hook in config.parts("webhooks"):
+                matches_object = label_map(hook.get("objectSelector"))(labels)
                 if not matches_object or (around is not None and not label_map(hook.get("namespaceSelector"))(around)):
                     continue
                 if any(_rule_matches(rule, kind, operation) for rule in hook.get("rules") or ()):
                     yield hook
 
 
-def _rule_matches(rule: dict[str, Any], kind: Kind, operation: str) -> bool:
+def _rule_matches(rule: Object, kind: Kind, operation: str) -> bool:
     required_values = ((kind.group, "apiGroups"), (kind.version, "apiVersions"), (operation, "operations"))
     if not all({"*", value} & set(rule.get(field) or ()) for value, field in required_values):
         return False
@@ -62,14 +60,14 @@ def _rule_matches(rule: dict[str, Any], kind: Kind, operation: str) -> bool:
     return bool({"*", "*/*", kind.plural} & set(rule.get("resources") or ())) and rule.get("scope", "*") in {"*", scope}
 
 
-def _find_absence_reason(store: Store, service: dict[str, Any]) -> str:
+def _find_absence_reason(store: Store, service: JsonView) -> str:
     """The reason why a webhook's Service cannot be reached. Empty if an endpoint is ready."""
     namespace, name = service["namespace"], service["name"]
     if store.get("services", namespace, name) is None:
         return f'service "{name}" not found'
-    for entry in store.collection("endpointslices.discovery.k8s.io").all(namespace):
-        if get_labels(entry).get("kubernetes.io/service-name") == name and any(
-            (endpoint.get("conditions") or {}).get("ready") is not False for endpoint in entry.get("endpoints") or ()
-        ):
+    for endpoint_slice in map(KubeObject, store.collection("endpointslices.discovery.k8s.io").all(namespace)):
+        if endpoint_slice.labels.get("kubernetes.io/service-name") != name:
+            continue
+        if any(endpoint.value("conditions", "ready") is not False for endpoint in endpoint_slice.parts("endpoints")):
             return ""
     return f'no endpoints available for service "{name}"'

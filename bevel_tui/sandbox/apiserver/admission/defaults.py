@@ -10,7 +10,14 @@ import base64
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from bevel_tui.records.objects import MutableObject, Object, get_labels, get_spec
+from bevel_tui.records.objects import (
+    JsonView,
+    KubeObject,
+    MutableObject,
+    Object,
+    Workload,
+    get_mutable,
+)
 from bevel_tui.sandbox.apiserver.admission.object_names import wrong
 from bevel_tui.sandbox.apiserver.admission.pod_defaults import (
     fill_pod,
@@ -150,7 +157,7 @@ def _job_identity(obj: MutableObject, old: MutableObject | None) -> None:
     spec = obj["spec"]
     if old is not None:
         # an apply without the generated values must not remove them
-        template = get_labels(old["spec"].get("template", {}))
+        template = Workload(old).template.labels
         generated = {k: v for k, v in template.items() if k.endswith(("controller-uid", "job-name"))}
         spec["template"]["metadata"].setdefault("labels", {})
         for key, value in generated.items():
@@ -235,11 +242,12 @@ def _fill_definition(obj: MutableObject) -> None:
 
 def _limit_range(obj: MutableObject) -> None:
     """Set defaults for containers from the bounds [kubernetes: pkg/apis/core/v1/defaults.go]."""
-    for limit in get_spec(obj).get("limits") or ():
+    for limit in get_mutable(obj, "spec").get("limits") or ():
         if limit.get("type") != "Container":
             continue
-        most = {**(limit.get("max") or {}), **(limit.get("default") or {})}
-        default_requests = {**(limit.get("min") or {}), **most, **(limit.get("defaultRequest") or {})}
+        bounds = JsonView(limit)
+        most = {**bounds.mapping("max"), **bounds.mapping("default")}
+        default_requests = {**bounds.mapping("min"), **most, **bounds.mapping("defaultRequest")}
         limit.update(
             {name: values for name, values in (("default", most), ("defaultRequest", default_requests)) if values}
         )
@@ -309,7 +317,7 @@ def allocate_addresses(
     range."""
     spec = service["spec"]
     other_services = [s for s in services if s["metadata"]["uid"] != service["metadata"]["uid"]]
-    old_spec = get_spec(old or {})
+    old_spec = KubeObject(old).spec
     if spec["type"] == "ExternalName":
         for key in ("clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy"):
             spec.pop(key, None)

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
-from typing import Any
 
-from bevel_tui.records.objects import MutableObject, get_spec, get_status
+from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
 from bevel_tui.sandbox.apiserver.admission.object_names import wrong
 from bevel_tui.sandbox.apiserver.errors import Cause
 
@@ -18,31 +17,24 @@ def forbidden_changes(resource: str, old: MutableObject, new: MutableObject) -> 
 
 
 def _check_unchanged(field: str, old: MutableObject, new: MutableObject) -> list[Cause]:
-    def at(obj: Any) -> Any:
-        for key in field.split("."):
-            obj = (obj or {}).get(key)
-        return obj
-
-    value = at(new)
-    return [] if at(old) == value else [wrong(field, value, "field is immutable")]
+    path = field.split(".")
+    value = JsonView(new).value(*path)
+    return [] if JsonView(old).value(*path) == value else [wrong(field, value, "field is immutable")]
 
 
 _STATEFUL = "replicas, ordinals, template, updateStrategy, revisionHistoryLimit, persistentVolumeClaimRetentionPolicy and minReadySeconds"  # fmt: skip
 
 
+def _spec_without(obj: Object, fields: set[str]) -> dict[str, object]:
+    return {field: value for field, value in KubeObject(obj).spec.items() if field not in fields}
+
+
 def _stateful_set_change(old: MutableObject, new: MutableObject) -> list[Cause]:
     allowed = set(_STATEFUL.replace(" and ", ", ").split(", "))
-
-    def rest(obj: MutableObject) -> dict[str, Any]:
-        return {k: v for k, v in get_spec(obj).items() if k not in allowed}
-
-    if rest(old) == rest(new):
+    if _spec_without(old, allowed) == _spec_without(new, allowed):
         return []
-    text = (
-        "Forbidden: updates to statefulset spec for fields other than "
-        f"'{_STATEFUL.replace(', ', chr(39) + ', ' + chr(39)).replace(' and ', chr(39) + ' and ' + chr(39))}' are "
-        "forbidden"
-    )
+    quoted_fields = _STATEFUL.replace(", ", "', '").replace(" and ", "' and '")
+    text = f"Forbidden: updates to statefulset spec for fields other than '{quoted_fields}' are forbidden"
     return [Cause("FieldValueForbidden", text, "spec")]
 
 
@@ -64,14 +56,11 @@ def _data_change(old: MutableObject, new: MutableObject) -> list[Cause]:
 
 
 def _claim_change(old: MutableObject, new: MutableObject) -> list[Cause]:
-    bound = get_status(old).get("phase") == "Bound"
-    changing = {"volumeName", *({"resources", "volumeAttributesClassName"} if bound else ())}
-
-    def rest(obj: MutableObject) -> dict[str, Any]:
-        return {k: v for k, v in get_spec(obj).items() if k not in changing}
-
-    old_volume, new_volume = get_spec(old).get("volumeName"), get_spec(new).get("volumeName")
-    old_spec, new_spec = rest(old), rest(new)
+    changing = {"volumeName"}
+    if KubeObject(old).phase == "Bound":
+        changing |= {"resources", "volumeAttributesClassName"}
+    old_volume, new_volume = (JsonView(claim).text("spec", "volumeName") for claim in (old, new))
+    old_spec, new_spec = _spec_without(old, changing), _spec_without(new, changing)
     if "storageClassName" not in old_spec:  # a default that came later (KEP-3333)
         new_spec.pop("storageClassName", None)
     if old_spec == new_spec and (not old_volume or old_volume == new_volume):
@@ -97,8 +86,8 @@ def _role_ref_fixed(old: MutableObject, new: MutableObject) -> list[Cause]:
 
 
 def _pod_change(old: MutableObject, new: MutableObject) -> list[Cause]:
-    def rest(obj: MutableObject) -> Any:
-        spec = json.loads(json.dumps(get_spec(obj)))
+    def rest(obj: MutableObject) -> object:
+        spec = json.loads(json.dumps(KubeObject(obj).spec.json))
         for group in ("containers", "initContainers"):
             for container in spec.get(group) or ():
                 container.pop("image", None)

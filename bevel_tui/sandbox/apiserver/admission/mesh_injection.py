@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bevel_tui.records.objects import MutableObject, get_annotations, get_labels
+from bevel_tui.records.objects import KubeObject, MutableObject, Pod
 from bevel_tui.sandbox.apiserver.store import Store
 
 #: by the name of the container: the mark of a namespace, that of a pod which leaves the mesh, and the image
@@ -14,8 +14,8 @@ PROXIES = {
 
 def inject_proxies(store: Store, pod: MutableObject) -> None:
     """Add the proxy of each mesh that the pod is in."""
-    namespace = store.get("namespaces", None, pod["metadata"]["namespace"]) or {}
-    namespace_marks, pod_marks = ({**get_labels(owner), **get_annotations(owner)} for owner in (namespace, pod))
+    namespace = KubeObject(store.get("namespaces", None, pod["metadata"]["namespace"]))
+    namespace_marks, pod_marks = ({**owner.labels, **owner.annotations} for owner in (namespace, Pod(pod)))
     for name, (switch, exemption, image) in PROXIES.items():
         if namespace_marks.get(switch) == "enabled" and exemption not in pod_marks.items():
             security = {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}, "runAsNonRoot": True}

@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from bevel_tui.records.objects import Object
+from bevel_tui.records.objects import JsonView, Object
 from bevel_tui.sandbox.apiserver.errors import Cause
 from bevel_tui.sandbox.apiserver.kinds import Kind
 
@@ -68,33 +68,34 @@ def _format_go_value(value: Any) -> str:
     )
 
 
-def check_metadata(kind: Kind, meta: Object) -> list[Cause]:
-    causes = []
-    name = meta.get("name") or ""
+def _check_name(kind: Kind, name: str) -> list[Cause]:
     if not name:
-        causes.append(required("metadata.name", "Required value: name or generateName is required"))
-    elif kind.plural in _PATH_NAMES:
+        return [required("metadata.name", "Required value: name or generateName is required")]
+    if kind.plural in _PATH_NAMES:
         if name in {".", ".."} or "/" in name or "%" in name:
-            causes.append(wrong("metadata.name", name, "may not contain '/' or '%', or be '.' or '..'"))
-    elif kind.resource == "services":
-        causes += check_pattern("metadata.name", name, _DNS_1035, 63, _1035_TEXT)
-    elif kind.resource == "namespaces":
-        causes += check_pattern("metadata.name", name, DNS_LABEL, 63, LABEL_TEXT)
-    else:
-        causes += check_pattern("metadata.name", name, _DNS_SUBDOMAIN, 253, _SUBDOMAIN_TEXT)
-    causes += check_labels(meta.get("labels") or {}, "metadata.labels")
-    for key in meta.get("annotations") or {}:
+            return [wrong("metadata.name", name, "may not contain '/' or '%', or be '.' or '..'")]
+        return []
+    if kind.resource == "services":
+        return check_pattern("metadata.name", name, _DNS_1035, 63, _1035_TEXT)
+    if kind.resource == "namespaces":
+        return check_pattern("metadata.name", name, DNS_LABEL, 63, LABEL_TEXT)
+    return check_pattern("metadata.name", name, _DNS_SUBDOMAIN, 253, _SUBDOMAIN_TEXT)
+
+
+def check_metadata(kind: Kind, metadata: Object) -> list[Cause]:
+    meta = JsonView(metadata)
+    causes = _check_name(kind, meta.text("name")) + check_labels(meta.mapping("labels"), "metadata.labels")
+    annotations = meta.mapping("annotations")
+    for key in annotations:
         causes += _check_qualified_name(key.lower(), "metadata.annotations", shown=key)
-    size = sum(len(k) + len(v) for k, v in (meta.get("annotations") or {}).items())
-    if size > 256 * 1024:
+    if sum(len(key) + len(value) for key, value in annotations.items()) > 256 * 1024:
         causes.append(Cause("FieldValueTooLong", "Too long: may not be more than 262144 bytes", "metadata.annotations"))
-    for n, finalizer in enumerate(meta.get("finalizers") or ()):
-        wrong_name = _check_qualified_name(finalizer, "metadata.finalizers")
-        causes += wrong_name
+    for n, finalizer in enumerate(meta.texts("finalizers")):
+        causes += _check_qualified_name(finalizer, "metadata.finalizers")
         if "/" not in finalizer and finalizer not in _FINALIZERS:
             text = "name is neither a standard finalizer name nor is it fully qualified"
             causes.append(wrong(f"metadata.finalizers[{n}]", finalizer, text))
-    for n, ref in enumerate(meta.get("ownerReferences") or ()):
+    for n, ref in enumerate(meta.parts("ownerReferences")):
         for key in ("apiVersion", "kind", "name", "uid"):
             if not ref.get(key):
                 causes.append(wrong(f"metadata.ownerReferences[{n}].{key}", "", f"{key} must not be empty"))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from bevel_tui.records.objects import MutableObject
+from bevel_tui.records.objects import MutableObject, Pod, get_mutable
 from bevel_tui.sandbox.apiserver.errors import forbidden
 from bevel_tui.sandbox.apiserver.store import Store
 
@@ -44,11 +44,11 @@ def _fill_container(container: MutableObject) -> None:
         set_missing(port, protocol="TCP")
     for name in ("livenessProbe", "readinessProbe", "startupProbe"):
         _fill_probe(container.get(name))
-    for handler in (container.get("lifecycle") or {}).values():
+    for handler in get_mutable(container, "lifecycle").values():
         if isinstance(handler, dict):
             _fill_handler(handler)
     for env in container.get("env") or ():
-        field = (env.get("valueFrom") or {}).get("fieldRef")
+        field = get_mutable(env, "valueFrom").get("fieldRef")
         if field is not None:
             set_missing(field, apiVersion="v1")
 
@@ -80,7 +80,7 @@ def pod_template_spec(spec: MutableObject) -> None:
                 set_missing(volume[name], defaultMode=420)
         if volume.get("hostPath") is not None:
             set_missing(volume["hostPath"], type="")
-        for source in (volume.get("projected") or {}).get("sources") or ():
+        for source in get_mutable(volume, "projected").get("sources") or ():
             if source.get("serviceAccountToken") is not None:
                 set_missing(source["serviceAccountToken"], expirationSeconds=3600)
 
@@ -92,7 +92,7 @@ def fill_pod(obj: MutableObject) -> None:
     # a missing request equals the limit, in pods but not in templates
     for container in [*(spec.get("initContainers") or ()), *(spec.get("containers") or ())]:
         resources = container["resources"]
-        for name, limit in (resources.get("limits") or {}).items():
+        for name, limit in get_mutable(resources, "limits").items():
             resources.setdefault("requests", {}).setdefault(name, limit)
     set_missing(
         spec, serviceAccountName="default", enableServiceLinks=True, preemptionPolicy="PreemptLowerPriority", priority=0
@@ -112,14 +112,10 @@ def fill_pod(obj: MutableObject) -> None:
 
 def quality_of_service(obj: MutableObject) -> str:
     """A pod's quality of service class."""
-    containers = obj["spec"].get("containers") or ()
-    resource_specs = [c.get("resources") or {} for c in containers]
-    if not any(r.get("requests") or r.get("limits") for r in resource_specs):
+    containers = Pod(obj).pod_spec.containers
+    if not any(container.requests or container.limits for container in containers):
         return "BestEffort"
-    full = all(
-        {"cpu", "memory"} <= (r.get("limits") or {}).keys() and r.get("requests") == r.get("limits")
-        for r in resource_specs
-    )
+    full = all({"cpu", "memory"} <= c.limits.keys() and c.requests == c.limits for c in containers)
     return "Guaranteed" if full else "Burstable"
 
 

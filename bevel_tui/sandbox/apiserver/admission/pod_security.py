@@ -7,9 +7,8 @@ of SELinux options, /proc mounts and probe hosts.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
-from typing import Any
 
-from bevel_tui.records.objects import MutableObject, get_labels
+from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, PodSpec
 from bevel_tui.sandbox.apiserver.errors import forbidden
 from bevel_tui.sandbox.apiserver.store import Store
 
@@ -67,8 +66,7 @@ _SECCOMP = frozenset({"RuntimeDefault", "Localhost"})
 
 def check_pod(store: Store, pod: MutableObject) -> None:
     """Raise Refusal(403) for a new pod that violates the level of its namespace."""
-    space = store.get("namespaces", None, pod["metadata"]["namespace"]) or {}
-    labels = get_labels(space)
+    labels = KubeObject(store.get("namespaces", None, pod["metadata"]["namespace"])).labels
     level, version = labels.get(_ENFORCE, "privileged"), labels.get(f"{_ENFORCE}-version", "latest")
     if level not in {"baseline", "restricted"}:
         return
@@ -100,9 +98,13 @@ def violations(spec: MutableObject, level: str) -> Iterator[Violation]:
             yield violation
 
 
-def _security_contexts(spec: MutableObject) -> Iterator[tuple[str, dict[str, Any]]]:
-    for container in [*(spec.get("initContainers") or ()), *(spec.get("containers") or ())]:
-        yield container["name"], container.get("securityContext") or {}
+def _pod_context(spec: MutableObject) -> JsonView:
+    return JsonView(spec).part("securityContext")
+
+
+def _security_contexts(spec: MutableObject) -> Iterator[tuple[str, JsonView]]:
+    for container in PodSpec(spec).all_containers:
+        yield container.name, container.part("securityContext")
 
 
 def _quote_names(names: Iterable[str]) -> str:
@@ -118,10 +120,7 @@ def _describe_names(noun: str, names: list[str]) -> str:
 
 
 def _check_capabilities(spec: MutableObject) -> Violation | None:
-    bad = {
-        name: set((c.get("capabilities") or {}).get("add") or ()) - _CAPABILITIES
-        for name, c in _security_contexts(spec)
-    }
+    bad = {name: set(c.texts("capabilities", "add")) - _CAPABILITIES for name, c in _security_contexts(spec)}
     names = [name for name, added in bad.items() if added]
     added = sorted(set().union(*bad.values()))
     details = f"{_describe_names('container', names)} must not include {_quote_names(added)} in securityContext.capabilities.add"
@@ -161,12 +160,12 @@ def _check_privileged(spec: MutableObject) -> Violation | None:
 def _check_seccomp(spec: MutableObject) -> Violation | None:
     return _set_badly(
         spec, "seccompProfile", "must not set securityContext.seccompProfile.type to",
-        lambda context: (context.get("seccompProfile") or {}).get("type", "RuntimeDefault"), _SECCOMP,
+        lambda context: context.part("seccompProfile").get("type", "RuntimeDefault"), _SECCOMP,
     )  # fmt: skip
 
 
 def _check_sysctls(spec: MutableObject) -> Violation | None:
-    requested_sysctls = [sysctl["name"] for sysctl in (spec.get("securityContext") or {}).get("sysctls") or ()]
+    requested_sysctls = [sysctl["name"] for sysctl in _pod_context(spec).parts("sysctls")]
     bad = [name for name in requested_sysctls if name not in _SYSCTLS]
     return ("forbidden sysctls", ", ".join(bad)) if bad else None
 
@@ -183,10 +182,9 @@ def _check_escalation(spec: MutableObject) -> Violation | None:
 def _all_dropped(spec: MutableObject) -> Violation | None:
     keeping_containers, adding, added = [], [], set()
     for name, context in _security_contexts(spec):
-        capabilities = context.get("capabilities") or {}
-        if "ALL" not in (capabilities.get("drop") or ()):
+        if "ALL" not in context.texts("capabilities", "drop"):
             keeping_containers.append(name)
-        if more := set(capabilities.get("add") or ()) - {"NET_BIND_SERVICE"}:
+        if more := set(context.texts("capabilities", "add")) - {"NET_BIND_SERVICE"}:
             adding.append(name)
             added |= more
     messages = (
@@ -209,7 +207,7 @@ def _volume_types(spec: MutableObject) -> Violation | None:
 
 
 def _not_root(spec: MutableObject) -> Violation | None:
-    pod_setting = (spec.get("securityContext") or {}).get("runAsNonRoot")
+    pod_setting = _pod_context(spec).get("runAsNonRoot")
     setters = ["pod"] if pod_setting is False else []
     root_containers = [name for name, context in _security_contexts(spec) if context.get("runAsNonRoot") is False]
     setters += [_describe_names("container", root_containers)] if root_containers else []
@@ -223,7 +221,7 @@ def _not_root(spec: MutableObject) -> Violation | None:
 
 
 def _user_zero(spec: MutableObject) -> Violation | None:
-    setters = ["pod"] if (spec.get("securityContext") or {}).get("runAsUser") == 0 else []
+    setters = ["pod"] if _pod_context(spec).get("runAsUser") == 0 else []
     names = [name for name, context in _security_contexts(spec) if context.get("runAsUser") == 0]
     setters += [_describe_names("container", names)] if names else []
     return ("runAsUser=0", f"{' and '.join(setters)} must not set runAsUser=0") if setters else None
@@ -231,7 +229,7 @@ def _user_zero(spec: MutableObject) -> Violation | None:
 
 def _seccomp_set(spec: MutableObject) -> Violation | None:
     bad = _check_seccomp(spec)
-    if bad is not None or (spec.get("securityContext") or {}).get("seccompProfile"):
+    if bad is not None or _pod_context(spec).get("seccompProfile"):
         return bad
     silent = [name for name, context in _security_contexts(spec) if not context.get("seccompProfile")]
     details = f'pod or {_describe_names("container", silent)} must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost"'
@@ -239,10 +237,10 @@ def _seccomp_set(spec: MutableObject) -> Violation | None:
 
 
 def _set_badly(
-    spec: MutableObject, reason: str, requirement: str, value: Callable[[dict[str, Any]], str], allowed: frozenset[str]
+    spec: MutableObject, reason: str, requirement: str, value: Callable[[JsonView], str], allowed: frozenset[str]
 ) -> Violation | None:
     """The violation if the pod or its containers set a forbidden value. None if all values are allowed."""
-    pod_value = value(spec.get("securityContext") or {})
+    pod_value = value(_pod_context(spec))
     container_values = {name: value(context) for name, context in _security_contexts(spec)}
     names = [name for name, used_value in container_values.items() if used_value not in allowed]
     setters = (["pod"] if pod_value not in allowed else []) + ([_describe_names("container", names)] if names else [])

@@ -6,9 +6,18 @@ import asyncio
 import re
 from collections.abc import Iterable, Mapping
 from decimal import Decimal
+from operator import gt, lt
 from typing import Any
 
-from bevel_tui.records.objects import MutableObject, get_spec, get_status
+from bevel_tui.records.objects import (
+    ContainerSpec,
+    JsonView,
+    KubeObject,
+    MutableObject,
+    Object,
+    Pod,
+    get_mutable,
+)
 from bevel_tui.records.text.quantities import FACTORS, quantity
 from bevel_tui.sandbox.apiserver.errors import forbidden
 from bevel_tui.sandbox.apiserver.kinds import Kind
@@ -26,26 +35,22 @@ _PLAIN = {
 }
 
 
-def _is_terminal(obj: MutableObject) -> bool:
-    return get_status(obj).get("phase") in {"Succeeded", "Failed"}
-
-
 def usage_of(kind: Kind, obj: MutableObject) -> dict[str, Decimal]:
     """An object's usage, by the names in quotas."""
     used: dict[str, Decimal] = {f"count/{kind.resource}": Decimal(1)}
     if kind.resource in _PLAIN:
         used[kind.resource] = Decimal(1)
-    spec = get_spec(obj)
+    spec = KubeObject(obj).spec
     if kind.resource == "pods":
-        if _is_terminal(obj):
+        if Pod(obj).phase in {"Succeeded", "Failed"}:
             return {}
         for part, prefixes in (("requests", ("requests.", "")), ("limits", ("limits.",))):
-            for container in spec.get("containers") or ():
-                for name, value in ((container.get("resources") or {}).get(part) or {}).items():
+            for container in spec.parts("containers"):
+                for name, value in container.mapping("resources", part).items():
                     for prefix in prefixes:
                         used[prefix + name] = used.get(prefix + name, Decimal(0)) + quantity(value)
     elif kind.resource == "persistentvolumeclaims":
-        size = ((spec.get("resources") or {}).get("requests") or {}).get("storage", 0)
+        size = spec.mapping("resources", "requests").get("storage", 0)
         used["requests.storage"] = quantity(size)
         if spec.get("storageClassName"):
             mark = f"{spec['storageClassName']}.storageclass.storage.k8s.io"
@@ -83,7 +88,7 @@ def check_quotas(store: Store, kind: Kind, obj: MutableObject) -> None:
     name = obj["metadata"].get("name", "")
     total = used_in(store, [kind], namespace)
     for quota in quotas:
-        hard = get_spec(quota).get("hard") or {}
+        hard = JsonView(quota).mapping("spec", "hard")
         if kind.resource == "pods":
             missing = [n for n in hard if n.split(".")[-1] in {"cpu", "memory"} and n not in new_usage]
             if missing:
@@ -104,10 +109,8 @@ def check_quotas(store: Store, kind: Kind, obj: MutableObject) -> None:
 def _containers_without(pod: MutableObject, resource: str) -> str:
     """The containers without a request or limit for a resource."""
     part, _, name = resource.rpartition(".")
-    values_by_container = {
-        c["name"]: (c.get("resources") or {}).get(part or "requests") or {} for c in pod["spec"]["containers"]
-    }
-    return ",".join(container for container, values in values_by_container.items() if name not in values)
+    containers = Pod(pod).pod_spec.containers
+    return ",".join(c.name for c in containers if name not in c.mapping("resources", part or "requests"))
 
 
 def _format_amount(value: Decimal, like: Any) -> str:
@@ -122,7 +125,7 @@ def _format_amount(value: Decimal, like: Any) -> str:
 
 def quota_status(quota: MutableObject, used: Mapping[str, Decimal]) -> MutableObject:
     """The quota's status, as the quota controller writes it."""
-    hard = get_spec(quota).get("hard") or {}
+    hard = JsonView(quota).mapping("spec", "hard")
     return {"hard": dict(hard), "used": {n: _format_amount(used.get(n, Decimal(0)), hard[n]) for n in hard}}
 
 
@@ -160,50 +163,38 @@ def apply_limits(store: Store, pod: MutableObject) -> None:
     Raises Refusal(403). Changes the pod in place.
     """
     limit_ranges = store.collection("limitranges").all(pod["metadata"]["namespace"])
-    limits = [limit for ranges in limit_ranges for limit in get_spec(ranges).get("limits") or ()]
+    limits = [limit for ranges in limit_ranges for limit in JsonView(ranges).parts("spec", "limits")]
     # containers first: the check of the pod needs their defaults
     for limit in sorted(limits, key=lambda limit: limit.get("type") != "Container"):
         if limit.get("type") == "Pod":
-            _check_bounds(pod, limit, _sum_resources(pod["spec"]["containers"]))
+            _check_bounds(pod, limit, _sum_resources(Pod(pod).pod_spec.containers))
         elif limit.get("type") == "Container":
             for container in [*(pod["spec"].get("initContainers") or ()), *pod["spec"]["containers"]]:
                 resources = container.setdefault("resources", {})
-                defaults = (("limits", limit.get("default")), ("requests", limit.get("defaultRequest")))
-                for part, values in defaults:
-                    for name, value in (values or {}).items():
+                for part, field in (("limits", "default"), ("requests", "defaultRequest")):
+                    for name, value in limit.mapping(field).items():
                         resources.setdefault(part, {}).setdefault(name, value)
-                for name, value in (resources.get("limits") or {}).items():
+                for name, value in get_mutable(resources, "limits").items():
                     resources.setdefault("requests", {}).setdefault(name, value)
                 _check_bounds(pod, limit, resources)
 
 
-def _sum_resources(containers: Iterable[MutableObject]) -> dict[str, dict[str, str]]:
+def _sum_resources(containers: Iterable[ContainerSpec]) -> dict[str, dict[str, str]]:
     """The sum of the containers' requests and limits. Resources that no container names are missing."""
     totals: dict[str, dict[str, str]] = {"requests": {}, "limits": {}}
     for container in containers:
         for part, sums in totals.items():
-            for name, value in ((container.get("resources") or {}).get(part) or {}).items():
+            for name, value in container.mapping("resources", part).items():
                 sums[name] = str(quantity(sums.get(name, "0")) + quantity(value)) if name in sums else value
     return totals
 
 
-def _check_bounds(pod: MutableObject, limit: Mapping[str, Any], resources: Mapping[str, Any]) -> None:
-    name, of = pod["metadata"].get("name", ""), limit["type"]
-    for key, bound in (limit.get("max") or {}).items():
-        value = (resources.get("limits") or {}).get(key)
-        if value is None:
-            refusal_reason = f"maximum {key} usage per {of} is {bound}.  No limit is specified"
-        elif quantity(value) > quantity(bound):
-            refusal_reason = f"maximum {key} usage per {of} is {bound}, but limit is {value}"
-        else:
-            continue
-        raise forbidden("pods", "", name, refusal_reason)
-    for key, bound in (limit.get("min") or {}).items():
-        value = (resources.get("requests") or {}).get(key)
-        if value is None:
-            refusal_reason = f"minimum {key} usage per {of} is {bound}.  No request is specified"
-        elif quantity(value) < quantity(bound):
-            refusal_reason = f"minimum {key} usage per {of} is {bound}, but request is {value}"
-        else:
-            continue
-        raise forbidden("pods", "", name, refusal_reason)
+def _check_bounds(pod: MutableObject, limit: JsonView, resources: Object) -> None:
+    for field, extreme, amount, violates in (("max", "maximum", "limit", gt), ("min", "minimum", "request", lt)):
+        for key, bound in limit.mapping(field).items():
+            value = JsonView(resources).value(f"{amount}s", key)
+            rule = f"{extreme} {key} usage per {limit['type']} is {bound}"
+            if value is None:
+                raise forbidden("pods", "", Pod(pod).name, f"{rule}.  No {amount} is specified")
+            if violates(quantity(value), quantity(bound)):
+                raise forbidden("pods", "", Pod(pod).name, f"{rule}, but {amount} is {value}")

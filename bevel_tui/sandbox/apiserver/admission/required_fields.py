@@ -5,9 +5,14 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable
-from typing import Any
 
-from bevel_tui.records.objects import MutableObject, Object, get_metadata, get_spec
+from bevel_tui.records.objects import (
+    ContainerSpec,
+    JsonView,
+    KubeObject,
+    Object,
+    Workload,
+)
 from bevel_tui.records.text.quantities import quantity
 from bevel_tui.sandbox.apiserver import selectors
 from bevel_tui.sandbox.apiserver.admission.object_names import (
@@ -26,34 +31,31 @@ _CONFIG_KEY = re.compile(r"[-._a-zA-Z0-9]+")
 _ENV_NAME = re.compile(r"[ -<>-~]+")
 
 
-def check_body(kind: Kind, obj: MutableObject) -> list[Cause]:
+def check_body(kind: Kind, obj: Object) -> list[Cause]:
     rule = _BODIES.get(kind.resource)
-    return rule(obj) if rule else []
+    return rule(KubeObject(obj)) if rule else []
 
 
-def _check_workload(obj: MutableObject) -> list[Cause]:
-    spec = get_spec(obj)
-    template = spec.get("template") or {}
-    causes = _not_negative(spec, "spec", "replicas", "minReadySeconds", "revisionHistoryLimit")
-    selector = spec.get("selector")
-    labels = get_metadata(template).get("labels")
+def _check_workload(obj: KubeObject) -> list[Cause]:
+    workload = Workload(obj)
+    template, pod = workload.template, workload.pod_spec
+    causes = _not_negative(obj.spec, "spec", "replicas", "minReadySeconds", "revisionHistoryLimit")
+    selector = obj.spec.part("selector")
     if not selector:
         causes.append(required("spec.selector"))
-    if not selector or not selectors.label_map(selector)(labels or {}):
+    if not selector or not selectors.label_map(selector)(template.labels):
+        labels = template.meta.value("labels")  # the message tells null from an empty map
         causes.append(wrong("spec.template.metadata.labels", labels, "`selector` does not match template `labels`"))
-    labels = labels or {}
-    causes += check_labels(labels, "spec.template.labels")
-    policy = get_spec(template).get("restartPolicy", "Always")
+    causes += check_labels(template.labels, "spec.template.labels")
+    policy = pod.get("restartPolicy", "Always")
     if policy != "Always":
         causes.append(unsupported("spec.template.spec.restartPolicy", policy, ["Always"]))
-    if obj["kind"] == "StatefulSet":
+    if obj.kind == "StatefulSet":
         # the claim templates also provide volumes for the pods
-        claims = [{"name": get_metadata(c).get("name", "")} for c in spec.get("volumeClaimTemplates") or ()]
-        pod = get_spec(template)
-        volume_names = {v.get("name") for v in pod.get("volumes") or ()}
-        volumes = [*(pod.get("volumes") or ()), *(c for c in claims if c["name"] not in volume_names)]
-        return causes + pod_spec({**pod, "volumes": volumes}, "spec.template.spec")
-    return causes + pod_spec(get_spec(template), "spec.template.spec")
+        volume_names = {volume.get("name") for volume in pod.volumes}
+        claims = [{"name": claim.name} for claim in workload.claim_templates if claim.name not in volume_names]
+        return causes + pod_spec({**pod, "volumes": [*pod.volumes, *claims]}, "spec.template.spec")
+    return causes + pod_spec(pod, "spec.template.spec")
 
 
 def _not_negative(spec: Object, field: str, *names: str) -> list[Cause]:
@@ -65,8 +67,8 @@ def _not_negative(spec: Object, field: str, *names: str) -> list[Cause]:
     ]
 
 
-def _job_spec(spec: Object, field: str) -> list[Cause]:
-    pod = get_spec(spec.get("template") or {})
+def _job_spec(spec: JsonView, field: str) -> list[Cause]:
+    pod = spec.part("template", "spec")
     causes = _not_negative(spec, field, "parallelism", "completions", "activeDeadlineSeconds", "backoffLimit")
     policy = pod.get("restartPolicy")
     if policy in {None, "Always"}:
@@ -76,10 +78,10 @@ def _job_spec(spec: Object, field: str) -> list[Cause]:
     return causes + pod_spec(pod, f"{field}.template.spec")
 
 
-def _cron_job(obj: MutableObject) -> list[Cause]:
-    spec = get_spec(obj)
+def _cron_job(obj: KubeObject) -> list[Cause]:
+    spec = obj.spec
     causes = [] if spec.get("schedule") else [required("spec.schedule")]
-    return causes + _job_spec(get_spec(spec.get("jobTemplate") or {}), "spec.jobTemplate.spec")
+    return causes + _job_spec(spec.part("jobTemplate", "spec"), "spec.jobTemplate.spec")
 
 
 def pod_spec(spec: Object, field: str) -> list[Cause]:
@@ -113,29 +115,35 @@ def pod_spec(spec: Object, field: str) -> list[Cause]:
             else:
                 causes += check_pattern(f"{place}.name", name, DNS_LABEL, 63, LABEL_TEXT)
             names.add(name)
-            causes += _check_container(container, place, volumes)
+            causes += _check_container(ContainerSpec(container), place, volumes)
     if policy not in {None, "Always", "OnFailure", "Never"}:
         causes.append(unsupported(f"{field}.restartPolicy", policy, ["Always", "OnFailure", "Never"]))
     return causes
 
 
-def _check_container(container: Object, place: str, volumes: set[str]) -> list[Cause]:
+def _check_mounts(container: ContainerSpec, place: str, volumes: set[str]) -> list[Cause]:
     causes = []
-    if not container.get("image"):
-        causes.append(required(f"{place}.image"))
-    elif container["image"] != container["image"].strip():
-        causes.append(wrong(f"{place}.image", container["image"], "must not have leading or trailing whitespace"))
-    for n, mount in enumerate(container.get("volumeMounts") or ()):
+    for n, mount in enumerate(container.mounts):
         if mount.get("name") not in volumes:
             message = f'Not found: "{mount.get("name")}"'
             causes.append(Cause("FieldValueNotFound", message, f"{place}.volumeMounts[{n}].name"))
         if not mount.get("mountPath"):
             causes.append(required(f"{place}.volumeMounts[{n}].mountPath"))
-    paths = [m.get("mountPath") for m in container.get("volumeMounts") or ()]
+    paths = [mount.text("mountPath") for mount in container.mounts]
     for n, path in enumerate(paths):
         if path and path in paths[:n]:
             causes.append(wrong(f"{place}.volumeMounts[{n}].mountPath", path, "must be unique"))
-    for n, port in enumerate(container.get("ports") or ()):
+    return causes
+
+
+def _check_container(container: ContainerSpec, place: str, volumes: set[str]) -> list[Cause]:
+    causes = []
+    if not container.image:
+        causes.append(required(f"{place}.image"))
+    elif container.image != container.image.strip():
+        causes.append(wrong(f"{place}.image", container.image, "must not have leading or trailing whitespace"))
+    causes += _check_mounts(container, place, volumes)
+    for n, port in enumerate(container.ports):
         number = port.get("containerPort", 0)
         if not number:
             causes.append(required(f"{place}.ports[{n}].containerPort"))
@@ -143,7 +151,7 @@ def _check_container(container: Object, place: str, volumes: set[str]) -> list[C
             causes.append(wrong(f"{place}.ports[{n}].containerPort", number, "must be between 1 and 65535, inclusive"))
         if len(port.get("name", "")) > 15:
             causes.append(wrong(f"{place}.ports[{n}].name", port["name"], "must be no more than 15 characters"))
-    for n, env in enumerate(container.get("env") or ()):
+    for n, env in enumerate(container.env):
         if not env.get("name"):
             causes.append(required(f"{place}.env[{n}].name"))
         elif not _ENV_NAME.fullmatch(env["name"]):
@@ -156,26 +164,25 @@ def _check_container(container: Object, place: str, volumes: set[str]) -> list[C
             )
         if env.get("value") and env.get("valueFrom"):
             causes.append(wrong(f"{place}.env[{n}].valueFrom", "", "may not be specified when `value` is not empty"))
-    resources = container.get("resources") or {}
-    for name, limit in (resources.get("limits") or {}).items():
-        request = (resources.get("requests") or {}).get(name)
+    for name, limit in container.limits.items():
+        request = container.requests.get(name)
         if request is not None and quantity(request) > quantity(limit):
             limit_text = f"must be less than or equal to {name} limit of {limit}"
             causes.append(wrong(f"{place}.resources.requests", request, limit_text))
     return causes
 
 
-def _check_keys(obj: MutableObject) -> list[Cause]:
+def _check_keys(obj: KubeObject) -> list[Cause]:
     causes = []
     for part in ("data", "binaryData"):
-        for key in obj.get(part) or {}:
+        for key in obj.mapping(part):
             if not _CONFIG_KEY.fullmatch(key) or len(key) > 253:
                 text = (
                     "a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. "
                     "'key.name',  or 'KEY_NAME',  or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')"
                 )
                 causes.append(wrong(f"{part}[{key}]", key, text))
-    size = sum(len(str(v)) for part in ("data", "binaryData") for v in (obj.get(part) or {}).values())
+    size = sum(len(str(v)) for part in ("data", "binaryData") for v in obj.mapping(part).values())
     if size > 1024 * 1024 * (4 / 3 if obj.get("kind") == "Secret" else 1):
         causes.append(Cause("FieldValueTooLong", "Too long: may not be more than 1048576 bytes", "data"))
     return causes
@@ -188,16 +195,16 @@ _SECRET_KEYS = {
 }
 
 
-def _check_secret(obj: MutableObject) -> list[Cause]:
+def _check_secret(obj: KubeObject) -> list[Cause]:
     causes = _check_keys(obj)
     for key in _SECRET_KEYS.get(obj.get("type", ""), ()):
-        if key not in (obj.get("data") or {}):
+        if key not in obj.data:
             causes.append(required(f"data[{key}]"))
     return causes
 
 
-def _check_service(obj: MutableObject) -> list[Cause]:
-    spec = get_spec(obj)
+def _check_service(obj: KubeObject) -> list[Cause]:
+    spec = obj.spec
     kind = spec.get("type", "ClusterIP")
     causes = []
     if kind not in {"ClusterIP", "NodePort", "LoadBalancer", "ExternalName"}:
@@ -208,7 +215,7 @@ def _check_service(obj: MutableObject) -> list[Cause]:
     if kind in {"NodePort", "LoadBalancer"} and spec.get("clusterIP") == "None":
         causes.append(wrong("spec.clusterIPs[0]", "None", f"may not be set to 'None' for {kind} services"))
     names: set[str] = set()
-    numbers: set[tuple[Any, Any]] = set()
+    numbers: set[tuple[int, str]] = set()
     for n, port in enumerate(ports):
         place = f"spec.ports[{n}]"
         if not 0 < port.get("port", 0) < 65536:
@@ -232,58 +239,58 @@ def _check_service(obj: MutableObject) -> list[Cause]:
     return causes
 
 
-def _check_ingress(obj: MutableObject) -> list[Cause]:
-    spec = get_spec(obj)
+def _check_ingress(obj: KubeObject) -> list[Cause]:
+    spec = obj.spec
     causes = []
     if not spec.get("rules") and not spec.get("defaultBackend"):
         causes.append(wrong("spec", [], "either `defaultBackend` or `rules` must be specified"))
-    for n, rule in enumerate(spec.get("rules") or ()):
-        for m, path in enumerate((rule.get("http") or {}).get("paths") or ()):
+    for n, rule in enumerate(spec.parts("rules")):
+        for m, path in enumerate(rule.parts("http", "paths")):
             place = f"spec.rules[{n}].http.paths[{m}]"
             if not path.get("pathType"):
                 causes.append(required(f"{place}.pathType", "Required value: pathType must be specified"))
                 continue
             if path["pathType"] != "ImplementationSpecific" and not str(path.get("path", "")).startswith("/"):
                 causes.append(wrong(f"{place}.path", path.get("path", ""), "must be an absolute path"))
-            if not (path.get("backend") or {}).get("service") and not (path.get("backend") or {}).get("resource"):
+            if not path.flag("backend", "service") and not path.flag("backend", "resource"):
                 causes.append(
                     required(f"{place}.backend", "Required value: either `service` or `resource` must be set")
                 )
     return causes
 
 
-def _check_claim(obj: MutableObject) -> list[Cause]:
-    spec = get_spec(obj)
+def _check_claim(obj: KubeObject) -> list[Cause]:
+    spec = obj.spec
     causes = []
     if not spec.get("accessModes"):
         causes.append(required("spec.accessModes", "Required value: at least 1 access mode is required"))
-    if not ((spec.get("resources") or {}).get("requests") or {}).get("storage"):
+    if not spec.flag("resources", "requests", "storage"):
         causes.append(required("spec.resources[storage]"))
     return causes
 
 
-def _role_binding(obj: MutableObject) -> list[Cause]:
-    return [] if (obj.get("roleRef") or {}).get("name") else [required("roleRef.name")]
+def _role_binding(obj: KubeObject) -> list[Cause]:
+    return [] if obj.flag("roleRef", "name") else [required("roleRef.name")]
 
 
-def _check_definition(obj: MutableObject) -> list[Cause]:
-    spec = get_spec(obj)
-    expected_name = f"{(spec.get('names') or {}).get('plural', '')}.{spec.get('group', '')}"
+def _check_definition(obj: KubeObject) -> list[Cause]:
+    spec = obj.spec
+    expected_name = f"{spec.text('names', 'plural')}.{spec.text('group')}"
     causes = []
     if obj["metadata"].get("name") != expected_name:
         causes.append(wrong("metadata.name", obj["metadata"].get("name"), 'must be spec.names.plural+"."+spec.group'))
-    if sum(1 for v in spec.get("versions") or () if v.get("storage")) != 1:
+    if sum(1 for v in spec.parts("versions") if v.get("storage")) != 1:
         causes.append(wrong("spec.versions", "", "must have exactly one version marked as storage version"))
-    for n, version in enumerate(spec.get("versions") or ()):
-        if not (version.get("schema") or {}).get("openAPIV3Schema"):
+    for n, version in enumerate(spec.parts("versions")):
+        if not version.flag("schema", "openAPIV3Schema"):
             causes.append(
                 required(f"spec.versions[{n}].schema.openAPIV3Schema", "Required value: schemas are required")
             )
     return causes
 
 
-_BODIES: dict[str, Callable[[MutableObject], list[Cause]]] = {
-    "pods": lambda obj: pod_spec(get_spec(obj), "spec"),
+_BODIES: dict[str, Callable[[KubeObject], list[Cause]]] = {
+    "pods": lambda obj: pod_spec(obj.spec, "spec"),
     "services": _check_service,
     "configmaps": _check_keys,
     "secrets": _check_secret,
@@ -292,7 +299,7 @@ _BODIES: dict[str, Callable[[MutableObject], list[Cause]]] = {
     "statefulsets.apps": _check_workload,
     "daemonsets.apps": _check_workload,
     "replicasets.apps": _check_workload,
-    "jobs.batch": lambda obj: _job_spec(get_spec(obj), "spec"),
+    "jobs.batch": lambda obj: _job_spec(obj.spec, "spec"),
     "cronjobs.batch": _cron_job,
     "ingresses.networking.k8s.io": _check_ingress,
     "storageclasses.storage.k8s.io": lambda obj: [] if obj.get("provisioner") else [required("provisioner")],

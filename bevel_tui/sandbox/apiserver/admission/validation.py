@@ -11,7 +11,7 @@ import json
 import re
 from typing import Any
 
-from bevel_tui.records.objects import MutableObject, get_status
+from bevel_tui.records.objects import MutableObject, Pod
 from bevel_tui.sandbox.apiserver.admission.immutable_fields import forbidden_changes
 from bevel_tui.sandbox.apiserver.admission.object_names import check_metadata, required, unsupported, wrong
 from bevel_tui.sandbox.apiserver.admission.required_fields import check_body
@@ -131,7 +131,7 @@ def check_update(kind: Kind, old: MutableObject, new: MutableObject) -> None:
 def check_status(kind: Kind, old: MutableObject, new: MutableObject) -> None:
     """Raise Refusal(422) for a forbidden change of a status."""
     if kind.resource == "pods":
-        old_class, new_class = (get_status(o).get("qosClass") for o in (old, new))
+        old_class, new_class = (Pod(pod).status.get("qosClass") for pod in (old, new))
         if old_class != new_class:
             _refuse_invalid(kind, new, [wrong("status.qosClass", new_class or "", "field is immutable")])
 

@@ -6,6 +6,7 @@ import json
 from typing import Any
 
 from bevel_tui.platforms.besu.membership_chart import NODES_KEY
+from bevel_tui.records.objects import JsonView
 from bevel_tui.sandbox.ledgers.ethereum.programs import ask_node
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
@@ -16,7 +17,7 @@ Node = dict[str, Any]
 
 def _call(context: PodContext, url: str, method: str, *params: object) -> Any:
     reply = ask_node(context, url, {"jsonrpc": "2.0", "id": 1, "method": method, "params": list(params)})
-    return (reply or {}).get("result")
+    return JsonView(reply).value("result")
 
 
 async def _read_text(context: PodContext, name: str, key: str, default: str = "") -> str:

@@ -303,8 +303,7 @@ async def registration(context: PodContext) -> None:
 
 
 def _digest_key(context: PodContext) -> str:
-    secret = context.site.view.get("Secret", context.namespace, f"{context.release}-certs") or {}
-    data = secret.get("data") or {}
+    data = context.site.view.read("Secret", context.namespace, f"{context.release}-certs").data
     return hashlib.sha256(str(data.get("node.key") or data.get("nodekeystore.jks")).encode()).hexdigest()
 
 

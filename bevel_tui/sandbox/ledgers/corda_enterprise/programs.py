@@ -6,7 +6,7 @@ import json
 import re
 import time
 
-from bevel_tui.records.objects import get_status
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledger_certificates import create_authority, issue_certificate, make_subject
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
@@ -82,8 +82,8 @@ async def users(context: PodContext) -> None:
 def _users_made(context: PodContext) -> bool:
     """Whether the gateway's Job has created the users that other services need."""
     return any(
-        job["metadata"]["name"].startswith("gateway-") and get_status(job).get("succeeded")
-        for job in context.site.view.all("Job", context.namespace)
+        job.name.startswith("gateway-") and job.status.flag("succeeded")
+        for job in context.site.view.read_all("Job", context.namespace)
     )
 
 
@@ -168,7 +168,7 @@ async def registration(context: PodContext) -> None:
     """
     # this container has no token: init-certs has copied the Secret into their common volume
     stored = await context.site.client.get(ObjectRef("v1", "Secret", f"{context.release}-certs", context.namespace))
-    if {"nodekeystore.jks", "sslkeystore.jks", "truststore.jks"} <= set((stored or {}).get("data") or ()):
+    if {"nodekeystore.jks", "sslkeystore.jks", "truststore.jks"} <= KubeObject(stored).data.keys():
         context.log("Node: already registered to Identity Manager - skipping initial registration.")
         return
     truststore = context.files.get("/certs/network-root-truststore.jks", b"")
@@ -225,8 +225,8 @@ def _conf_of(context: PodContext) -> str:
     """The node's configuration, which the node wrote into the volume that this container reads."""
     for volume in context.pod["spec"].get("volumes") or ():
         if volume["name"] == "node-conf":
-            configmap = context.site.view.get("ConfigMap", context.namespace, volume["configMap"]["name"])
-            return str((configmap or {}).get("data", {}).get("node.conf", ""))
+            configmap = context.site.view.read("ConfigMap", context.namespace, volume["configMap"]["name"])
+            return configmap.data.get("node.conf", "")
     return ""
 
 

@@ -22,7 +22,7 @@ from typing import Any
 from bevel_tui.platforms.ethereum.consensus_limits import quorum
 from bevel_tui.platforms.ethereum.patch_names import PEERS_VARIABLE
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, read_apis
-from bevel_tui.records.objects import MutableObject, find_owner
+from bevel_tui.records.objects import JsonView, MutableObject, Pod
 from bevel_tui.sandbox.ledgers.common.blocks import Blocks, Branch, NodeVolumes
 from bevel_tui.sandbox.ledgers.ethereum import accounts, managers, transactions
 from bevel_tui.sandbox.ledgers.ethereum.programs import NodeKey, extra_data, key_of, parse_integer, validators_of
@@ -185,7 +185,7 @@ class Ledger:
         self._ready_pods ^= {uid}
         if any(path.endswith("/genesis.json") for path in self.world.mounted.get(uid, ())):
             self._reconnect()
-        elif (find_owner(pod) or ("",))[0] != "Job":  # perhaps a gateway
+        elif Pod(pod).owner.kind != "Job":  # perhaps a gateway
             self._connections = _Connections()
 
     # ------------------------------------------------------------ nodes
@@ -227,7 +227,7 @@ class Ledger:
         if blocks.front:
             newest = blocks.copy(next(iter(blocks.front)))[0].newest(now, blocks.period)
             tally.count_blocks(int(newest), {address for group in groups for address in group.addresses})
-        enough = quorum(len(tally.validators), "clique" if "clique" in (document.get("config") or {}) else "qbft")
+        enough = quorum(len(tally.validators), "clique" if "clique" in JsonView(document).part("config") else "qbft")
         volumes = []
         for group in groups:
             has_quorum = len(group.voters & tally.validators) >= enough
@@ -282,7 +282,7 @@ class Ledger:
 
     def period(self, document: dict[str, Any], changed_rules: dict[str, int] | None = None) -> float:
         """The time between two empty blocks in seconds."""
-        config = document.get("config") or {}
+        config = JsonView(document).part("config")
         for name in ("qbft", "ibft2", "ibft", "clique"):
             if name in config:
                 engine_config = {**config[name], **(changed_rules or {})}
@@ -323,7 +323,7 @@ class Ledger:
 
     def chain_id(self, node: SimulatedNode) -> int:
         """The chain's id."""
-        return int((_parse_genesis(node.genesis)[0].get("config") or {}).get("chainId", 1337))
+        return JsonView(_parse_genesis(node.genesis)[0]).number("config", "chainId", default=1337)
 
     def validators(self, node: SimulatedNode) -> list[str]:
         """The addresses of the chain's validators, with ``0x``."""
@@ -493,8 +493,8 @@ def _is_admitted(node: SimulatedNode, peer: SimulatedNode) -> bool:
     """Whether `peer` accepts a connection of `node`. Besu's allowlist reads the present list of static peers."""
     if b'p2p-interface="127.0.0.1"' not in peer.config:
         return True
-    listed = peer.site.view.get("ConfigMap", peer.pod["metadata"]["namespace"], "besu-peers") or {}
-    return node.key.public in (listed.get("data") or {}).get("static-nodes.json", "")
+    listed = peer.site.view.read("ConfigMap", peer.pod["metadata"]["namespace"], "besu-peers")
+    return node.key.public in listed.data.get("static-nodes.json", "")
 
 
 # ---------------------------------------------------------------- JSON-RPC
@@ -605,11 +605,9 @@ def _find_block(ledger: Ledger, node: SimulatedNode, tag: str, *, full: bool) ->
     return _describe_block(ledger, node, number, full=full) if 0 <= number <= newest else None
 
 
-def _list_in_header(genesis: dict[str, Any], validators: list[str]) -> str:
+def _list_in_header(genesis: JsonView, validators: list[str]) -> str:
     """The `extraData` of a later block. The simulation has no history of votes, so every block names the present validators."""
-    consensus = next(
-        (name for name in ("clique", "ibft2", "ibft", "qbft") if name in (genesis.get("config") or {})), ""
-    )
+    consensus = next((name for name in ("clique", "ibft2", "ibft", "qbft") if name in genesis.part("config")), "")
     if not consensus:
         return str(genesis.get("extraData", "0x"))
     return extra_data(consensus, [address.removeprefix("0x") for address in validators])
@@ -620,8 +618,8 @@ def _describe_block(ledger: Ledger, node: SimulatedNode, number: int, *, full: b
 
     With Clique and GoQuorum's IBFT, `miner` is the candidate of a vote.
     """
-    genesis = _parse_genesis(node.genesis)[0]
-    config = genesis.get("config") or {}
+    genesis = JsonView(_parse_genesis(node.genesis)[0])
+    config = genesis.part("config")
     contents = ledger.transactions_in(node, number)
     proposer = ledger.proposer(node, number)
     votes = "clique" in config or "ibft" in config

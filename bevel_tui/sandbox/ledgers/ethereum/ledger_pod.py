@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
+from bevel_tui.records.objects import JsonView
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, answer
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 from bevel_tui.sandbox.workloads.shared_state import Component
@@ -30,7 +31,7 @@ def _choose_first(context: PodContext, front: Component, newest: int) -> tuple[i
         if entry.startswith("0x"):
             block = _call(context, front, "eth_getBlockByHash", entry, False).get("result")
             transaction = _call(context, front, "eth_getTransactionByHash", entry).get("result")
-            number = (block or {}).get("number") or (transaction or {}).get("blockNumber")
+            number = JsonView(block).value("number") or JsonView(transaction).value("blockNumber")
         else:
             number = hex(int(entry))
         return None if number is None or int(number, 16) > newest else (int(number, 16), int(number, 16))

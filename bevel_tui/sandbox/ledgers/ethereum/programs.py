@@ -19,6 +19,7 @@ from urllib.parse import urlsplit
 
 from bevel_tui.platforms.ethereum import passwords, pod_transaction
 from bevel_tui.platforms.ethereum.signing import Item, decode, encode
+from bevel_tui.records.objects import JsonView
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
@@ -100,9 +101,9 @@ def validators_of(genesis: dict[str, Any]) -> list[str]:
     """The addresses (hex, no ``0x``) of the validators in a genesis. Empty if `extraData` is invalid."""
     try:
         data = bytes.fromhex(str(genesis.get("extraData", "")).removeprefix("0x"))
-        if "clique" in (genesis.get("config") or {}):
+        if "clique" in JsonView(genesis).part("config"):
             return [data[i : i + 20].hex() for i in range(32, len(data) - 65, 20)]
-        if "ibft" in (genesis.get("config") or {}):
+        if "ibft" in JsonView(genesis).part("config"):
             return [address.hex() for address in decode(data[32:])[0]]
         extra_items = decode(data)
         return [address.hex() for address in extra_items[1]]

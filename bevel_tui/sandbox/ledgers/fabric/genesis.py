@@ -12,6 +12,7 @@ from typing import Any
 
 import yaml
 
+from bevel_tui.records.objects import JsonView
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, digest
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
@@ -67,10 +68,10 @@ async def _write_transactions(
     context: PodContext, profiles: dict[str, Any], members: dict[str, dict[str, Any]]
 ) -> None:
     """2.2: the system channel's block, and for each channel the transactions that create it and set anchors."""
-    system = profiles.get("OrdererGenesis") or {}
+    system = JsonView(profiles).part("OrdererGenesis")
     consortiums = {
         name: [o["Name"] for o in consortium["Organizations"]]
-        for name, consortium in (system.get("Consortiums") or {}).items()
+        for name, consortium in system.part("Consortiums").items()
     }
     if _find_names(r"writeSafeSecret (syschannel)-genesis", context):
         context.log("version 2.2.x syschannel genesis")
@@ -85,7 +86,7 @@ async def _write_transactions(
         profile = profiles.get(channel)
         if profile is None:
             raise context.fail(f"[common.tools.configtxgen.localconfig] Load -> PANI Could not find profile: {channel}")
-        application = (profile.get("Application") or {}).get("Organizations") or ()
+        application = JsonView(profile).parts("Application", "Organizations")
         names = [o["Name"] for o in application]
         context.log("version 2.2.x")
         await _write_config_map(
@@ -95,7 +96,7 @@ async def _write_transactions(
         )
         for organization in application:
             owner = _read_owners(context)[organization["Name"]]
-            anchors = [f"{a['Host']}:{a['Port']}" for a in organization.get("AnchorPeers") or ()]
+            anchors = [f"{a['Host']}:{a['Port']}" for a in organization.parts("AnchorPeers")]
             if not anchors:
                 raise context.fail(
                     "[common.tools.configtxgen] doOutputAnchorPeersUpdate -> FATA no anchor peers for "
@@ -202,12 +203,12 @@ def _make_block(
     profile = profiles.get(channel)
     if profile is None:
         raise context.fail(f"[common.tools.configtxgen.localconfig] Load -> PANI Could not find profile: {channel}")
-    ordering = profile.get("Orderer") or {}
-    consenters = (ordering.get("EtcdRaft") or {}).get("Consenters") or []
+    ordering = JsonView(profile).part("Orderer")
+    consenters = ordering.parts("EtcdRaft", "Consenters")
     participants = profile.get("Consortium") if channel == "OrdererGenesis" else None
     if participants is None:
-        participants = [o["Name"] for o in (profile.get("Application") or {}).get("Organizations") or ()]
-    orderers = [o["Name"] for o in ordering.get("Organizations") or ()]
+        participants = [o["Name"] for o in JsonView(profile).parts("Application", "Organizations")]
+    orderers = [o["Name"] for o in ordering.parts("Organizations")]
     owners = _read_owners(context)
     for name in [*participants, *orderers]:
         if owners[name] not in members:

@@ -6,6 +6,7 @@ import base64
 import json
 from typing import TYPE_CHECKING, Any
 
+from bevel_tui.records.objects import Pod
 from bevel_tui.sandbox.clock import timestamp
 from bevel_tui.sandbox.ledgers.fabric.gateway import METHODS
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
@@ -30,9 +31,7 @@ def _json_answer(document: dict[str, Any], status: int = 200) -> HttpAnswer:
 
 def _answer_operations(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
     if path == "/healthz":
-        asks_docker = any(
-            (v.get("hostPath") or {}).get("path") == _SOCKET for v in component.pod["spec"].get("volumes") or ()
-        )
+        asks_docker = any(volume.text("hostPath", "path") == _SOCKET for volume in Pod(component.pod).pod_spec.volumes)
         # nodes have Docker if a peer has built a chaincode
         installed = world.ledger(Ledgers).installed.values()
         if asks_docker and not any(package.address is None for has in installed for package in has.values()):

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from bevel_tui.platforms.indy.transaction import ADMIN, POOL, READ, WRITE
-from bevel_tui.records.objects import get_labels
+from bevel_tui.records.objects import Pod
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledgers.common import jobs
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
@@ -332,7 +332,7 @@ def steward_at(world: World, alias: str, verkey: str, address: str, port: int) -
     files = world.mounted.get(component.pod["metadata"]["uid"], {})
     pool = next((data for path, data in files.items() if path.endswith(_MAPS["ptg"])), b"")
     entry = next((e for e in parse_transactions(pool.decode()) if _read_alias(e) == alias), None)
-    labels = get_labels(component.pod)
+    labels = Pod(component.pod).labels
     same = entry is not None and entry["txn"]["data"].get("dest") == verkey
     return component if same and labels.get("app") == alias else None
 

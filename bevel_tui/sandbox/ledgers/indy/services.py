@@ -16,6 +16,7 @@ from bevel_tui.platforms.common.base58 import encode
 from bevel_tui.platforms.indy.expected_objects import GENESIS
 from bevel_tui.sandbox.ledgers.indy.programs import Pools, ledger_id, parse_transactions, pool_of
 from bevel_tui.sandbox.workloads.shared_state import PlatformServices
+from bevel_tui.tasks import stop_tasks
 
 if TYPE_CHECKING:
     from bevel_tui.sandbox.workloads.shared_state import Component, World
@@ -41,15 +42,14 @@ async def _serve_node(
         try:
             await _join_streams((reader, writer), await asyncio.open_connection("127.0.0.1", port))
         finally:
-            answering.cancel()
-            await asyncio.gather(answering, return_exceptions=True)
+            await stop_tasks(answering)
 
 
 def _read_secret_key(component: Component) -> str:
     """The secret key from the file that the node's init container writes. Raises ValueError if there is none."""
     name, namespace = component.pod["metadata"]["labels"]["app"], component.pod["metadata"]["namespace"]
-    secret = component.site.view.get("Secret", namespace, f"{name}-client-private-private-keys") or {}
-    text = base64.b64decode((secret.get("data") or {}).get("value", "")).decode()
+    secret = component.site.view.read("Secret", namespace, f"{name}-client-private-private-keys")
+    text = base64.b64decode(secret.data.get("value", "")).decode()
     match = _SECRET_KEY.search(text.replace('\\"', '"'))
     if match is None:
         raise ValueError(f"{name} has no key")
@@ -70,9 +70,7 @@ async def _join_streams(*ends: tuple[asyncio.StreamReader, asyncio.StreamWriter]
     try:
         await asyncio.wait(pumps, return_when=asyncio.FIRST_COMPLETED)
     finally:
-        for task in pumps:
-            task.cancel()
-        await asyncio.gather(*pumps, return_exceptions=True)
+        await stop_tasks(*pumps)
         right_writer.transport.abort()
 
 

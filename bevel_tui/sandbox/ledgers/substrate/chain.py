@@ -16,7 +16,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from bevel_tui.records.objects import Object, get_labels
+from bevel_tui.records.objects import Object, Pod
 from bevel_tui.sandbox.ledgers.common.blocks import Blocks, NodeVolumes
 from bevel_tui.sandbox.workloads.connections import reached
 from bevel_tui.sandbox.workloads.jobs import is_ready
@@ -117,7 +117,7 @@ class ChainFollower:
 
 
 def _is_node(pod: Object) -> bool:
-    return get_labels(pod).get("app.kubernetes.io/name") == "substrate-node"
+    return Pod(pod).labels.get("app.kubernetes.io/name") == "substrate-node"
 
 
 def _list_nodes(world: World) -> Iterator[SubstrateNode]:
@@ -129,7 +129,7 @@ def _list_nodes(world: World) -> Iterator[SubstrateNode]:
 
 
 def _read_data(site: Site, kind: str, pod: Object, name: str) -> Mapping[str, str]:
-    return (site.view.get(kind, pod["metadata"]["namespace"], name) or {}).get("data") or {}
+    return site.view.read(kind, pod["metadata"]["namespace"], name).data
 
 
 def read_storage(site: Site, pod: Object) -> Mapping[str, str]:

@@ -19,7 +19,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from bevel_tui.platforms.common import base58
 from bevel_tui.platforms.substrate.expected_objects import GENESIS_FOLDER, KEYS_FOLDER, SUDO_KEY, SUDO_SECRET
 from bevel_tui.platforms.substrate.ledger_script import ROLE
-from bevel_tui.records.objects import get_metadata
+from bevel_tui.records.objects import JsonView
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledgers.common import jobs
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
@@ -79,10 +79,10 @@ async def genesis(context: PodContext) -> None:
                 is_complete and _is_address(fields.get("aura_addr")) and _is_address(fields.get("grandpa_addr"))
             )
         elif variable == "account_addr":
-            members.append(str((fields or {}).get("account_addr", "")))
+            members.append(JsonView(fields).text("account_addr"))
             is_complete = is_complete and _is_address(members[-1])
         elif members:
-            nodes.append([str((fields or {}).get("node_id", "")), members[-1]])
+            nodes.append([JsonView(fields).text("node_id"), members[-1]])
     context.log("Key insertion process completed.")
     chain = re.search(r'\.name \|= "([^"]+)"', context.args)
     text = ""
@@ -240,8 +240,8 @@ async def ipfs_init(context: PodContext) -> None:
 def ipfs_peer_id(context: PodContext) -> str:
     """The peer id of the identity on the node's volume. Each volume has a different one."""
     claim = f"ipfs-data-{context.pod['metadata']['name']}"
-    claim_object = context.site.view.get("PersistentVolumeClaim", context.namespace, claim)
-    return peer_id(hashlib.sha256(str(get_metadata(claim_object or {}).get("uid")).encode()).digest())
+    claim_object = context.site.view.read("PersistentVolumeClaim", context.namespace, claim)
+    return peer_id(hashlib.sha256(str(claim_object.meta.get("uid")).encode()).digest())
 
 
 async def ipfs_node(context: PodContext) -> None:
