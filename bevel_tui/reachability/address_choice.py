@@ -16,6 +16,7 @@ from typing import Literal
 from bevel_tui.reachability.check_kind import CheckOutcome
 from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.protocols.streams import Target, connected
+from bevel_tui.tasks import stop_tasks
 
 #: seconds between two attempts (RFC 8305 5, recommended)
 DELAY = 0.25
@@ -68,15 +69,13 @@ async def race(addresses: Iterable[str], connect: Callable[[str], Awaitable[None
             )
             for task in ended_tasks:
                 address = running.pop(task)
-                fine = task.exception() is None and not won
-                won = won or fine
+                is_winner = task.exception() is None and not won
+                won |= is_winner
                 attempts[address] = Attempt(
-                    address, began[address], loop.time() - start, "connected" if fine else "failed"
+                    address, began[address], loop.time() - start, "connected" if is_winner else "failed"
                 )
     finally:
-        for task in running:
-            task.cancel()
-        await asyncio.gather(*running, return_exceptions=True)
+        await stop_tasks(*running)
     ended = loop.time() - start
     return tuple(attempts.get(a) or Attempt(a, began[a], ended, "overtaken") for a in began)
 

@@ -177,66 +177,70 @@ class _ClusterChecks:
 
     async def _check_endpoint(self, endpoint: Endpoint) -> None:
         await self._wait_for_start(endpoint)
-        host, port = endpoint.host, endpoint.port
-        cause: CheckOutcome | None = None
         if not endpoint.exposed:
             await self._report_skipped("protocol", f"{endpoint.url} ({endpoint.service})", "inside the cluster only")
             return
-        if self.foreign:
-            leads = await self._check_foreign_name(endpoint)
-            broken = None if leads.passed else leads
-        elif endpoint.node_port:
-            leads = await self.edge("dns-address", host, lambda: self._check_node_address(endpoint))
-            broken = None if leads.passed else leads
-        else:
-            gateway = await self.edge("lb-address", self.service, self._check_address)
-            cause, on_service, leads = await asyncio.gather(
-                self.objects.cause(endpoint),
-                self.edge(
-                    "port-on-service",
-                    f"{self.service}:{port}",
-                    lambda: self._check_port(port),
-                    gateway,
-                    self.ports is None,
-                ),
-                self._check_name(endpoint, gateway),
-            )
-            broken = next((v for v in (on_service, leads) if not v.passed), None)
-        if broken is not None:
-            await self._report_skipped("tcp-connect", f"{host}:{port}", broken.words)
-            await self._behind_connection(endpoint, broken.words)
+        path, cause = await self._check_path(endpoint)
+        if not path.passed:
+            await self._report_skipped("tcp-connect", f"{endpoint.host}:{endpoint.port}", path.words)
+            await self._behind_connection(endpoint, path.words)
             return
-        targets = self._targets(endpoint, leads.addresses)
+        target = await self._choose_open_target(endpoint, path.addresses)
+        if target is not None:
+            await self._check_component(endpoint, target, cause)
+
+    async def _check_path(self, endpoint: Endpoint) -> tuple[CheckOutcome, CheckOutcome | None]:
+        """The endpoint's addresses or the first broken edge before them, and the object that differs from the plan."""
+        host, port = endpoint.host, endpoint.port
+        if self.foreign:
+            return await self._check_foreign_name(endpoint), None
+        if endpoint.node_port:
+            return await self.edge("dns-address", host, lambda: self._check_node_address(endpoint)), None
+        gateway = await self.edge("lb-address", self.service, self._check_address)
+        check_port = partial(self._check_port, port)
+        cause, on_service, leads = await asyncio.gather(
+            self.objects.cause(endpoint),
+            self.edge("port-on-service", f"{self.service}:{port}", check_port, gateway, self.ports is None),
+            self._check_name(endpoint, gateway),
+        )
+        return leads if on_service.passed else on_service, cause
+
+    async def _choose_open_target(self, endpoint: Endpoint, addresses: Sequence[str]) -> Target | None:
+        """The address that a client would use. If none accepts connections, the later checks are reported as skipped."""
+        targets = self._targets(endpoint, addresses)
         connecting = asyncio.gather(*(self._check_connection(endpoint, target) for target in targets))
         chosen = targets[0].via
         if len(targets) > 1:
-            raced = await self.edge("tcp-choice", f"{host}:{port}", lambda: choice(targets))
+            raced = await self.edge("tcp-choice", f"{endpoint.host}:{endpoint.port}", lambda: choice(targets))
             chosen = raced.addresses[0] if raced.addresses else ""
-        opened = await connecting
+        verdicts = await connecting
         # the state of an address can change between the race and the probe
-        alive = [t for t, verdict in zip(targets, opened, strict=True) if verdict.passed]
-        target = next((t for t in alive if t.via == chosen), alive[0] if alive else None)
-        if target is None:
-            await self._behind_connection(endpoint, opened[0].words)
-            return
+        open_targets = [target for target, verdict in zip(targets, verdicts, strict=True) if verdict.passed]
+        if not open_targets:
+            await self._behind_connection(endpoint, verdicts[0].words)
+            return None
+        return next((target for target in open_targets if target.via == chosen), open_targets[0])
+
+    async def _check_component(self, endpoint: Endpoint, target: Target, cause: CheckOutcome | None) -> None:
+        """The edges behind an open connection: handshake, protocol, exposure and ledger."""
         if endpoint.over_tls:
+            address = f"{endpoint.host}:{endpoint.port}"
             served = await self.edge(
-                "tls-handshake", f"{host}:{port}", lambda: report_as_consequence(self._tls(endpoint, target), cause)
+                "tls-handshake", address, lambda: report_as_consequence(self._tls(endpoint, target), cause)
             )
             await self.objects.served(endpoint, served)
             if not served.passed:
                 await self._behind_handshake(endpoint, served.words)
                 return
-        if endpoint.probe != "tls":
-            spoke = await self.edge(
-                "protocol",
-                endpoint.url,
-                lambda: report_as_consequence(self._check_protocol(endpoint, target), cause),
-            )
-            if endpoint.probe in self.exposure_probes and spoke.passed:
-                await self.edge(EXPOSURE_ROUTE, endpoint.url, lambda: self._check_exposure(endpoint, target))
-            if endpoint.probe == self.nodes.probe:
-                await self._check_ledger(endpoint, target, spoke)
+        if endpoint.probe == "tls":
+            return
+        spoke = await self.edge(
+            "protocol", endpoint.url, lambda: report_as_consequence(self._check_protocol(endpoint, target), cause)
+        )
+        if endpoint.probe in self.exposure_probes and spoke.passed:
+            await self.edge(EXPOSURE_ROUTE, endpoint.url, lambda: self._check_exposure(endpoint, target))
+        if endpoint.probe == self.nodes.probe:
+            await self._check_ledger(endpoint, target, spoke)
 
     async def _check_ledger(self, endpoint: Endpoint, target: Target, spoke: CheckOutcome) -> None:
         """A node's answers about its peers, and whether its chain grows."""
@@ -338,21 +342,26 @@ class _ClusterChecks:
         key = (check, target)
         if key not in self._edges:
             reason = before.words if skip and before is not None else None
-            self._edges[key] = asyncio.create_task(self._check_until_settled(check, target, attempt, reason))
+            work = (
+                self._check_until_settled(check, target, attempt)
+                if reason is None
+                else self._skip(check, target, reason)
+            )
+            self._edges[key] = asyncio.create_task(work)
         return await asyncio.shield(self._edges[key])
 
     async def _report_skipped(self, check: str, target: str, reason: str) -> CheckOutcome:
         return await self.edge(check, target, _wait_for_ever, CheckOutcome("skipped", reason), skip=True)
 
+    async def _skip(self, check: str, target: str, reason: str) -> CheckOutcome:
+        self._report_verdict(
+            check, target, CheckOutcome("skipped", f"not checked: {reason}" if reason else "not checked")
+        )
+        return CheckOutcome("skipped", reason)
+
     async def _check_until_settled(
-        self, check: str, target: str, attempt: Callable[[], Awaitable[CheckOutcome]], skipped: str | None
+        self, check: str, target: str, attempt: Callable[[], Awaitable[CheckOutcome]]
     ) -> CheckOutcome:
-        if skipped is not None:
-            verdict = CheckOutcome("skipped", skipped)
-            self._report_verdict(
-                check, target, replace(verdict, words=f"not checked: {skipped}" if skipped else "not checked")
-            )
-            return verdict
         loop = asyncio.get_running_loop()
         began, tries, pause = loop.time(), 0, 0.5
         last_verdict, since = "", began
@@ -365,11 +374,9 @@ class _ClusterChecks:
                 verdict = replace(verdict, duration=time.perf_counter() - started)
             current_verdict = f"{verdict.code} {_NUMBERS.sub('', verdict.words)}"
             is_news = current_verdict != last_verdict
-            last_verdict, since = current_verdict, loop.time() if is_news else since
-            lasts = (verdict.code or "").endswith(_ANSWERED) and loop.time() - since >= _LASTING
-            # Nodes reconnect to their peers within a minute after a gateway's restart.
-            enough = (verdict.passed and verdict.code != "ledger-few-peers") or verdict.code == _OUTSIDE
-            is_last = enough or check in _READ_ONCE or lasts or loop.time() + pause > self.deadline
+            if is_news:
+                last_verdict, since = current_verdict, loop.time()
+            is_last = _is_settled(check, verdict, loop.time() - since) or loop.time() + pause > self.deadline
             if self.report_retry is not None and is_news and not (is_last and tries == 1):
                 self.report_retry(self._make_result(check, target, verdict), max(0.0, self.deadline - loop.time()))
             if is_last:
@@ -417,13 +424,8 @@ class _ClusterChecks:
         evidence = (f"Service {self.service} has ports {', '.join(map(str, sorted(ports))) or '(none)'}",)
         if port in ports:
             return CheckOutcome("ok", f"the Service exposes port {port}", evidence)
-        return CheckOutcome(
-            "failed",
-            f"the Service does not expose port {port}",
-            evidence,
-            self.remedies.port(port),
-            code="port-missing",
-        )
+        summary = f"the Service does not expose port {port}"
+        return CheckOutcome("failed", summary, evidence, self.remedies.port(port), code="port-missing")
 
     async def _check_node_address(self, endpoint: Endpoint) -> CheckOutcome:
         """Whether an address in the ledger still belongs to one of the cluster's nodes."""
@@ -473,6 +475,16 @@ class _ClusterChecks:
             code=observation.code,
             facts=observation.facts,
         )
+
+
+def _is_settled(check: str, verdict: CheckOutcome, unchanged_seconds: float) -> bool:
+    """Whether another attempt is useless."""
+    if check in _READ_ONCE or verdict.code == _OUTSIDE:
+        return True
+    # Nodes reconnect to their peers within a minute after a gateway's restart.
+    if verdict.passed and verdict.code != "ledger-few-peers":
+        return True
+    return (verdict.code or "").endswith(_ANSWERED) and unchanged_seconds >= _LASTING
 
 
 def _facts_of(verdict: CheckOutcome) -> dict[str, str]:

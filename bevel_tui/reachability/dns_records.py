@@ -38,22 +38,22 @@ def records(
     name gives a CNAME. Without a publishable address there is no record. In the mode external-dns, only the names on the gateway's
     Service get a record.
     """
-    dns_records: list[DnsRecord] = []
-    addresses = choose_addresses(addresses)
-    gateway_names = [normalize_address(address) for address in addresses if not is_ip(address)]
-    other_domains = dict.fromkeys(find_parent_domain(host, domain) for host in hosts if not is_ip(host))
-    names = (f"*.{domain}", domain, *(f"*.{other}" for other in other_domains if other != domain))
-    for name in list_names(domain, hosts) if mode == "external-dns" else names:
-        if gateway_names:
-            if name != gateway_names[0]:  # the gateway's own name has its record
-                dns_records.append(DnsRecord(name=name, type="CNAME", value=gateway_names[0], ttl=ttl))
-            continue
-        for address in addresses:
-            kind = ipaddress.ip_address(address).version
-            dns_records.append(
-                DnsRecord(name=name, type="A" if kind == 4 else "AAAA", value=normalize_address(address), ttl=ttl)
-            )
-    return tuple(dns_records)
+    if mode == "external-dns":
+        names = list(list_names(domain, hosts))
+    else:
+        other_domains = dict.fromkeys(find_parent_domain(host, domain) for host in hosts if not is_ip(host))
+        names = [f"*.{domain}", domain, *(f"*.{other}" for other in other_domains if other != domain)]
+    targets = choose_addresses(addresses)
+    built = (_build_record(name, target, ttl) for name in names for target in targets)
+    # the gateway's own name has its record
+    return tuple(record for record in built if (record.type, record.value) != ("CNAME", record.name))
+
+
+def _build_record(name: str, target: str, ttl: int) -> DnsRecord:
+    value = normalize_address(target)
+    if not is_ip(target):
+        return DnsRecord(name=name, type="CNAME", value=value, ttl=ttl)
+    return DnsRecord(name=name, type="A" if ipaddress.ip_address(target).version == 4 else "AAAA", value=value, ttl=ttl)
 
 
 def zone_line(record: DnsRecord) -> str:

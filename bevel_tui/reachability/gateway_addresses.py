@@ -62,13 +62,18 @@ def choose_addresses(addresses: Sequence[str]) -> tuple[str, ...]:
     """
     usable = [address for address in dict.fromkeys(addresses) if is_publishable(address)]
     usable = [address for address in usable if not _is_loopback(address)] or usable
-    public = [address for address in usable if not is_private(address)]
+    usable = _prefer_public(usable)
+    name = next((address for address in usable if not is_ip(address)), None)
+    return tuple(usable) if name is None else (name,)
+
+
+def _prefer_public(addresses: list[str]) -> list[str]:
+    public = [address for address in addresses if not is_private(address)]
+    if not public:
+        return addresses
     if any(":" not in address for address in public):
-        usable = public
-    elif public:
-        usable = [address for address in usable if address in public or ":" not in address]
-    names = [address for address in usable if not is_ip(address)]
-    return tuple(names[:1] or usable)
+        return public
+    return [address for address in addresses if address in public or ":" not in address]
 
 
 def describe_unpublishable(addresses: Sequence[str]) -> str:

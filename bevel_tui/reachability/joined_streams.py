@@ -8,6 +8,8 @@ from contextlib import aclosing
 from dataclasses import dataclass
 from typing import TypeVar
 
+from bevel_tui.tasks import run_tasks
+
 Item = TypeVar("Item")
 
 
@@ -35,9 +37,8 @@ async def join_streams(streams: Iterable[AsyncGenerator[Item]]) -> AsyncGenerato
         else:
             await queue.put(_End())
 
-    tasks = [asyncio.create_task(forward(stream)) for stream in streams]
-    open_streams = len(tasks)
-    try:
+    async with run_tasks(*map(forward, streams)) as tasks:
+        open_streams = len(tasks)
         while open_streams:
             item = await queue.get()
             if not isinstance(item, _End):
@@ -46,7 +47,3 @@ async def join_streams(streams: Iterable[AsyncGenerator[Item]]) -> AsyncGenerato
             if item.error is not None:
                 raise item.error
             open_streams -= 1
-    finally:
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)

@@ -76,27 +76,7 @@ class NameChecks:
             evidence.append(f"authority: {lookup.zone.problem}")
         if lookup.outcome == "answer" and lookup.addresses:
             self._lookups[host] = lookup  # the next edge's first attempt need not ask again
-            summary = f"{host} is {lookup.words}"
-            if self.resolver.is_in_hosts_file(host):
-                summary += f" ({self.resolver.hosts_file} on this machine; pods need a record in their cluster's DNS)"
-            if lookup.source == "private-zone":
-                summary += " (in a private zone)"
-            verdict = CheckOutcome("ok", summary, tuple(evidence), None, phases, addresses=lookup.addresses)
-            if lookup.source == "pods":
-                self.only_inside.add(host)
-                summary = f"{host} resolves to {lookup.words} in the cluster, but not on this machine"
-                return replace(verdict, status="warning", words=summary, remedy=ONLY_INSIDE_REMEDY, code=ONLY_INSIDE)
-            late = await self._compare_resolvers(lookup, evidence)
-            if late is None:
-                return replace(verdict, evidence=tuple(evidence))
-            return replace(
-                verdict,
-                status="warning",
-                words=late.cause,
-                evidence=tuple(evidence),
-                remedy=late.remedy,
-                code=late.code,
-            )
+            return await self._judge_resolved(host, lookup, evidence, phases)
         blocker = await self._find_blocking_name(host, lookup, evidence)
         fault = explain_wrong_answers.missing_address_fault(host, lookup, self._serials(lookup), blocker, self.remedies)
         if address_names.read_address(self.domain) is not None and host.endswith(f".{self.domain}"):
@@ -157,6 +137,25 @@ class NameChecks:
         )
         return any(reply.message is not None and bool(reply.message.answer) for reply in replies)
 
+    async def _judge_resolved(
+        self, host: str, lookup: Lookup, evidence: list[str], phases: dict[str, float]
+    ) -> CheckOutcome:
+        summary = f"{host} is {lookup.words}"
+        if self.resolver.is_in_hosts_file(host):
+            summary += f" ({self.resolver.hosts_file} on this machine; pods need a record in their cluster's DNS)"
+        if lookup.source == "private-zone":
+            summary += " (in a private zone)"
+        if lookup.source == "pods":
+            self.only_inside.add(host)
+            summary = f"{host} resolves to {lookup.words} in the cluster, but not on this machine"
+            weakness: Problem | None = Problem(summary, ONLY_INSIDE_REMEDY, code=ONLY_INSIDE)
+        else:
+            weakness = await self._compare_resolvers(lookup, evidence)
+        verdict = CheckOutcome("ok", summary, tuple(evidence), None, phases, addresses=lookup.addresses)
+        if weakness is None:
+            return verdict
+        return replace(verdict, status="warning", words=weakness.cause, remedy=weakness.remedy, code=weakness.code)
+
     async def leads(self, host: str, known: CheckOutcome) -> CheckOutcome:
         """Whether the host leads to this gateway."""
         lookup = self._lookups.pop(host, None) or await self._look_up(host)
@@ -168,19 +167,7 @@ class NameChecks:
         if lookup.chain:
             evidence = (*evidence, f"aliases: {' -> '.join(lookup.chain)}")
         way = TargetMismatch(host, answered, lookup.chain, self.addresses, behind, lookup.ttl, self.others)
-        fault = explain_wrong_answers.target_fault(way, self.remedies)
-        if fault is not None and fault.code in ("dns-wrong-address", "dns-internal-address", "dns-alias-elsewhere"):
-            above = await self._parent_wildcard_addresses()
-            fault = explain_wrong_answers.target_fault(replace(way, above=above), self.remedies)
-        address = address_names.read_address(self.domain)
-        if fault is not None and address is not None and (address,) == answered:
-            fault = (
-                explain_wrong_answers.moved_gateway_fault(way, address, self.remedies)
-                if fault.severity == "error"
-                else None
-            )
-        elif fault is not None and address is not None and address not in answered and lookup.source != "hosts-file":
-            fault = explain_wrong_answers.blocked_address_fault(way, str(self.domain), self.remedies)
+        fault = await self._find_target_fault(way, is_from_hosts_file=lookup.source == "hosts-file")
         if fault is None:
             return CheckOutcome("ok", f"{host} resolves to the gateway", evidence, addresses=answered)
         if self.resolver.is_in_hosts_file(host):
@@ -188,6 +175,21 @@ class NameChecks:
             fault = replace(fault, remedy=f"Add {line} to {self.resolver.hosts_file} on this machine.")
         status: CheckStatus = "failed" if fault.severity == "error" else "warning"
         return CheckOutcome(status, fault.cause, evidence, fault.remedy, addresses=answered, code=fault.code)
+
+    async def _find_target_fault(self, way: TargetMismatch, *, is_from_hosts_file: bool) -> Problem | None:
+        fault = explain_wrong_answers.target_fault(way, self.remedies)
+        if fault is not None and fault.code in ("dns-wrong-address", "dns-internal-address", "dns-alias-elsewhere"):
+            above = await self._parent_wildcard_addresses()
+            fault = explain_wrong_answers.target_fault(replace(way, above=above), self.remedies)
+        address = address_names.read_address(self.domain)
+        if fault is None or address is None:
+            return fault
+        if way.answered == (address,):
+            has_moved = fault.severity == "error"
+            return explain_wrong_answers.moved_gateway_fault(way, address, self.remedies) if has_moved else None
+        if address not in way.answered and not is_from_hosts_file:
+            return explain_wrong_answers.blocked_address_fault(way, str(self.domain), self.remedies)
+        return fault
 
     async def _gateway_addresses(self) -> tuple[str, ...]:
         return await self.resolver.find_gateway_addresses(self.addresses)

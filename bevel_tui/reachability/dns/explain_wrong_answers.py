@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import ipaddress
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from bevel_tui.reachability.dns.answers import Answer, Lookup
 from bevel_tui.reachability.dns_records import is_ip, leads_there, normalize_address
@@ -42,67 +42,67 @@ def missing_address_fault(
     `serials` are the zone's versions by server. `blocker` is an existing name that prevents the domain's wildcard
     from answering (RFC 4592, 2.2.1).
     """
-    unresolved = f"{host} does not resolve: {lookup.words}"
     if lookup.outcome == "disagree":
-        if len(set(serials.values())) > 1:
-            newest = max(serials.values())
-            behind = [label for label, serial in serials.items() if serial < newest]
-            summary = f"{host}: {', '.join(behind)} still has an older version of the zone (serial below {newest})"
-            return Problem(summary, remedies.disagree(), code="dns-secondary-behind")
-        summary = f"{host}: the authoritative servers return different answers, although they have the same version of the zone"
-        remedy = "Fix the zone's servers: two of them return different answers (because of views, or two primaries)."
-        return Problem(
-            summary if serials else unresolved, remedy if serials else remedies.disagree(), code="dns-servers-disagree"
-        )
-    cut = next(
-        (a for a in lookup.answers if a.transport == "tcp" and a.outcome in ("timeout", "refused", "invalid")), None
-    )
-    if cut is not None and cut.detail.startswith("the answer was truncated"):
-        summary = f"{host}: the answer from {cut.server.label} is too large for UDP, and the query over TCP failed"
-        return Problem(
-            summary,
-            f"Open TCP port 53 to {cut.server.label}: DNS needs both UDP and TCP (RFC 7766).",
-            code="dns-tcp-blocked",
-        )
-    if lookup.chain and lookup.outcome in ("servfail", "invalid"):
-        return Problem(
-            f"{host}: its aliases form a loop or a chain that is too long", remedies.create(host), code="dns-alias-loop"
-        )
-    if lookup.chain and lookup.outcome in ("nxdomain", "nodata", "answer"):
-        summary = f"{host} is an alias of {lookup.chain[-1]}, which has no address"
-        return Problem(summary, remedies.create(host), code="dns-alias-dangling")
+        return _explain_disagreement(host, lookup, serials, remedies)
+    if fault := _find_truncation(host, lookup) or _find_broken_alias(host, lookup, remedies):
+        return fault
+    unresolved = f"{host} does not resolve: {lookup.words}"
     match lookup.outcome:
         case "no-authority":
             return Problem(unresolved, remedies.no_authority(), code=lookup.zone.code or "dns-unreachable")
         case "timeout":
             return Problem(unresolved, remedies.no_authority(), code="dns-unreachable")
         case "refused" | "referral":
-            return Problem(
-                unresolved,
-                "Load the zone on its servers, or correct its NS records in the parent zone.",
-                code="dns-lame-delegation",
-            )
+            remedy = "Load the zone on its servers, or correct its NS records in the parent zone."
+            return Problem(unresolved, remedy, code="dns-lame-delegation")
         case "servfail" | "invalid":
-            return Problem(
-                unresolved,
-                "Read the name server's log. The server hosts the zone, but fails to answer queries.",
-                code="dns-servfail",
-            )
-        case _:
-            pass
+            remedy = "Read the name server's log. The server hosts the zone, but fails to answer queries."
+            return Problem(unresolved, remedy, code="dns-servfail")
     if blocker is not None:
         summary = f"{host} does not resolve, although the wildcard exists: {blocker} exists and hides the wildcard"
-        return Problem(
-            summary,
-            f"Remove the records for {blocker}, or add a record for {host}. {remedies.create(host)}",
-            code="dns-wildcard-blocked",
-        )
+        remedy = f"Remove the records for {blocker}, or add a record for {host}. {remedies.create(host)}"
+        return Problem(summary, remedy, code="dns-wildcard-blocked")
     zone = lookup.zone.name
     if zone is not None and "." not in zone:
         summary = f"{host} does not resolve: the servers for .{zone} do not delegate its domain"
         remedy = "Register and delegate the domain, or correct clusters[].domain in the preset."
         return Problem(summary, remedy, code="dns-not-delegated")
     return Problem(unresolved, remedies.create(host), code="dns-no-record")
+
+
+def _explain_disagreement(host: str, lookup: Lookup, serials: Mapping[str, int], remedies: Remedies) -> Problem:
+    if not serials:
+        return Problem(f"{host} does not resolve: {lookup.words}", remedies.disagree(), code="dns-servers-disagree")
+    newest = max(serials.values())
+    if behind := [label for label, serial in serials.items() if serial < newest]:
+        summary = f"{host}: {', '.join(behind)} still has an older version of the zone (serial below {newest})"
+        return Problem(summary, remedies.disagree(), code="dns-secondary-behind")
+    summary = (
+        f"{host}: the authoritative servers return different answers, although they have the same version of the zone"
+    )
+    remedy = "Fix the zone's servers: two of them return different answers (because of views, or two primaries)."
+    return Problem(summary, remedy, code="dns-servers-disagree")
+
+
+def _find_truncation(host: str, lookup: Lookup) -> Problem | None:
+    failures = [a for a in lookup.answers if a.transport == "tcp" and a.outcome in ("timeout", "refused", "invalid")]
+    if not failures or not failures[0].detail.startswith("the answer was truncated"):
+        return None
+    server = failures[0].server.label
+    summary = f"{host}: the answer from {server} is too large for UDP, and the query over TCP failed"
+    return Problem(
+        summary, f"Open TCP port 53 to {server}: DNS needs both UDP and TCP (RFC 7766).", code="dns-tcp-blocked"
+    )
+
+
+def _find_broken_alias(host: str, lookup: Lookup, remedies: Remedies) -> Problem | None:
+    if lookup.chain and lookup.outcome in ("servfail", "invalid"):
+        summary = f"{host}: its aliases form a loop or a chain that is too long"
+        return Problem(summary, remedies.create(host), code="dns-alias-loop")
+    if lookup.chain and lookup.outcome in ("nxdomain", "nodata", "answer"):
+        summary = f"{host} is an alias of {lookup.chain[-1]}, which has no address"
+        return Problem(summary, remedies.create(host), code="dns-alias-dangling")
+    return None
 
 
 @dataclass(frozen=True, slots=True)
@@ -120,7 +120,7 @@ class TargetMismatch:
     expected: tuple[str, ...]
     behind: tuple[str, ...]
     ttl: int | None = None
-    others: Mapping[str, str] | None = None
+    others: Mapping[str, str] = field(default_factory=dict)
     above: tuple[str, ...] = ()
 
 
@@ -165,9 +165,9 @@ def _explain_other_target(
     fix = remedies.replace(way.host, way.answered)
     if way.ttl and way.ttl > 3600:
         fix += f" Resolvers may return the old answer for another {way.ttl} s."
-    clusters_by_address = {normalize_address(address): name for address, name in (way.others or {}).items()}
-    cluster = next((clusters_by_address[address] for address in sorted(wrong) if address in clusters_by_address), None)
-    if cluster is not None:
+    clusters_by_address = {normalize_address(address): name for address, name in way.others.items()}
+    if other_gateways := wrong & clusters_by_address.keys():
+        cluster = clusters_by_address[min(other_gateways)]
         summary = f"{way.host} resolves to {' '.join(way.answered)}, the gateway in cluster {cluster}"
         return Problem(summary, fix, code="dns-other-cluster")
     if way.above and {normalize_address(address) for address in way.above} == wrong:
@@ -247,7 +247,12 @@ def resolver_fault(answer: Answer, lookup: Lookup, *, unchecked: bool = False) -
             f"{lookup.name} resolves to {lookup.words}, but {resolver} still has the old answer, {answer.words}{ends}"
         )
         return Problem(summary, _waiting_remedy(answer.ttl), code="dns-resolver-stale", severity="warning")
-    if answer.negative_ttl is None and _has_private_address(expected_addresses) and answer.outcome == "nodata":
+    return _explain_missing_name(answer, lookup, resolver)
+
+
+def _explain_missing_name(answer: Answer, lookup: Lookup, resolver: str) -> Problem:
+    addresses = {normalize_address(address) for address in lookup.addresses}
+    if answer.negative_ttl is None and _has_private_address(addresses) and answer.outcome == "nodata":
         summary = f"{resolver} filters out the private address of {lookup.name} (DNS rebinding protection)"
         remedy = "Exclude the domain from the resolver's rebinding protection (rebind-domain-ok, private-domain)."
         return Problem(summary, remedy, code="dns-rebind-protection", severity="warning")

@@ -10,7 +10,6 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any
 
 from bevel_tui.reachability.check_kind import CheckOutcome
 from bevel_tui.reachability.dns import external_dns_log
@@ -21,7 +20,7 @@ from bevel_tui.records.gateways.external_dns_annotations import (
     OLD_PREFIX,
     advise_credentials,
 )
-from bevel_tui.records.objects import Object, get_status
+from bevel_tui.records.objects import ContainerSpec, JsonView, Object, PodSpec, Workload
 from bevel_tui.records.text.shell import kubectl
 
 CHECK = "external-dns"
@@ -52,7 +51,7 @@ class ExternalDnsController:
 
     def key_of(self, secret: str) -> str:
         """The key that it reads from one of its Secrets. Empty if it is unknown."""
-        return self.secrets[secret] or CREDENTIAL_KEYS.get(next(iter(self.option("provider")), ""), "")
+        return self.secrets[secret] or CREDENTIAL_KEYS.get(self.first_option("provider"), "")
 
     @property
     def annotations(self) -> tuple[str, ...]:
@@ -74,6 +73,10 @@ class ExternalDnsController:
                 values.append(self.args[index + 1])
         return tuple(values or self.env.get(f"EXTERNAL_DNS_{name.replace('-', '_').upper()}", "").split())
 
+    def first_option(self, name: str, default: str = "") -> str:
+        """The first value of an option."""
+        return next(iter(self.option(name)), default)
+
     def flag(self, name: str) -> bool:
         """Whether a switch is on: ``--name`` without a later ``--no-name``."""
         switches = [arg for arg in self.args if arg in {f"--{name}", f"--no-{name}"}]
@@ -89,7 +92,7 @@ class ExternalDnsController:
     @property
     def owner(self) -> str:
         """Its owner id in the registry. ``default`` is external-dns' own default."""
-        return next(iter(self.option("txt-owner-id")), "default")
+        return self.first_option("txt-owner-id", "default")
 
     @property
     def writes_private_zones(self) -> bool | None:
@@ -100,9 +103,7 @@ class ExternalDnsController:
 
     def manages_domain(self, domain: str) -> bool:
         """Whether its domain filters, if any, include the domain (endpoint/domain_filter.go)."""
-        pattern, excluded = (
-            next(iter(self.option(f"regex-domain-{suffix}")), "") for suffix in ("filter", "exclusion")
-        )
+        pattern, excluded = (self.first_option(f"regex-domain-{suffix}") for suffix in ("filter", "exclusion"))
         if pattern or excluded:
             wildcard = f"*.{domain}"
             return _matches_pattern(pattern, wildcard) and not (excluded and _matches_pattern(excluded, wildcard))
@@ -132,16 +133,15 @@ class ExternalDnsController:
         if types and "LoadBalancer" not in types:
             return f"--service-type-filter={','.join(types)}"
         for kind, values in (("annotation", "annotations"), ("label", "labels")):
-            selector = next(iter(self.option(f"{kind}-filter")), "")
-            if metadata is not None and not _matches_selector(selector, metadata.get(values) or {}):
+            selector = self.first_option(f"{kind}-filter")
+            if metadata is not None and not _matches_selector(selector, JsonView(metadata).mapping(values)):
                 return f"--{kind}-filter={selector}"
         return None
 
     def registry_names(self, host: str, kinds: Sequence[str] = ("a", "aaaa", "cname")) -> tuple[str, ...]:
         """The names of the registry's TXT records for `host`. The last one is the format of old versions."""
         prefix, suffix, star = (
-            next(iter(self.option(name)), "").lower()
-            for name in ("txt-prefix", "txt-suffix", "txt-wildcard-replacement")
+            self.first_option(name).lower() for name in ("txt-prefix", "txt-suffix", "txt-wildcard-replacement")
         )
         first, _, parent = host.partition(".")
         first = star if star and first == "*" else first
@@ -153,45 +153,38 @@ class ExternalDnsController:
         return (*names, f"{prefix.replace('%{record_type}', '')}{first}{suffix.replace('%{record_type}', '')}.{parent}")
 
 
-def find_controllers(deployments: Sequence[Mapping[str, Any]]) -> tuple[ExternalDnsController, ...]:
+def find_controllers(deployments: Sequence[Object]) -> tuple[ExternalDnsController, ...]:
     """The Deployments of a cluster whose image is called external-dns."""
-    external_dns_controllers = []
-    for deployment in deployments:
-        template = deployment["spec"]["template"]["spec"]
-        for container in template.get("containers") or ():
-            image, _, tag = str(container.get("image", "")).partition("@")[0].rpartition("/")[2].partition(":")
-            if image != "external-dns":
-                continue
-            args = (*(container.get("command") or ()), *(container.get("args") or ()))
-            ready = int(get_status(deployment).get("readyReplicas") or 0) > 0
-            meta = deployment["metadata"]
-            account = template.get("serviceAccountName") or "default"
-            env = {e["name"]: str(e["value"]) for e in container.get("env") or () if "value" in e}
-            number = re.match(r"v?(\d+)\.(\d+)", tag)
-            version = (int(number[1]), int(number[2])) if number else None
-            labels = (deployment["spec"].get("selector") or {}).get("matchLabels") or {}
-            external_dns_controllers.append(
-                ExternalDnsController(
-                    meta["namespace"],
-                    meta["name"],
-                    ready,
-                    tuple(map(str, args)),
-                    account,
-                    env,
-                    version,
-                    selector=",".join(f"{key}={value}" for key, value in labels.items()),
-                    container=str(container.get("name", "")),
-                    secrets=_find_required_secrets(template, container),
-                )
-            )
-    return tuple(external_dns_controllers)
+    controllers = []
+    for deployment in map(Workload, deployments):
+        for container in deployment.pod_spec.containers:
+            image, _, tag = container.image.partition("@")[0].rpartition("/")[2].partition(":")
+            if image == "external-dns":
+                controllers.append(_read_controller(deployment, container, tag))
+    return tuple(controllers)
 
 
-def _find_required_secrets(pod_spec: Object, container: Object) -> dict[str, str]:
-    sources = [volume.get("secret") for volume in pod_spec.get("volumes") or ()]
-    sources += [(variable.get("valueFrom") or {}).get("secretKeyRef") for variable in container.get("env") or ()]
+def _read_controller(deployment: Workload, container: ContainerSpec, tag: str) -> ExternalDnsController:
+    number = re.match(r"v?(\d+)\.(\d+)", tag)
+    return ExternalDnsController(
+        namespace=deployment.meta.text("namespace"),
+        name=deployment.name,
+        ready=deployment.ready_replicas > 0,
+        args=container.texts("command") + container.texts("args"),
+        account=deployment.pod_spec.service_account or "default",
+        env={variable["name"]: str(variable["value"]) for variable in container.env if "value" in variable},
+        version=(int(number[1]), int(number[2])) if number else None,
+        selector=",".join(f"{key}={value}" for key, value in deployment.match_labels.items()),
+        container=container.name,
+        secrets=_find_required_secrets(deployment.pod_spec, container),
+    )
+
+
+def _find_required_secrets(pod_spec: PodSpec, container: ContainerSpec) -> dict[str, str]:
+    sources = [volume.part("secret") for volume in pod_spec.volumes]
+    sources += [variable.part("valueFrom", "secretKeyRef") for variable in container.env]
     return {
-        source.get("secretName") or source.get("name"): source.get("key", "")
+        source.text("secretName") or source.text("name"): source.text("key")
         for source in sources
         if source and not source.get("optional")
     }
@@ -282,23 +275,23 @@ def choose_controller(
     return max(controllers, key=rank, default=None)
 
 
-def reason_to_keep(one: ExternalDnsController, domain: str) -> str | None:
+def reason_to_keep(controller: ExternalDnsController, domain: str) -> str | None:
     """The reason why a controller keeps a record after its name has left all Services. None if it removes the record."""
-    name = f"external-dns {one.namespace}/{one.name}"
-    policy = next(iter(one.option("policy")), "sync")
-    if not one.manages_domain(domain):
+    name = f"external-dns {controller.namespace}/{controller.name}"
+    policy = controller.first_option("policy", "sync")
+    if not controller.manages_domain(domain):
         return f"{name} does not manage {domain}"
-    if one.blind:
+    if controller.blind:
         return f"{name} does not remove records (it cannot read the zone: --rfc2136-tsig-axfr is missing)"
     if policy != "sync":
         return f"{name} does not remove records (policy {policy})"
-    if not one.ready:
+    if not controller.ready:
         return f"{name} has no ready pod"
     return None
 
 
 def judge(facts: ExternalDnsFacts) -> CheckOutcome:
-    """The first reason why the record will not be created, or None."""
+    """The first reason why the record will not be created, or the verdict that it will be."""
     controller = choose_controller(
         facts.controllers, facts.domain, facts.service, facts.metadata, is_private=facts.is_private
     )
@@ -306,29 +299,42 @@ def judge(facts: ExternalDnsFacts) -> CheckOutcome:
         remedy = "Install external-dns (set dns.external_dns in the preset), or set the cluster's dns field to manual."
         return _failed_verdict("external-dns-absent", "external-dns is not running in the cluster", (), remedy)
     name = f"{controller.namespace}/{controller.name}"
-    default_policy = (
-        "sync" if controller.version is None or controller.version < (0, 22) else "(not set; 0.22 requires a policy)"
-    )
-    evidence = (
+    evidence = _list_evidence(facts, controller, name)
+    fault = _find_setup_fault(facts, controller, name, evidence)
+    return fault or _judge_records(facts, controller, name, evidence)
+
+
+def _list_evidence(facts: ExternalDnsFacts, controller: ExternalDnsController, name: str) -> tuple[str, ...]:
+    def show(option: str, default: str) -> str:
+        return ", ".join(controller.option(option)) or default
+
+    has_default_policy = controller.version is None or controller.version < (0, 22)
+    policy = show("policy", "sync" if has_default_policy else "(not set; 0.22 requires a policy)")
+    return (
         f"Deployment {name}: {'ready' if controller.ready else 'no pod ready'}",
-        f"sources {', '.join(controller.option('source')) or '(none)'}; domains {', '.join(controller.option('domain-filter')) or '(all)'}; "
-        f"owner id {controller.owner}; policy {', '.join(controller.option('policy')) or default_policy}",
+        f"sources {show('source', '(none)')}; domains {show('domain-filter', '(all)')}; owner id {controller.owner}; policy {policy}",
         f"Service {facts.service} is annotated with {', '.join(facts.annotated) or '(no name)'}",
     )
+
+
+def _find_setup_fault(
+    facts: ExternalDnsFacts, controller: ExternalDnsController, name: str, evidence: tuple[str, ...]
+) -> CheckOutcome | None:
+    """The reason why the controller does not even try to create the record."""
     overlooked = controller.overlooks(facts.service, facts.metadata)
     if overlooked is not None:
         summary = f"external-dns {name} ignores Service {facts.service}: {overlooked}"
         return _failed_verdict("external-dns-source", summary, evidence, _advise_source(controller, name))
     if not controller.manages_domain(facts.domain):
-        return _failed_verdict("external-dns-domain-filter", f"external-dns {name} does not manage {facts.domain}", evidence,
-                   f"Add --domain-filter={facts.zone or facts.domain} to Deployment {name}.")  # fmt: skip
+        summary = f"external-dns {name} does not manage {facts.domain}"
+        remedy = f"Add --domain-filter={facts.zone or facts.domain} to Deployment {name}."
+        return _failed_verdict("external-dns-domain-filter", summary, evidence, remedy)
     if not controller.ready:
         return _judge_missing_pod(facts, controller, name, evidence)
     if facts.may_list is False:
-        return _failed_verdict("external-dns-rights", f"the external-dns ServiceAccount {controller.namespace}/{controller.account} does not have "
-"permission to list Services",
-                   evidence, "Bind the ServiceAccount to a ClusterRole that grants get, list and watch on Services "
-"(rbac.create in the external-dns chart).")  # fmt: skip
+        summary = f"the external-dns ServiceAccount {controller.namespace}/{controller.account} does not have permission to list Services"
+        remedy = "Bind the ServiceAccount to a ClusterRole that grants get, list and watch on Services (rbac.create in the external-dns chart)."
+        return _failed_verdict("external-dns-rights", summary, evidence, remedy)
     names = {text.strip().strip(".") for text in facts.annotated}
     if f"*.{facts.domain}" not in names:
         remedy = "Deploy again to annotate the Service with all of the cluster's DNS names."
@@ -338,14 +344,18 @@ def judge(facts: ExternalDnsFacts) -> CheckOutcome:
             f"the gateway's Service does not list *.{facts.domain} in the annotation that external-dns {name} reads"
         )
         return _failed_verdict("external-dns-annotation", summary, evidence, remedy)
-    cluster = (facts.others or {}).get(controller.owner)
-    if cluster is not None:
-        return _failed_verdict(
-            "external-dns-owner-shared",
-            f"external-dns has the same owner ID, {controller.owner}, in this cluster and in cluster {cluster}",
-            evidence,
-            "Set a different --txt-owner-id for each instance. Instances with the same ID delete each other's records.",
+    return None
+
+
+def _judge_records(
+    facts: ExternalDnsFacts, controller: ExternalDnsController, name: str, evidence: tuple[str, ...]
+) -> CheckOutcome:
+    if facts.others and controller.owner in facts.others:
+        summary = f"external-dns has the same owner ID, {controller.owner}, in this cluster and in cluster {facts.others[controller.owner]}"
+        remedy = (
+            "Set a different --txt-owner-id for each instance. Instances with the same ID delete each other's records."
         )
+        return _failed_verdict("external-dns-owner-shared", summary, evidence, remedy)
     if facts.error:
         return _judge_error(facts, controller, name, evidence)
     if facts.zone and not facts.exists and controller.overlooks_zone(facts.zone):
@@ -400,25 +410,23 @@ def _judge_error(
 
 
 def _judge_owner(
-    facts: ExternalDnsFacts, one: ExternalDnsController, name: str, evidence: tuple[str, ...]
+    facts: ExternalDnsFacts, controller: ExternalDnsController, name: str, evidence: tuple[str, ...]
 ) -> CheckOutcome:
     ok = CheckOutcome("ok", f"external-dns {name} creates the records for {facts.domain}", evidence)
-    if one.blind:
+    if controller.blind:
         summary = f"external-dns {name} cannot read the zone for {facts.domain}: it does not remove records, and may overwrite other owners' records"
         remedy = f"Add --rfc2136-tsig-axfr to Deployment {name}, and allow its key to transfer the zone (BIND: allow-transfer)."
         return CheckOutcome("warning", summary, evidence, remedy, code="external-dns-blind")
-    if facts.registry is None or next(iter(one.option("registry")), "txt") != "txt":
+    if facts.registry is None or controller.first_option("registry", "txt") != "txt":
         return ok
-    owners = {owner for texts in facts.registry.values() for text in texts if (owner := owner_of(text)) is not None}
+    owners = _list_owners(facts.registry)
     evidence = (*evidence, f"owner according to the TXT registry: {', '.join(sorted(owners)) or '(nobody)'}")
-    if owners and one.owner not in owners:
-        summary = (
-            f"the record for {facts.domain} belongs to external-dns {', '.join(sorted(owners))}, not to {one.owner}"
-        )
+    if owners and controller.owner not in owners:
+        summary = f"the record for {facts.domain} belongs to external-dns {', '.join(sorted(owners))}, not to {controller.owner}"
         remedy = f"Configure the controller with the owner ID from the record, or remove the record and its TXT records: {', '.join(facts.registry)}"
         return _failed_verdict("external-dns-not-owner", summary, evidence, remedy)
-    provider = next(iter(one.option("provider")), "")
-    if not facts.exists and provider in _STRICT and not one.option("txt-wildcard-replacement"):
+    provider = controller.first_option("provider")
+    if not facts.exists and provider in _STRICT and not controller.option("txt-wildcard-replacement"):
         summary = f"external-dns {name} cannot create *.{facts.domain}: {provider} rejects the accompanying TXT record a-*.{facts.domain}"
         remedy = f"Add --txt-wildcard-replacement=wildcard to Deployment {name}."
         return _failed_verdict("external-dns-wildcard", summary, evidence, remedy)
@@ -429,6 +437,10 @@ def _judge_owner(
         remedy = "No action is needed as long as the gateway keeps its address. If you remove the record, external-dns recreates it and becomes its owner."
         return CheckOutcome("warning", summary, evidence, remedy, code="external-dns-unowned")
     return CheckOutcome("ok", ok.words, evidence)
+
+
+def _list_owners(registry: Mapping[str, Sequence[str]]) -> set[str]:
+    return {owner for texts in registry.values() for text in texts if (owner := owner_of(text)) is not None}
 
 
 def owner_of(text: str) -> str | None:

@@ -16,6 +16,7 @@ from dataclasses import replace
 
 from bevel_tui.reachability.dns.answers import Answer, Lookup, Server, Zone, merge_answers
 from bevel_tui.reachability.dns.query import DnsClient
+from bevel_tui.tasks import stop_tasks
 
 #: the first label of a name that only a wildcard can answer
 PROBE_LABEL = "bevel-tui-probe"
@@ -46,26 +47,35 @@ async def look_up_privately(
     if not resolvers:
         return None
     random_name = make_random_name(name.partition(".")[2])
-    probes = await asyncio.gather(*(wire.ask(each, random_name, recursion=True, unchecked=True) for each in resolvers))
-    # after the resolvers, so that a record that was created meanwhile is not taken for a private one
-    public_probes = await asyncio.gather(*(wire.ask(server, random_name) for server in public.zone.servers))
-    public_probes = [answer for answer in public_probes if answer.is_definite]
-    own_views = [
-        probe for probe in probes if probe.is_definite and _has_own_view(probe, public_probes, public.zone.name)
-    ]
+    own_views, has_public_answer = await _find_own_views(wire, resolvers, public.zone, random_name)
     if not own_views:
         return None
     # a domain without working public servers, such as one below .internal, exists only privately
-    is_blocked = public.zone.code == "dns-unreachable" or any(
-        answer.outcome == "timeout" or answer.transport == "tcp" for answer in public.answers
-    )
-    is_private = bool(public_probes) or not is_blocked
+    is_private = has_public_answer or not _is_blocked(public)
     answers = await asyncio.gather(
         *(_ask_harmlessly(wire, probe, name, is_in_use=is_in_use, is_private=is_private) for probe in own_views)
     )
     answers = [answer for answer in answers if answer.addresses] or answers
-    zone = Zone(await _find_zone_name(wire, answers[0].server, random_name), tuple(each.server for each in answers))
+    zone = Zone(await _find_zone_name(wire, answers[0].server, random_name), tuple(answer.server for answer in answers))
     return replace(merge_answers(name, zone, answers), source="private-zone" if is_private else "resolvers")
+
+
+async def _find_own_views(
+    wire: DnsClient, resolvers: Sequence[Server], zone: Zone, name: str
+) -> tuple[list[Answer], bool]:
+    """The resolvers' answers for a random name that differ from the public ones, and whether a public server answered."""
+    probes = await asyncio.gather(*(wire.ask(server, name, recursion=True, unchecked=True) for server in resolvers))
+    # after the resolvers, so that a record that was created meanwhile is not taken for a private one
+    public_probes = await asyncio.gather(*(wire.ask(server, name) for server in zone.servers))
+    public_probes = [answer for answer in public_probes if answer.is_definite]
+    own_views = [probe for probe in probes if probe.is_definite and _has_own_view(probe, public_probes, zone.name)]
+    return own_views, bool(public_probes)
+
+
+def _is_blocked(public: Lookup) -> bool:
+    if public.zone.code == "dns-unreachable":
+        return True
+    return any(answer.outcome == "timeout" or answer.transport == "tcp" for answer in public.answers)
 
 
 def _has_own_view(probe: Answer, public_probes: Sequence[Answer], public_zone: str | None) -> bool:
@@ -159,9 +169,7 @@ class PodNames:
 
     async def close(self) -> None:
         """Stop a pod that still runs."""
-        if self._task is not None:
-            self._task.cancel()
-            await asyncio.gather(self._task, return_exceptions=True)
+        await stop_tasks(self._task)
 
     async def _refresh(self) -> None:
         questions = {f"*.{domain}": make_random_name(domain) for domain in self._domains}

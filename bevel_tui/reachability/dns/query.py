@@ -122,22 +122,14 @@ class DnsClient:
         message = reply.message
         if message is None:
             return Authority()
-        for section in (message.answer, message.authority):
-            for rrset in section:
-                owner = _name_text(rrset.name)
-                holds = f".{name}".endswith(f".{owner}")  # not the SOA of an alias's target
-                if rrset.rdtype == dns.rdatatype.SOA and message.flags & dns.flags.AA and holds:
-                    return Authority(owner=owner)
-        for rrset in message.authority:
-            if rrset.rdtype == dns.rdatatype.NS and not message.flags & dns.flags.AA:
-                glue: dict[str, tuple[str, ...]] = {}
-                for kind in (dns.rdatatype.A, dns.rdatatype.AAAA):
-                    for extra in message.additional:
-                        if extra.rdtype == kind:
-                            glue[_name_text(extra.name)] = (*glue.get(_name_text(extra.name), ()), *map(str, extra))
-                names = tuple(sorted(_name_text(item.target) for item in rrset))
-                return Authority(delegation=_name_text(rrset.name), nameservers=names, glue=glue)
-        if message.flags & dns.flags.AA and message.rcode() == dns.rcode.NOERROR and message.answer:
+        if not message.flags & dns.flags.AA:
+            return _read_referral(message)
+        for rrset in (*message.answer, *message.authority):
+            owner = _name_text(rrset.name)
+            # not the SOA of an alias's target
+            if rrset.rdtype == dns.rdatatype.SOA and f".{name}".endswith(f".{owner}"):
+                return Authority(owner=owner)
+        if message.rcode() == dns.rcode.NOERROR and message.answer:
             # for an alias, the answer has no SOA record, although the server is authoritative
             return Authority(owner="")
         return Authority()
@@ -165,11 +157,9 @@ class DnsClient:
         """Send one question. `signatures`: request DNSSEC records, too. `unchecked`: request an answer without
         validation (RFC 4035, 3.2.2)."""
         skip_https_support()
-        import dns.asyncquery
         import dns.exception
         import dns.flags
         import dns.message
-        import dns.name
 
         try:
             query = dns.message.make_query(name, rdtype, use_edns=0, payload=_PAYLOAD, want_dnssec=signatures)
@@ -179,7 +169,14 @@ class DnsClient:
             query.flags &= ~dns.flags.RD
         if unchecked:
             query.flags |= dns.flags.CD
-        address, port = self.dialer.route(server.address, server.port)
+        return await self._send(query, *self.dialer.route(server.address, server.port))
+
+    async def _send(self, query: dns.message.Message, address: str, port: int) -> DnsReply:
+        """Try UDP twice, and TCP after a truncated answer."""
+        import dns.asyncquery
+        import dns.exception
+        import dns.flags
+
         transport: Literal["udp", "tcp"] = "udp"
         for attempt in (1, 2):
             try:
@@ -244,13 +241,28 @@ def _extended_errors(message: dns.message.Message) -> tuple[str, ...]:
     return tuple(errors)
 
 
+def _read_referral(message: dns.message.Message) -> Authority:
+    import dns.rdatatype
+
+    delegation = next((rrset for rrset in message.authority if rrset.rdtype == dns.rdatatype.NS), None)
+    if delegation is None:
+        return Authority()
+    glue: dict[str, tuple[str, ...]] = {}
+    for kind in (dns.rdatatype.A, dns.rdatatype.AAAA):
+        for rrset in message.additional:
+            if rrset.rdtype == kind:
+                name = _name_text(rrset.name)
+                glue[name] = (*glue.get(name, ()), *map(str, rrset))
+    names = tuple(sorted(_name_text(item.target) for item in delegation))
+    return Authority(delegation=_name_text(delegation.name), nameservers=names, glue=glue)
+
+
 def _read_answer(server: Server, name: str, reply: DnsReply) -> Answer:
     """The reply to an A or AAAA question as an `Answer`."""
     import dns.exception
     import dns.flags
     import dns.message
     import dns.rcode
-    import dns.rdatatype
 
     message = reply.message
     if message is None:
@@ -275,13 +287,21 @@ def _read_answer(server: Server, name: str, reply: DnsReply) -> Answer:
         chained = message.resolve_chaining()
     except dns.exception.DNSException as error:
         return replace(base, outcome="invalid", detail=type(error).__name__, chain=_find_alias_loop(message))
+    return _read_chain(base, message, chained)
+
+
+def _read_chain(base: Answer, message: dns.message.Message, chained: dns.message.ChainingResult) -> Answer:
+    """Complete an answer with what is at the end of its aliases."""
+    import dns.rcode
+    import dns.rdatatype
+
     chain = tuple(_name_text(item.target) for rrset in chained.cnames for item in rrset)
     if chained.answer is not None:
         addresses = tuple(sorted(str(item) for item in chained.answer))
         return replace(base, addresses=addresses, chain=chain, ttl=chained.minimum_ttl)
     base = replace(base, soa=_find_soa(message.authority))
     negative = chained.minimum_ttl if base.soa else None
-    if rcode == dns.rcode.NXDOMAIN:
+    if message.rcode() == dns.rcode.NXDOMAIN:
         return replace(base, outcome="nxdomain", chain=chain, negative_ttl=negative)
     if chain:
         return replace(base, chain=chain, ttl=min(rrset.ttl for rrset in chained.cnames), negative_ttl=negative)

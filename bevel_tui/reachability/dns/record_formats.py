@@ -178,6 +178,14 @@ def _list_prerequisites(change: DnsChange) -> Iterator[str]:
         yield f"prereq nxrrset {change.name}. CNAME"
 
 
+def _add_names(annotation: str, names: Sequence[str]) -> str | None:
+    """The value of an annotation with the names that it lacks. None if it has all."""
+    announced = [entry.strip() for entry in annotation.split(",") if entry.strip()]
+    known = {entry.rstrip(".") for entry in announced}
+    missing = [f"{name}." for name in names if name not in known]
+    return ",".join(announced + missing) if missing else None
+
+
 def render_annotation(
     changes: Sequence[DnsChange], context: str | None, service: str | None, annotations: Mapping[str, str] | None
 ) -> str:
@@ -191,12 +199,13 @@ def render_annotation(
     additions, patch = [], []
     for annotation in ANNOTATIONS:
         text = (annotations or {}).get(annotation)
-        announced = [entry.strip() for entry in (text or "").split(",") if entry.strip()]
-        missing = [f"{each}." for each in names if each not in {entry.rstrip(".") for entry in announced}]
-        path, value = f"/metadata/annotations/{annotation.replace('/', '~1')}", ",".join([*announced, *missing])
-        if missing and text is None:
+        value = _add_names(text or "", names)
+        if value is None:
+            continue
+        path = f"/metadata/annotations/{annotation.replace('/', '~1')}"
+        if text is None:
             additions.append(quoted(f"{annotation}={value}"))
-        elif missing:
+        else:
             patch += [{"op": "test", "path": path, "value": text}, {"op": "replace", "path": path, "value": value}]
     commands = [f"{start} annotate service {name} {' '.join(additions)}"] if additions else []
     if patch:

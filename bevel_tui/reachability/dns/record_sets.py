@@ -51,15 +51,19 @@ def list_record_sets(changes: Sequence[DnsChange]) -> list[RecordSet]:
     record_sets = []
     zones = list_zones(changes)
     for change in sorted(changes, key=lambda change: zones.index(change.zone)):
-        of_name = []
-        for kind in dict.fromkeys(record.type for record in (*change.wanted, *(change.present or ()))):
-            wanted = [record for record in change.wanted if record.type == kind]
-            present = [record for record in change.present or () if record.type == kind]
-            values, present_values = _list_values(wanted), _list_values(present)
-            ttl = (present if not wanted or set(values) == set(present_values) else wanted)[0].ttl
-            of_name.append(RecordSet(change.zone, change.is_private, change.name, kind, ttl, values, present_values))
-        record_sets += sorted(of_name, key=lambda each: bool(each.values))
+        kinds = dict.fromkeys(record.type for record in (*change.wanted, *(change.present or ())))
+        of_name = [_build_record_set(change, kind) for kind in kinds]
+        record_sets += sorted(of_name, key=lambda record_set: bool(record_set.values))
     return record_sets
+
+
+def _build_record_set(change: DnsChange, kind: str) -> RecordSet:
+    wanted = [record for record in change.wanted if record.type == kind]
+    present = [record for record in change.present or () if record.type == kind]
+    values, present_values = _list_values(wanted), _list_values(present)
+    keeps_ttl = not wanted or set(values) == set(present_values)
+    ttl = present[0].ttl if keeps_ttl else wanted[0].ttl
+    return RecordSet(change.zone, change.is_private, change.name, kind, ttl, values, present_values)
 
 
 def _list_values(records: Sequence[DnsRecord]) -> tuple[str, ...]:

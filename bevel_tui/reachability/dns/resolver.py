@@ -99,34 +99,36 @@ class Resolver:
         If it accepts none, or without `accept`, the result is that of the zone which this machine uses. `is_in_use`: others ask resolvers for the name
         anyway, so they may cache that it is missing. Failures of servers are outcomes, never exceptions.
         """
-        for domain, address in self.domains.items():
-            if f".{name}".endswith(f".{domain}"):
-                return Lookup.from_source(name, "the description of the local clusters", (address,), "authorities")
-        if listed_addresses := self._find_in_hosts_file(name):
-            return Lookup.from_source(name, str(self.hosts_file), listed_addresses, "hosts-file")
+        if local := self._look_up_locally(name):
+            return local
         public = await self._look_up_publicly(name, _depth)
         if self.authorities:
             return public
         # while the public servers differ, a resolver may ask the one that lacks the name
         if (accept is not None and accept(public)) or public.outcome == "disagree" or "." not in name:
             return public
-        accept = accept or has_addresses
+        return await self._look_up_elsewhere(public, accept or has_addresses, is_in_use=is_in_use)
+
+    def _look_up_locally(self, name: str) -> Lookup | None:
+        for domain, address in self.domains.items():
+            if f".{name}".endswith(f".{domain}"):
+                return Lookup.from_source(name, "the description of the local clusters", (address,), "authorities")
+        if listed_addresses := self._find_in_hosts_file(name):
+            return Lookup.from_source(name, str(self.hosts_file), listed_addresses, "hosts-file")
+        return None
+
+    async def _look_up_elsewhere(self, public: Lookup, accept: Callable[[Lookup], bool], *, is_in_use: bool) -> Lookup:
+        """Prefer a private zone and the system to the public answer, and that to the answer of pods."""
         private = await look_up_privately(self.wire, self.recursive, public, is_in_use=is_in_use)
         if private is not None and accept(private):
             return private
-        if self.asks_system and (system := await look_up_in_system(name)) and accept(system):
+        if self.asks_system and (system := await look_up_in_system(public.name)) and accept(system):
             return system
         if accept(public):
             return public
         if (inside := await self._look_up_in_pods(public)) and accept(inside):
             return inside
-        if private is None:
-            return public
-        if private.addresses or (private.source == "private-zone" and "." in (private.zone.name or "")):
-            return private
-        if public.outcome == "no-authority":
-            return replace(public, zone=replace(public.zone, name=private.zone.name), answers=private.answers)
-        return public
+        return public if private is None else _choose_local_view(public, private)
 
     async def find_private_view(self, public: Lookup) -> Lookup | None:
         """Return the answer of a private zone that hides a public answer from this machine. None without such a zone."""
@@ -169,22 +171,22 @@ class Resolver:
                 answers = await self._ask_all(zone.servers, name)
         lookup = merge_answers(name, zone, answers)
         if lookup.outcome == "answer" and not lookup.addresses and lookup.chain:
-            if depth >= _CHAIN:
-                return Lookup(name, zone, answers, "servfail", chain=lookup.chain)
-            target = await self.lookup(
-                lookup.chain[-1], accept=has_addresses, is_in_use=not is_aws_name(lookup.chain[-1]), _depth=depth + 1
-            )
-            return Lookup(
-                name,
-                zone,
-                answers,
-                target.outcome,
-                addresses=target.addresses,
-                chain=(*lookup.chain, *target.chain),
-                ttl=min((ttl for ttl in (lookup.ttl, target.ttl) if ttl is not None), default=None),
-                negative_ttl=target.negative_ttl,
-            )
+            return await self._follow_alias(lookup, depth)
         return lookup
+
+    async def _follow_alias(self, alias: Lookup, depth: int) -> Lookup:
+        if depth >= _CHAIN:
+            return Lookup(alias.name, alias.zone, alias.answers, "servfail", chain=alias.chain)
+        name = alias.chain[-1]
+        target = await self.lookup(name, accept=has_addresses, is_in_use=not is_aws_name(name), _depth=depth + 1)
+        return replace(
+            alias,
+            outcome=target.outcome,
+            addresses=target.addresses,
+            chain=(*alias.chain, *target.chain),
+            ttl=min((ttl for ttl in (alias.ttl, target.ttl) if ttl is not None), default=None),
+            negative_ttl=target.negative_ttl,
+        )
 
     async def texts(self, name: str, view: Lookup | None = None) -> tuple[str, ...]:
         """The TXT records of a name, from the first server that answers. If `view` comes from resolvers, these are asked."""
@@ -275,38 +277,34 @@ class Resolver:
                     return deepest_zone  # the delegation is there, and whoever is asked next finds its servers lame or silent
                 return Zone(None, (), f"no answer from the servers for {zone} ({problem})", "dns-unreachable")
             if authority.delegation is None:
-                owner = authority.owner or zone
-                if owner == zone or not owner.endswith(f".{zone}"):
-                    return replace(deepest_zone, name=owner)
-                # This server has both the parent and the child zone, so it gave no referral. It knows the child's
-                # servers.
-                names = await self.wire.nameservers(server, owner)
-                own_servers = await self._addresses_of(names, {})
-                return Zone(
-                    owner,
-                    own_servers or (server,),
-                    parent=servers,
-                    nameservers=names,
-                    unresolved=_names_without_address(names, own_servers),
-                )
+                return await self._find_own_zone(server, deepest_zone, authority.owner or zone)
             if not _is_deeper(authority.delegation, zone, name):
                 if deepest_zone.nameservers:
                     return deepest_zone
                 problem = f"{server.label} refers {name} to {authority.delegation}, which is not a valid delegation for that name"
                 return Zone(None, (), problem, "dns-delegation-broken")
             zone = authority.delegation
-            delegated_servers = await self._addresses_of(authority.nameservers, authority.glue)
-            deepest_zone = Zone(
-                zone,
-                delegated_servers,
-                parent=servers,
-                nameservers=authority.nameservers,
-                unresolved=_names_without_address(authority.nameservers, delegated_servers),
-            )
-            if not delegated_servers:
+            deepest_zone = await self._build_zone(zone, servers, authority.nameservers, authority.glue)
+            if not deepest_zone.servers:
                 problem = f"the name servers for {zone} do not resolve ({', '.join(authority.nameservers)})"
                 return replace(deepest_zone, problem=problem, code="dns-nameserver-unresolvable")
         return Zone(None, (), f"the delegation chain for {name} never ends", "dns-delegation-broken")
+
+    async def _find_own_zone(self, server: Server, parent: Zone, owner: str) -> Zone:
+        """The zone for which a server of `parent` has answered with authority."""
+        if not owner.endswith(f".{parent.name}"):
+            return replace(parent, name=owner)
+        # This server has both the parent and the child zone, so it gave no referral. It knows the child's servers.
+        child = await self._build_zone(owner, parent.servers, await self.wire.nameservers(server, owner), {})
+        return child if child.servers else replace(child, servers=(server,))
+
+    async def _build_zone(
+        self, name: str, parent: tuple[Server, ...], nameservers: tuple[str, ...], glue: dict[str, tuple[str, ...]]
+    ) -> Zone:
+        servers = await self._addresses_of(nameservers, glue)
+        resolved = {server.name for server in servers}
+        unresolved = tuple(nameserver for nameserver in nameservers if nameserver not in resolved)
+        return Zone(name, servers, parent=parent, nameservers=nameservers, unresolved=unresolved)
 
     async def _servers_of(self, zone: str) -> tuple[Server, ...]:
         for resolver in self.recursive:
@@ -321,16 +319,16 @@ class Resolver:
         IPv6 addresses are used only if there are no others, because many machines cannot reach them.
         """
 
-        async def one(name: str) -> tuple[Server, ...]:
+        async def find_servers(name: str) -> tuple[Server, ...]:
             addresses = glue.get(name, ())
-            for resolver in self.recursive if not addresses else ():
-                addresses = (await self.wire.ask(resolver, name, recursion=True)).addresses
+            for resolver in self.recursive:
                 if addresses:
                     break
+                addresses = (await self.wire.ask(resolver, name, recursion=True)).addresses
             four = tuple(address for address in addresses if ":" not in address)
             return tuple(Server(address, 53, name) for address in four or addresses)
 
-        servers_by_name = await asyncio.gather(*(one(name) for name in names))
+        servers_by_name = await asyncio.gather(*(find_servers(name) for name in names))
         return tuple(dict.fromkeys(server for servers in servers_by_name for server in servers))
 
     async def _authorities_among_resolvers(self, name: str) -> Zone | None:
@@ -354,8 +352,13 @@ def has_addresses(lookup: Lookup) -> bool:
     return bool(lookup.addresses)
 
 
-def _names_without_address(names: Sequence[str], servers: Sequence[Server]) -> tuple[str, ...]:
-    return tuple(name for name in names if name not in {server.name for server in servers})
+def _choose_local_view(public: Lookup, private: Lookup) -> Lookup:
+    """The answer of the zone that this machine uses."""
+    if private.addresses or (private.source == "private-zone" and "." in (private.zone.name or "")):
+        return private
+    if public.outcome == "no-authority":
+        return replace(public, zone=replace(public.zone, name=private.zone.name), answers=private.answers)
+    return public
 
 
 def _is_deeper(delegation: str, zone: str, name: str) -> bool:

@@ -7,9 +7,12 @@ have changed meanwhile. Records without this mark, and records that were changed
 
 from __future__ import annotations
 
+import asyncio
 import hashlib
+import socket
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import product
 from typing import TYPE_CHECKING, Literal
 
 from bevel_tui.reachability.dns.answers import Server
@@ -123,38 +126,41 @@ class Updater:
             settled = self._compare_records(domain, present, aim, {network, *friends})
             if settled is not None:
                 return settled
-            mark = present.mark
-            alias = "CNAME" in aim
-            if alias and star in present.others:
-                problem = (
-                    f"{star} has records of other types, which cannot coexist with an alias ({_describe_records(aim)})"
-                )
-                raise UpdateError("update-record-taken", problem, self._remedy_taken(domain, star))
-            ours = mark is not None and mark.bare
-            bare = (_can_use_domain(domain, present, aim) or ours) and not (alias and domain in present.others)
-            update = await self._new_update(present.zone)
-            self._add_prerequisites(update, domain, present, alias=alias, bare=bare or ours)
-            new_mark = OwnerMark(network if mark is None else mark.network, _digest_records(aim), bare)
-            for name in (star, domain) if bare or ours else (star,):
-                for kind in _TYPES:
-                    update.delete(f"{name}.", kind)
-                for record in wanted if name == star or bare else ():
-                    if record.name == star:
-                        value = f"{record.value}." if record.type == "CNAME" else record.value
-                        update.add(f"{name}.", record.ttl, record.type, value)
-            update.delete(f"{MARK}.{domain}.", "TXT")
-            update.add(f"{MARK}.{domain}.", 300, "TXT", f'"{new_mark.text}"')
+            update = await self._build_publication(domain, wanted, network, present)
             if await self._send_update(update, present.zone):
                 outcome: Literal["created", "replaced"] = "replaced" if present.wild else "created"
                 return UpdateResult(
                     outcome, present.zone, f"{outcome} {star} ({_describe_records(aim)}) in zone {present.zone}"
                 )
         problem = f"another client keeps changing {star}"
-        raise UpdateError(
-            "update-race",
-            problem,
-            "Find out what else is updating the zone, and make sure that only one program updates it.",
-        )
+        remedy = "Find out what else is updating the zone, and make sure that only one program updates it."
+        raise UpdateError("update-race", problem, remedy)
+
+    async def _build_publication(
+        self, domain: str, wanted: Sequence[DnsRecord], network: str, present: _CurrentRecords
+    ) -> dns.update.UpdateMessage:
+        star, mark = f"*.{domain}", present.mark
+        aim = _record_sets(wanted, star)
+        is_alias = "CNAME" in aim
+        if is_alias and star in present.others:
+            problem = (
+                f"{star} has records of other types, which cannot coexist with an alias ({_describe_records(aim)})"
+            )
+            raise UpdateError("update-record-taken", problem, self._remedy_taken(domain, star))
+        had_bare = mark is not None and mark.bare
+        gets_bare = _can_use_domain(domain, present, aim, is_ours=had_bare)
+        update = await self._new_update(present.zone)
+        self._add_prerequisites(update, domain, present, alias=is_alias, bare=gets_bare or had_bare)
+        records = [record for record in wanted if record.name == star]
+        _replace_addresses(update, star, records)
+        if gets_bare:
+            _replace_addresses(update, domain, records)
+        elif had_bare:
+            _replace_addresses(update, domain, ())
+        new_mark = OwnerMark(network if mark is None else mark.network, _digest_records(aim), gets_bare)
+        update.delete(f"{MARK}.{domain}.", "TXT")
+        update.add(f"{MARK}.{domain}.", 300, "TXT", f'"{new_mark.text}"')
+        return update
 
     async def foresee(
         self, domain: str, wanted: Sequence[DnsRecord], network: str, friends: Collection[str] = ()
@@ -167,11 +173,8 @@ class Updater:
         if settled is not None:
             return settled
         if present.wild:
-            return UpdateResult(
-                "replaced",
-                present.zone,
-                f"{star}: {_describe_records(present.wild)} -> {_describe_records(aim)} in zone {present.zone}",
-            )
+            change = f"{_describe_records(present.wild)} -> {_describe_records(aim)}"
+            return UpdateResult("replaced", present.zone, f"{star}: {change} in zone {present.zone}")
         return UpdateResult("created", present.zone, f"{star}: {_describe_records(aim)} in zone {present.zone}")
 
     def _compare_records(
@@ -215,9 +218,10 @@ class Updater:
             update = await self._new_update(present.zone)
             bare = mark.bare and present.bare == present.wild
             self._add_prerequisites(update, domain, present, alias=False, bare=bare)
-            for name in ((star, domain) if bare else (star,)) if is_unchanged else ():
-                for kind in _TYPES:
-                    update.delete(f"{name}.", kind)
+            if is_unchanged:
+                _replace_addresses(update, star, ())
+                if bare:
+                    _replace_addresses(update, domain, ())
             update.delete(f"{MARK}.{domain}.", "TXT")
             if await self._send_update(update, present.zone):
                 if not is_unchanged:
@@ -236,9 +240,6 @@ class Updater:
 
     async def _resolve_server(self) -> Server:
         """The server's address. The Dialer's map can contain the host name or the address."""
-        import asyncio
-        import socket
-
         host, _, port = self.server.partition(":") if self.server.count(":") == 1 else (self.server, "", "")
         number = int(port or 53)
         routed, mapped = self.dialer.route(host, number)
@@ -251,54 +252,43 @@ class Updater:
             raise UpdateError("update-server-unknown", problem, "Correct dns.rfc2136.server in the preset.") from None
         return Server(str(resolved[0][4][0]), mapped, host)
 
-    async def _read_records(self, domain: str) -> _CurrentRecords:
-        """The zone and the present records of a domain, asked without recursion."""
-        import asyncio
-
-        server = await self._resolve_server()
-        wire = DnsClient(self.dialer, self.timeout)
+    async def _find_zone(self, wire: DnsClient, server: Server, domain: str) -> str:
         authority = await wire.authority(server, domain)
         parent_domain = domain
         while authority.owner == "" and "." in parent_domain:  # an alias hides the zone that it is in
             parent_domain = parent_domain.partition(".")[2]
             authority = await wire.authority(server, parent_domain)
-        if not authority.owner:
-            reply = await wire.query(server, domain, "SOA")
+        if authority.owner:
+            return authority.owner
+        reply = await wire.query(server, domain, "SOA")
+        if reply.message is None:
+            problem = f"the update server {server.label} is not responding ({reply.detail or reply.outcome})"
+            remedy = "Open port 53 (UDP and TCP) to the server, or correct dns.rfc2136.server."
+            raise UpdateError("update-server-silent", problem, remedy, passing=True)
+        problem = f"{server.label} does not host the zone for {domain}"
+        raise UpdateError("update-not-authoritative", problem, "Set dns.rfc2136.server to the zone's primary server.")
+
+    async def _read_records(self, domain: str) -> _CurrentRecords:
+        """The zone and the present records of a domain, asked without recursion."""
+        server = await self._resolve_server()
+        wire = DnsClient(self.dialer, self.timeout)
+        zone = await self._find_zone(wire, server, domain)
+        star, mark = f"*.{domain}", f"{MARK}.{domain}"
+        questions = [*product((star, domain), (*_TYPES, "ANY")), (mark, "TXT")]
+        replies = await asyncio.gather(*(wire.query(server, name, kind) for name, kind in questions))
+        sets: dict[str, Sets] = {star: {}, domain: {}, mark: {}}
+        names_with_other_types = set()
+        for (name, kind), reply in zip(questions, replies, strict=True):
             if reply.message is None:
-                problem = f"the update server {server.label} is not responding ({reply.detail or reply.outcome})"
-                raise UpdateError(
-                    "update-server-silent", problem, "Open port 53 (UDP and TCP) to the server, or correct dns.rfc2136.server.",
-                    passing=True,
-                )  # fmt: skip
-            problem = f"{server.label} does not host the zone for {domain}"
-            raise UpdateError(
-                "update-not-authoritative", problem, "Set dns.rfc2136.server to the zone's primary server."
-            )
-        names = (f"*.{domain}", domain, f"{MARK}.{domain}")
-        kinds = [(name, kind) for name in names[:2] for kind in (*_TYPES, "ANY")] + [(names[2], "TXT")]
-        replies = await asyncio.gather(*(wire.query(server, name, kind) for name, kind in kinds))
-        values_by_record: dict[tuple[str, str], frozenset[str]] = {}
-        for (name, kind), reply in zip(kinds, replies, strict=True):
-            if reply.message is None:
-                raise UpdateError(
-                    "update-server-silent",
-                    f"{server.label} is not responding",
-                    "Run the same command again.",
-                    passing=True,
-                )
-            values_by_record[name, kind] = (
-                _other_record_types(reply.message, name)
-                if kind == "ANY"
-                else _values_of_name(reply.message, name, kind)
-            )
-        wild, bare = (
-            {kind: values_by_record[name, kind] for kind in _TYPES if values_by_record[name, kind]}
-            for name in names[:2]
-        )
-        names_with_other_types = frozenset(name for name in names[:2] if values_by_record[name, "ANY"])
-        return _CurrentRecords(
-            authority.owner, wild, bare, tuple(sorted(values_by_record[names[2], "TXT"])), names_with_other_types
-        )
+                problem = f"{server.label} is not responding"
+                raise UpdateError("update-server-silent", problem, "Run the same command again.", passing=True)
+            if kind == "ANY":
+                if _other_record_types(reply.message, name):
+                    names_with_other_types.add(name)
+            elif values := _values_of_name(reply.message, name, kind):
+                sets[name][kind] = values
+        marks = tuple(sorted(sets[mark].get("TXT", ())))
+        return _CurrentRecords(zone, sets[star], sets[domain], marks, frozenset(names_with_other_types))
 
     # ------------------------------------------------------------ writing
 
@@ -325,9 +315,10 @@ class Updater:
         self, update: dns.update.UpdateMessage, domain: str, present: _CurrentRecords, *, alias: bool, bare: bool
     ) -> None:
         """The prerequisites: all records are still as they were read."""
-        for name, record_sets in (
-            ((f"*.{domain}", present.wild), (domain, present.bare)) if bare else ((f"*.{domain}", present.wild),)
-        ):
+        names = {f"*.{domain}": present.wild}
+        if bare:
+            names[domain] = present.bare
+        for name, record_sets in names.items():
             if alias and not record_sets:
                 update.absent(f"{name}.")  # a CNAME tolerates nothing beside it
                 continue
@@ -407,9 +398,18 @@ def _record_sets(records: Sequence[DnsRecord], name: str) -> Sets:
     }
 
 
-def _can_use_domain(domain: str, present: _CurrentRecords, aim: Sets) -> bool:
-    """Whether the domain's own name can have records, too: it has none yet, and a CNAME is allowed there."""
-    return not present.bare and not (domain == present.zone and "CNAME" in aim)
+def _can_use_domain(domain: str, present: _CurrentRecords, aim: Sets, *, is_ours: bool) -> bool:
+    """Whether the domain's own name can have records, too: it has none of others, and a CNAME is allowed there."""
+    if "CNAME" in aim and domain in present.others:
+        return False
+    return is_ours or (not present.bare and not (domain == present.zone and "CNAME" in aim))
+
+
+def _replace_addresses(update: dns.update.UpdateMessage, name: str, records: Sequence[DnsRecord]) -> None:
+    for kind in _TYPES:
+        update.delete(f"{name}.", kind)
+    for record in records:
+        update.add(f"{name}.", record.ttl, record.type, f"{record.value}." if record.type == "CNAME" else record.value)
 
 
 def _digest_records(sets: Mapping[str, frozenset[str]]) -> str:

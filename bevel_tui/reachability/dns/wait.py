@@ -106,19 +106,8 @@ async def gate(
     Mode ``skip`` is ready at once without any question, unless `patience` is 0 and the domain contains an address that the
     gateway does not have. The gate has no timeout of its own: the caller's applies.
     """
-    address = address_names.read_address(domain)
-    if (
-        mode == "skip"
-        and patience == 0
-        and address is not None
-        and all(map(is_ip, expected))
-        and address not in expected
-    ):
-        problem = f"the gateway to regain the address {address}, which the host names contain"
-        yield GateState(domain, False, addresses=tuple(expected), waiting_for=problem)
-        return
     if mode == "skip":
-        yield GateState(domain, True, addresses=tuple(expected), waiting_for="")
+        yield _judge_without_questions(domain, expected, patience)
         return
     wanted_records = records(domain, expected, ttl, hosts, mode)
     names = tuple(dict.fromkeys(host for host in hosts if not is_ip(host))) or (f"{PROBE_LABEL}.{domain}",)
@@ -130,28 +119,11 @@ async def gate(
         if round_result.agreed:
             is_public = round_result.agreed[0].source == "authorities"
             if last is not None and resolver.recursive and is_public and not behind_them.asked:
-                yield replace(
-                    last,
-                    servers=round_result.servers,
-                    zone=round_result.zone,
-                    waiting_for="the recursive resolvers to answer",
-                )
+                waiting_for = "the recursive resolvers to answer"
+                yield replace(last, servers=round_result.servers, zone=round_result.zone, waiting_for=waiting_for)
             round_result = await behind_them.follow(round_result)
             round_result = await _look_for_private_zone(round_result, domain, expected, resolver)
-        state = GateState(
-            domain,
-            round_result.ready,
-            wanted_records,
-            zone_lines(wanted_records),
-            round_result.servers,
-            round_result.addresses,
-            round_result.waiting_for,
-            round_result.zone,
-            round_result.behind if round_result.ready else {},
-            round_result.elsewhere,
-            round_result.is_only_inside,
-            is_hidden=round_result.is_hidden,
-        )
+        state = round_result.make_state(domain, wanted_records)
         if state != last:
             yield state
             if not round_result.late:  # a resolver's time that runs down is no sign of life
@@ -161,6 +133,15 @@ async def gate(
             return
         await sleep(min(max(round_result.late, first), longest) if round_result.late else pause)
         pause = min(pause * 1.5, longest)
+
+
+def _judge_without_questions(domain: str, expected: Sequence[str], patience: float) -> GateState:
+    address = address_names.read_address(domain)
+    has_moved = address is not None and all(map(is_ip, expected)) and address not in expected
+    if patience == 0 and has_moved:
+        problem = f"the gateway to regain the address {address}, which the host names contain"
+        return GateState(domain, False, addresses=tuple(expected), waiting_for=problem)
+    return GateState(domain, True, addresses=tuple(expected))
 
 
 class _Round(NamedTuple):
@@ -180,6 +161,22 @@ class _Round(NamedTuple):
     elsewhere: tuple[str, ...] = ()
     is_only_inside: bool = False
     is_hidden: bool = False
+
+    def make_state(self, domain: str, wanted_records: tuple[DnsRecord, ...]) -> GateState:
+        return GateState(
+            domain,
+            self.ready,
+            wanted_records,
+            zone_lines(wanted_records),
+            self.servers,
+            self.addresses,
+            self.waiting_for,
+            self.zone,
+            self.behind if self.ready else {},
+            self.elsewhere,
+            self.is_only_inside,
+            is_hidden=self.is_hidden,
+        )
 
 
 class _Followers:
@@ -271,13 +268,7 @@ async def _ask_servers(
         return _leads_to_gateway(lookup, expected, behind)
 
     def wait_for(lookup: Lookup) -> str:
-        if unpublishable := describe_unpublishable(expected):
-            return f"an address that DNS can publish: {unpublishable}. {UNPUBLISHABLE_REMEDY}"
-        actor = {"external-dns": "external-dns to create ", "rfc2136": "the server to accept "}.get(mode, "")
-        place = (
-            f" in the private zone {lookup.zone.name}" if lookup.source == "private-zone" and lookup.zone.name else ""
-        )
-        return f"{actor}the records for {domain}{place} ({lookup.name}: {_describe_wrong_answer(lookup, expected)})"
+        return _describe_wait(domain, lookup, expected, mode)
 
     first = await resolver.lookup(names[0], accept=is_right)
     servers = {answer.server.label: answer.words for answer in first.answers}
@@ -295,15 +286,23 @@ async def _ask_servers(
     return _Round(True, servers, first.addresses, "", first.zone.name, lookups, is_only_inside=is_only_inside)
 
 
+def _describe_wait(domain: str, lookup: Lookup, expected: Sequence[str], mode: Mode) -> str:
+    if unpublishable := describe_unpublishable(expected):
+        return f"an address that DNS can publish: {unpublishable}. {UNPUBLISHABLE_REMEDY}"
+    actor = {"external-dns": "external-dns to create ", "rfc2136": "the server to accept "}.get(mode, "")
+    place = f" in the private zone {lookup.zone.name}" if lookup.source == "private-zone" and lookup.zone.name else ""
+    return f"{actor}the records for {domain}{place} ({lookup.name}: {_describe_wrong_answer(lookup, expected)})"
+
+
 def _leads_to_gateway(lookup: Lookup, expected: Sequence[str], behind: Sequence[str]) -> bool:
     """Whether all answers of authoritative servers lead to the gateway, and there is at least one answer."""
     if lookup.outcome not in ("answer", "disagree") or not lookup.addresses:
         return False
     spoke = [answer for answer in lookup.answers if answer.is_definite]
     for answer in spoke:
-        aliased = not answer.addresses and bool(answer.chain)
-        addresses = lookup.addresses if aliased else answer.addresses
-        chain = (*answer.chain, *lookup.chain) if aliased else answer.chain
+        addresses, chain = answer.addresses, answer.chain
+        if chain and not addresses:  # the alias leads out of the zone
+            addresses, chain = lookup.addresses, (*chain, *lookup.chain)
         if answer.outcome != "answer" or not leads_there(addresses, chain, expected, behind):
             return False
     return bool(spoke)

@@ -58,9 +58,9 @@ def list_changes(
         zone = content.zone or guess_zone(name)
         wildcard = contents.get(f"*.{name}", NameContent())
         is_optional = any(record.name == f"*.{name}" for record in wanted)
-        if is_optional and content.records and _list_values(content.records) != _list_values(wildcard.records or ()):
-            continue
-        if is_optional and records[0].type == "CNAME" and (name == zone or content.has_other_types):
+        if is_optional and not _may_set_domain(
+            content, wildcard, is_alias=records[0].type == "CNAME", is_apex=name == zone
+        ):
             continue
         if _is_right_otherwise(content.records or (), records, gateway):
             continue
@@ -68,6 +68,13 @@ def list_changes(
             DnsChange(zone=zone, name=name, wanted=records, present=content.records, is_private=content.is_private)
         )
     return tuple(changes)
+
+
+def _may_set_domain(domain: NameContent, wildcard: NameContent, *, is_alias: bool, is_apex: bool) -> bool:
+    """Whether the domain's own name is free: it has no records that differ from its wildcard's, and tolerates the new type."""
+    if domain.records and _list_values(domain.records) != _list_values(wildcard.records or ()):
+        return False
+    return not (is_alias and (is_apex or domain.has_other_types))
 
 
 def move_into_zone(change: DnsChange, zone: str) -> DnsChange | None:

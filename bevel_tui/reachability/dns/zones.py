@@ -127,13 +127,9 @@ def _judge_working_zone(facts: ZoneFacts) -> CheckOutcome:
     zone, evidence = facts.zone, facts.evidence
     lame, silent, serving = _sort_by_state(facts.served)
     if lame:
-        summary = (
-            f"{_join_labels(lame)} is not serving zone {zone.name}"
-            if len(lame) == 1
-            else (
-                f"{len(lame)} of {len(facts.served)} servers for {zone.name} are not serving the zone ({_join_labels(lame)})"
-            )
-        )
+        summary = f"{_join_labels(lame)} is not serving zone {zone.name}"
+        if len(lame) > 1:
+            summary = f"{len(lame)} of {len(facts.served)} servers for {zone.name} are not serving the zone ({_join_labels(lame)})"
         return CheckOutcome("warning", summary, evidence, _lame_remedy(zone, lame), code="dns-lame-delegation")
     if silent:
         summary = (

@@ -99,50 +99,51 @@ def find_troubles(
     """The failures on one path, and notes about harmless differences."""
     wrong: list[PodFailure] = []
     remarks: list[str] = []
-    closed = {(port, address) for (_, port, address), state in probe_log.tcp.items() if state != "open"}
     for question in asked:
         host = question.host
-        expected_addresses = {normalize_address(address) for address in here.addresses.get(host, ())}
-        names_inside = probe_log.names.get(host)
-        if names_inside is None:
+        inside, outside = probe_log.names.get(host), here.addresses.get(host, ())
+        if inside is None:
             wrong.append(PodFailure(f"unanswered {host}", f"{host}: the pod did not report a result"))
             continue
-        if not names_inside:
+        if not inside:
             wrong.append(PodFailure(f"name {host}", f"{host}: no address found"))
             continue
-        has_other_address = (
-            not is_ip(host) and {normalize_address(address) for address in names_inside} - expected_addresses
-        )
-        opened = True
-        for (of, port, address), state in probe_log.tcp.items():
-            if of == host and state != "open":
-                opened = False
-                address_and_port = f"{address}:{port}"
-                wrong.append(PodFailure(f"tcp {address_and_port}", f"{address_and_port} ({host}): {_WORDS[state]}"))
-        for (of, port, address), served_certificate in probe_log.tls.items():
-            expected = here.certificates.get((of, port))
-            if (port, address) in closed:
-                continue  # said once, of the port
-            if of == host and expected is not None and served_certificate != expected:
-                kind, problem = "tls", f"a different certificate is served ({str(served_certificate)[:16]}...)"
-                if served_certificate == TIMED_OUT:
-                    kind, problem = "slow", "timed out during the TLS handshake"
-                elif served_certificate is None:
-                    problem = "no certificate is served"
-                wrong.append(PodFailure(f"{kind} {host}:{port}", f"{host}:{port} at {address}: {problem}"))
-                opened = False
-        if has_other_address and opened:
-            remarks.append(
-                f"{host} resolves to {' '.join(names_inside)} in the cluster, but to {' '.join(here.addresses.get(host, ()))} on this machine"
-            )
-        elif has_other_address:
-            wrong.append(
-                PodFailure(
-                    f"address {host}",
-                    f"{host} resolves to {' '.join(names_inside)} in the cluster, but to {' '.join(here.addresses.get(host, ()))} on this machine",
-                )
-            )
+        failures = _list_closed_ports(host, probe_log) + _list_wrong_certificates(host, probe_log, here)
+        wrong += failures
+        if is_ip(host) or set(map(normalize_address, inside)) <= set(map(normalize_address, outside)):
+            continue
+        difference = f"{host} resolves to {' '.join(inside)} in the cluster, but to {' '.join(outside)} on this machine"
+        if failures:
+            wrong.append(PodFailure(f"address {host}", difference))
+        else:
+            remarks.append(difference)
     return wrong, remarks
+
+
+def _list_closed_ports(host: str, probe_log: ProbeLog) -> list[PodFailure]:
+    return [
+        PodFailure(f"tcp {address}:{port}", f"{address}:{port} ({host}): {_WORDS[state]}")
+        for (name, port, address), state in probe_log.tcp.items()
+        if name == host and state != "open"
+    ]
+
+
+def _list_wrong_certificates(host: str, probe_log: ProbeLog, here: LocalResults) -> list[PodFailure]:
+    # a closed port is reported once, as such
+    closed = {(port, address) for (_, port, address), state in probe_log.tcp.items() if state != "open"}
+    failures = []
+    for (name, port, address), served in probe_log.tls.items():
+        expected = here.certificates.get((name, port))
+        if name != host or (port, address) in closed or expected in (None, served):
+            continue
+        if served == TIMED_OUT:
+            kind, problem = "slow", "timed out during the TLS handshake"
+        elif served is None:
+            kind, problem = "tls", "no certificate is served"
+        else:
+            kind, problem = "tls", f"a different certificate is served ({served[:16]}...)"
+        failures.append(PodFailure(f"{kind} {host}:{port}", f"{host}:{port} at {address}: {problem}"))
+    return failures
 
 
 @dataclass(frozen=True, slots=True)
@@ -175,14 +176,11 @@ def judge(
 
     All results are needed to find failures of a single cluster. `only` limits the output to one cluster.
     """
-    troubles_by_path: dict[tuple[str, str], tuple[list[PodFailure], list[str]]] = {}
-    for report in reports:
-        if report.probe_log is not None:
-            for to, cluster_questions in asked.items():
-                if cluster_questions:
-                    troubles_by_path[report.cluster, to] = find_troubles(
-                        cluster_questions, report.probe_log, here.get(to, LocalResults())
-                    )
+    troubles_by_path = {
+        (report.cluster, to): troubles
+        for report in reports
+        for to, troubles in _find_troubles_by_target(report, asked, here).items()
+    }
     selected_reports = [report for report in reports if only is None or report.cluster == only]
     paths = []
     for report in selected_reports:
@@ -198,14 +196,23 @@ def judge(
 
 def may_heal(report: PodReport, asked: Mapping[str, Sequence[HostQuestion]], here: Mapping[str, LocalResults]) -> bool:
     """Whether another attempt can help: the pod has a failure that this machine does not have."""
-    if report.probe_log is None:
-        return False
     return any(
         trouble.key.removeprefix("tcp ") not in here.get(to, LocalResults()).dead
+        for to, (wrong, _) in _find_troubles_by_target(report, asked, here).items()
+        for trouble in wrong
+    )
+
+
+def _find_troubles_by_target(
+    report: PodReport, asked: Mapping[str, Sequence[HostQuestion]], here: Mapping[str, LocalResults]
+) -> dict[str, tuple[list[PodFailure], list[str]]]:
+    if report.probe_log is None:
+        return {}
+    return {
+        to: find_troubles(cluster_questions, report.probe_log, here.get(to, LocalResults()))
         for to, cluster_questions in asked.items()
         if cluster_questions
-        for trouble in find_troubles(cluster_questions, report.probe_log, here.get(to, LocalResults()))[0]
-    )
+    }
 
 
 def _judge_pod(report: PodReport) -> CheckResult:
@@ -234,21 +241,24 @@ def _judge_path(
         reason = here.problems[0].summary if here.problems else "the cluster exposes no endpoints"
         return _new_result(PATH, to, target, "skipped", f"not checked: {reason}", report)
     wrong, remarks = troubles_by_path[report.cluster, to]
+    if remarks and not wrong:
+        summary = f"pods in {report.cluster} can reach {to}, but at different addresses than this machine uses"
+        remedy = (
+            "No action is needed if you use split-horizon DNS or a private load balancer. "
+            "Otherwise, correct the records for the cluster's resolver."
+        )
+        return _new_result(
+            PATH,
+            to,
+            target,
+            "warning",
+            summary,
+            report,
+            code="path-other-address",
+            evidence=tuple(remarks),
+            remedy=remedy,
+        )
     if not wrong:
-        if remarks:
-            summary = f"pods in {report.cluster} can reach {to}, but at different addresses than this machine uses"
-            return _new_result(
-                PATH,
-                to,
-                target,
-                "warning",
-                summary,
-                report,
-                code="path-other-address",
-                evidence=tuple(remarks),
-                remedy="No action is needed if you use split-horizon DNS or a private load balancer. "
-                "Otherwise, correct the records for the cluster's resolver.",
-            )
         return _new_result(PATH, to, target, "ok", f"pods in {report.cluster} can reach the gateway in {to}", report)
     sharing = [
         other_report.cluster
@@ -316,10 +326,10 @@ def _choose_remedy(pattern: Pattern, report: PodReport, to: str, wrong: Sequence
             "that the nodes accept traffic for its address, or resolve these names to the gateway's ClusterIP in "
             "the cluster's DNS. An internal network load balancer of AWS needs preserve_client_ip.enabled=false."
         )
-    unresolved_hosts = [trouble.key.partition(" ")[2] for trouble in wrong if trouble.key.startswith("name ")]
-    domain = next(filter(None, map(address_names.find_domain, unresolved_hosts)), None)
-    if domain is not None:
-        return f"The resolver in {report.cluster} returns no address. {address_names.advise_resolution(domain)}"
+    for trouble in wrong:
+        kind, _, host = trouble.key.partition(" ")
+        if kind == "name" and (domain := address_names.find_domain(host)):
+            return f"The resolver in {report.cluster} returns no address. {address_names.advise_resolution(domain)}"
     if kinds & {"name", "address"}:
         return (
             f"The resolver in {report.cluster} returns different answers: "
@@ -338,17 +348,13 @@ def _choose_remedy(pattern: Pattern, report: PodReport, to: str, wrong: Sequence
 
 
 def _choose_command(pattern: Pattern, report: PodReport, wrong: Sequence[PodFailure]) -> str | None:
-    if pattern == "everywhere":
+    if pattern != "inside":
         return None
-    if report.policies and pattern == "inside":
+    if report.policies:
         return f"{kubectl(report.context, report.namespace)} describe networkpolicy {' '.join(report.policies)}"
-    if pattern == "inside" and any(trouble.key.partition(" ")[0] in ("name", "address") for trouble in wrong):
+    if any(trouble.key.partition(" ")[0] in ("name", "address") for trouble in wrong):
         return f"{kubectl(report.context, 'kube-system')} get configmap coredns -o yaml"
-    return (
-        f"{kubectl(report.context, report.namespace)} get networkpolicy"
-        if pattern == "inside" and report.namespace
-        else None
-    )
+    return f"{kubectl(report.context, report.namespace)} get networkpolicy" if report.namespace else None
 
 
 def _new_result(

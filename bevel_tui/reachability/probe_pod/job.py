@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any
 
 from bevel_tui.reachability.probe_pod.script import PARALLEL, SCRIPT, HostQuestion
+from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.restricted_job import restricted_job
 
 #: label of the Job and its pod; a sweep finds both by it
@@ -29,7 +29,7 @@ def job(
     questions: Sequence[HostQuestion],
     *,
     timeout: float,
-) -> dict[str, Any]:
+) -> MutableObject:
     """The Job as JSON. `timeout` is seconds for one connection."""
     return restricted_job(
         name,

@@ -98,18 +98,20 @@ def read(lines: Iterable[str]) -> ProbeLog:
     health: dict[tuple[str, int, str], str] = {}
     complete = False
     for line in lines:
-        match line.split():
-            case [mark, "name", host, found] if mark == MARK:
-                names[host] = () if found == "-" else tuple(a for a in found.split(",") if a)
-            case [mark, "tcp", host, port, address, ("open" | "refused" | "timeout" | "unreachable") as word, _] if (
-                mark == MARK and port.isdigit()
+        words = line.split()
+        if words[:1] != [MARK]:
+            continue
+        match words[1:]:
+            case ["name", host, addresses]:
+                names[host] = () if addresses == "-" else tuple(a for a in addresses.split(",") if a)
+            case ["tcp", host, port, address, ("open" | "refused" | "timeout" | "unreachable") as word, _] if (
+                port.isdigit()
             ):
                 tcp[host, int(port), address] = word
-            case [mark, "tls", host, port, address, word, shown] if mark == MARK and port.isdigit():
-                if word != "unknown":
-                    tls[host, int(port), address] = {"served": shown, "timeout": TIMED_OUT}.get(word)
-            case [mark, "health", host, port, address, answer] if mark == MARK and port.isdigit():
+            case ["tls", host, port, address, word, shown] if port.isdigit() and word != "unknown":
+                tls[host, int(port), address] = {"served": shown, "timeout": TIMED_OUT}.get(word)
+            case ["health", host, port, address, answer] if port.isdigit():
                 health[host, int(port), address] = answer
-            case [mark, "end", _] if mark == MARK:
+            case ["end", _]:
                 complete = True
     return ProbeLog(names, tcp, tls, complete, health)

@@ -98,39 +98,37 @@ def _judge_endpoint(report: PodReport, endpoint: Endpoint, probes: PodProbes) ->
 
 def _read_answers(report: PodReport, endpoint: Endpoint, probes: PodProbes) -> AnswerVerdict:
     host, port, probe_log = endpoint.host, endpoint.port, report.probe_log
-    service_and_port = f"{endpoint.service.partition('.')[0]}:{port}"
+    place = f"{endpoint.service.partition('.')[0]}:{port}"
     if probe_log is None or not probe_log.names.get(host):
         return AnswerVerdict("failed", f"pods in {report.cluster} cannot resolve {host}", "protocol-backend")
-    tried = {address: state for (of, on, address), state in probe_log.tcp.items() if (of, on) == (host, port)}
-    if "open" not in tried.values():
-        problem = next(
-            (_WORDS[state] for state in tried.values() if state != "open"), "the pod did not report a result"
-        )
-        if report.policies:
-            evidence = (f"NetworkPolicies in that namespace restrict pod traffic: {', '.join(report.policies)}",)
-            return AnswerVerdict(
-                "warning", f"a pod cannot reach {service_and_port}: {problem}", "protocol-backend", evidence
-            )
-        return AnswerVerdict("failed", f"no response from {service_and_port}: {problem}", "protocol-backend")
+    states = [state for (name, on, _), state in probe_log.tcp.items() if (name, on) == (host, port)]
+    if "open" not in states:
+        return _judge_closed_port(report, place, _WORDS[states[0]] if states else "the pod did not report a result")
     if endpoint.over_tls:
-        certificates = [certificate for (of, on, _), certificate in probe_log.tls.items() if (of, on) == (host, port)]
-        if certificates and all(certificate in (None, TIMED_OUT) for certificate in certificates):
-            problem_text = "timed out during the TLS handshake" if TIMED_OUT in certificates else "does not use TLS"
-            return AnswerVerdict(
-                "failed", f"{service_and_port} accepts connections, but {problem_text}", "protocol-tls"
-            )
-        return AnswerVerdict(
-            "ok", f"{service_and_port} responds to pods in {report.cluster}{' over TLS' if certificates else ''}"
-        )
-    answers = probe_log.answers(host, port)
-    probe = probes.get(endpoint.probe)
-    if probe is None or (answers and all(answer == NO_PROGRAM for answer in answers)):
-        return AnswerVerdict("ok", f"{service_and_port} accepts connections from pods in {report.cluster}")
+        certificates = [served for (name, on, _), served in probe_log.tls.items() if (name, on) == (host, port)]
+        return _judge_handshakes(report, place, certificates)
+    return _judge_answers(report, place, probe_log.answers(host, port), probes.get(endpoint.probe))
+
+
+def _judge_closed_port(report: PodReport, place: str, problem: str) -> AnswerVerdict:
+    if report.policies:
+        evidence = (f"NetworkPolicies in that namespace restrict pod traffic: {', '.join(report.policies)}",)
+        return AnswerVerdict("warning", f"a pod cannot reach {place}: {problem}", "protocol-backend", evidence)
+    return AnswerVerdict("failed", f"no response from {place}: {problem}", "protocol-backend")
+
+
+def _judge_handshakes(report: PodReport, place: str, certificates: Sequence[str | None]) -> AnswerVerdict:
+    if certificates and set(certificates) <= {None, TIMED_OUT}:
+        problem = "timed out during the TLS handshake" if TIMED_OUT in certificates else "does not use TLS"
+        return AnswerVerdict("failed", f"{place} accepts connections, but {problem}", "protocol-tls")
+    return AnswerVerdict("ok", f"{place} responds to pods in {report.cluster}{' over TLS' if certificates else ''}")
+
+
+def _judge_answers(report: PodReport, place: str, answers: Sequence[str], probe: PodProbe | None) -> AnswerVerdict:
+    if probe is None or set(answers) == {NO_PROGRAM}:
+        return AnswerVerdict("ok", f"{place} accepts connections from pods in {report.cluster}")
     answer = next((candidate for candidate in answers if candidate not in (NO_ANSWER, NO_PROGRAM)), "")
     if not answer:
-        return AnswerVerdict(
-            "failed", f"{service_and_port} accepts connections, but does not respond", "protocol-answer"
-        )
-    return probe.judge(service_and_port, answer) or AnswerVerdict(
-        "ok", f"{service_and_port} responds to pods in {report.cluster}", None, (answer[:100],)
-    )
+        return AnswerVerdict("failed", f"{place} accepts connections, but does not respond", "protocol-answer")
+    verdict = probe.judge(place, answer)
+    return verdict or AnswerVerdict("ok", f"{place} responds to pods in {report.cluster}", None, (answer[:100],))

@@ -45,6 +45,16 @@ class Response:
         return line if len(line) <= 120 else f"{line[:117]}..."
 
 
+def _format_request(method_and_path: str, host: str, headers: Mapping[str, str], body: bytes) -> bytes:
+    lines = [f"{method_and_path} HTTP/1.1", f"Host: {host}", "User-Agent: bevel-tui", "Accept: */*"]
+    if body:
+        lines.append(f"Content-Length: {len(body)}")
+    lines += [f"{name}: {value}" for name, value in headers.items()]
+    if "Connection" not in headers:
+        lines.append("Connection: close")
+    return "\r\n".join([*lines, "", ""]).encode() + body
+
+
 async def exchange(
     streams: Streams,
     target: Target,
@@ -63,18 +73,12 @@ async def exchange(
     """
     reader, writer = streams
     host = target.host if target.port == default_port else f"{target.host}:{target.port}"
-    lines = [f"{method} {path} HTTP/1.1", f"Host: {host}", "User-Agent: bevel-tui", "Accept: */*"]
-    given_headers = dict(headers or {})
-    if body:
-        lines.append(f"Content-Length: {len(body)}")
-    if "Connection" not in given_headers:
-        given_headers["Connection"] = "close"
-    lines += [f"{name}: {value}" for name, value in given_headers.items()]
+    request = _format_request(f"{method} {path}", host, headers or {}, body)
     started = time.perf_counter()
     data = bytearray()
     try:
         async with asyncio.timeout(target.timeout):
-            writer.write("\r\n".join([*lines, "", ""]).encode() + body)
+            writer.write(request)
             await writer.drain()
             while True:
                 chunk = await reader.read(65536)

@@ -91,6 +91,15 @@ def names_any_of(certificate: ServerCertificate, hosts: tuple[str, ...]) -> bool
     return any(host in names or f"*.{host.partition('.')[2]}" in names for host in (h.lower() for h in hosts))
 
 
+def _is_default_certificate(
+    served: certificates.ServerCertificate, anonymous: certificates.ServerCertificate | None, host: str
+) -> bool:
+    """`anonymous` is the certificate for a handshake without a host name."""
+    if served.known_default:
+        return True
+    return not names_any_of(served, (host,)) and anonymous is not None and anonymous.fingerprint == served.fingerprint
+
+
 async def wrong_certificate_error(
     target: Target, error: ssl.SSLCertVerificationError, phases: dict[str, float]
 ) -> ProbeError:
@@ -103,12 +112,7 @@ async def wrong_certificate_error(
         f"verification: {error.verify_message}",
         *(certificate.evidence() if certificate else ()),
     )
-    misses = certificate is not None and not names_any_of(certificate, (target.host,))
-    default = certificate is not None and (
-        certificate.known_default
-        or (misses and anonymous is not None and anonymous.fingerprint == certificate.fingerprint)
-    )
-    if default:
+    if certificate is not None and _is_default_certificate(certificate, anonymous, target.host):
         problem = f"the gateway sent its default certificate: no route matches {target.host}"
         return ProbeError("default-certificate", problem, evidence=evidence, phases=phases)
     kind: FailureKind = "other-ca"

@@ -8,17 +8,27 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
-from typing import Protocol
+from typing import NamedTuple, Protocol
 
 from bevel_tui.reachability.check_kind import CheckOutcome
 from bevel_tui.reachability.dns_records import normalize_address
 from bevel_tui.reachability.protocols import certificates
 from bevel_tui.reachability.protocols.certificates import ServerCertificate
-from bevel_tui.reachability.routes.objects import RouteObjects, host_of, object_name, secret_of
+from bevel_tui.reachability.routes.objects import RouteObjects, describe_host, host_of, read_host_pattern, secret_of
 from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES, GATEWAYS
 from bevel_tui.records.gateways.routes import Backend, Route, advise_listener, covers_host, describe_refusal
-from bevel_tui.records.objects import Object, get_metadata, get_spec, get_status
+from bevel_tui.records.objects import JsonView, KubeObject, KubeService
 from bevel_tui.records.steps import Endpoint
+
+_REDEPLOY = (
+    "Deploy again to create a missing object. For a changed one, `bevel-tui diagnose` shows how to undo the change."
+)
+
+
+class _RouteFault(NamedTuple):
+    code: str
+    summary: str
+    remedy: str = _REDEPLOY
 
 
 class RouteChecker:
@@ -33,48 +43,42 @@ class RouteChecker:
 
     def route(self, endpoint: Endpoint) -> CheckOutcome | None:
         """Whether an object routes the endpoint to the planned Service. None: no access."""
+        routes = [route for route in self.edge.routes if _is_route_for(endpoint, route)]
+        kinds = [routes[0].kind] if routes else self._list_route_kinds(endpoint)
         planned = Backend.planned(endpoint.service)
-        is_tcp, kinds = endpoint.protocol == "tcp", list(GATEWAYS[self.edge.gateway].route_kinds)
-        if is_tcp:
-            routes = [route for route in self.edge.routes if route.is_tcp and route.port == endpoint.port]
-        else:
-            routes = [route for route in self.edge.routes if route.serves(endpoint.host)]
-        fitting_kinds = [kind for kind in kinds if kind.startswith("TCP") == is_tcp]
-        kinds = [routes[0].kind] if routes else fitting_kinds or kinds
         run = f"{self._kubectl} -n {planned.namespace} get {','.join(kinds).lower()}"
-
-        def fail(code: str, summary: str, remedy: str = _REDEPLOY) -> CheckOutcome:
-            return _failed_verdict(code, summary, _route_lines(routes), remedy, run)
-
         if not routes:
             if any(self.edge.of(kind) is None for kind in kinds):
                 return None
-            wanted = f"uses port {endpoint.port}" if is_tcp else f"matches the host {endpoint.host}"
-            return fail("route-missing", f"no {' or '.join(kinds)} {wanted}")
-        ours = [route for route in routes if self.edge.gateway == "ambassador" or route.gateway == self.edge.name]
-        if not ours:
-            choice = "has the class" if routes[0].kind == "Ingress" else "names the Gateway"
-            return fail("route-class", f"{routes[0].words} {choice} {routes[0].gateway} instead of {self.edge.name}")
-        right = [route for route in ours if is_tcp or route.passthrough == (endpoint.protocol == "tls")]
-        if not right:
-            problem = (
-                "passes TLS through, but the component uses plain HTTP"
-                if ours[0].passthrough
-                else "does not pass TLS through"
-            )
-            return fail("route-passthrough", f"{ours[0].words} {problem}")
-        if is_tcp and len({route.backend for route in right}) > 1:
-            remedy = "Set a different port for one of the nodes (p2p port in the preset), or remove the outdated route."
-            return fail(
-                "route-twice", f"port {endpoint.port} is used by {' and by '.join(r.words for r in right)}", remedy
-            )
-        refusals = [describe_refusal(route.object) for route in right if route.kind in GATEWAY_API_ROUTES]
-        if refusals and all(refusals):
-            return fail("route-refused", f"{right[0].words} is not accepted: {refusals[0]}", advise_listener(right[0]))
-        verdict = self._check_backend(endpoint, planned, right, run)
-        if verdict.passed and endpoint.probe == "ws" and not any(route.allows_websocket for route in right):
-            return fail("route-no-upgrade", f"{right[0].words} does not allow WebSocket upgrades (allow_upgrade)")
+            wanted = f"uses port {endpoint.port}" if endpoint.protocol == "tcp" else f"matches the host {endpoint.host}"
+            return _failed_verdict("route-missing", f"no {' or '.join(kinds)} {wanted}", (), _REDEPLOY, run)
+        served = [route for route in routes if self.edge.gateway == "ambassador" or route.gateway == self.edge.name]
+        usable = [route for route in served if _fits_protocol(endpoint, route)]
+        fault = _find_route_fault(endpoint, usable) if usable else self._explain_unusable(routes, served)
+        if fault is not None:
+            return _failed_verdict(fault.code, fault.summary, _route_lines(routes), fault.remedy, run)
+        verdict = self._check_backend(endpoint, planned, usable, run)
+        if verdict.passed and endpoint.probe == "ws" and not any(route.allows_websocket for route in usable):
+            summary = f"{usable[0].words} does not allow WebSocket upgrades (allow_upgrade)"
+            return _failed_verdict("route-no-upgrade", summary, _route_lines(routes), _REDEPLOY, run)
         return verdict
+
+    def _list_route_kinds(self, endpoint: Endpoint) -> Sequence[str]:
+        kinds = GATEWAYS[self.edge.gateway].route_kinds
+        return [kind for kind in kinds if kind.startswith("TCP") == (endpoint.protocol == "tcp")] or list(kinds)
+
+    def _explain_unusable(self, routes: Sequence[Route], served: Sequence[Route]) -> _RouteFault:
+        """Either the gateway serves none of the routes, or those that it serves treat TLS wrongly."""
+        if not served:
+            route = routes[0]
+            choice = "has the class" if route.kind == "Ingress" else "names the Gateway"
+            return _RouteFault("route-class", f"{route.words} {choice} {route.gateway} instead of {self.edge.name}")
+        route = served[0]
+        if route.passthrough:
+            return _RouteFault(
+                "route-passthrough", f"{route.words} passes TLS through, but the component uses plain HTTP"
+            )
+        return _RouteFault("route-passthrough", f"{route.words} does not pass TLS through")
 
     def _check_backend(self, endpoint: Endpoint, planned: Backend, routes: Sequence[Route], run: str) -> CheckOutcome:
         for route in routes:
@@ -90,8 +94,8 @@ class RouteChecker:
             return False
         if route.port == planned.port:
             return True
-        service = self.edge.find("Service", planned.namespace, planned.service)
-        ports = get_spec(service or {}).get("ports") or ()
+        service = self.edge.find_service(planned.namespace, planned.service)
+        ports = KubeService(service).ports
         return any(port.get("name") == route.port and port.get("port") == planned.port for port in ports)
 
     # ------------------------------------------------------------ the backend
@@ -102,11 +106,11 @@ class RouteChecker:
         if self.edge.of("Service") is None or self.edge.of("EndpointSlice") is None:
             return None
         service_name = f"{planned.namespace}/{planned.service}"
-        service = self.edge.find("Service", planned.namespace, planned.service)
+        service = self.edge.find_service(planned.namespace, planned.service)
         run = f"{self._kubectl} -n {planned.namespace} describe service {planned.service}"
         if service is None:
             return _failed_verdict("route-no-service", f"Service {service_name} does not exist", (), _REDEPLOY, run)
-        ports = {port.get("port"): port.get("name") for port in get_spec(service).get("ports") or ()}
+        ports = {port.get("port"): port.get("name") for port in service.ports}
         if planned.port not in ports:
             had = ", ".join(str(port) for port in ports) or "none"
             summary = f"Service {service_name} has no port {planned.port}"
@@ -124,20 +128,18 @@ class RouteChecker:
     def _pods_behind(self, planned: Backend, port: str | None) -> tuple[list[str], list[str]]:
         ready: list[str] = []
         waiting: list[str] = []
-        for piece in self.edge.of("EndpointSlice") or ():
-            meta = get_metadata(piece)
-            labels = meta.get("labels") or {}
-            is_slice_of_service = labels.get("kubernetes.io/service-name") == planned.service
-            if not is_slice_of_service or meta.get("namespace") != planned.namespace:
+        for endpoint_slice in map(KubeObject, self.edge.of("EndpointSlice") or ()):
+            service = endpoint_slice.labels.get("kubernetes.io/service-name")
+            if (endpoint_slice.namespace, service) != (planned.namespace, planned.service):
                 continue
-            if port and not any((p.get("name") or "") == port for p in piece.get("ports") or ()):
+            if port and port not in [entry.text("name") for entry in endpoint_slice.parts("ports")]:
                 continue
-            for backend_pod in piece.get("endpoints") or ():
-                name = str(
-                    (backend_pod.get("targetRef") or {}).get("name") or ", ".join(backend_pod.get("addresses") or ())
-                )
-                fine = (backend_pod.get("conditions") or {}).get("ready", True) is not False
-                (ready if fine else waiting).append(name)
+            for pod in endpoint_slice.parts("endpoints"):
+                name = pod.text("targetRef", "name") or ", ".join(pod.texts("addresses"))
+                if pod.value("conditions", "ready") is False:
+                    waiting.append(name)
+                else:
+                    ready.append(name)
         return ready, waiting
 
     # ------------------------------------------------------------ the gateway's own certificate
@@ -149,40 +151,22 @@ class RouteChecker:
         if host is None:
             return None
         secret_key = secret_of(host)
-        if secret_key is None and str(get_spec(host).get("hostname") or "*") == "*":
-            summary = f"{endpoint.host} has no Host resource: the gateway presents its own certificate through the catch-all {object_name(host)}"
+        if secret_key is None and read_host_pattern(host) == "*":
+            summary = f"{endpoint.host} has no Host resource: the gateway presents its own certificate through the catch-all {describe_host(host)}"
             return _failed_verdict("route-no-host", summary, (), _REDEPLOY, f"{self._kubectl} get host -A")
         if secret_key is None:
-            summary = f"{object_name(host)} has no certificate (tlsSecret)"
-            return _failed_verdict("route-no-secret", summary, (), _REDEPLOY, self._show_command(host))
+            summary = f"{describe_host(host)} has no certificate (tlsSecret)"
+            run = f"{self._kubectl} -n {host.namespace} get {host.kind.lower()} {host.name} -o yaml"
+            return _failed_verdict("route-no-secret", summary, (), _REDEPLOY, run)
         if secret_key not in self.edge.certificates:
             return None
         pem = self.edge.certificates[secret_key]
         secret = "/".join(secret_key)
         run = f"{self._kubectl} -n {secret_key[0]} get secret {secret_key[1]} -o yaml"
         if pem is None:
-            summary = f"{object_name(host)} refers to Secret {secret}, which contains no certificate (tls.crt)"
+            summary = f"{describe_host(host)} refers to Secret {secret}, which contains no certificate (tls.crt)"
             return _failed_verdict("route-no-secret", summary, (), _REDEPLOY, run)
-        certificate = certificates.read_pem(pem)
-        if certificate is None:
-            return _failed_verdict(
-                "route-no-secret",
-                f"tls.crt in Secret {secret} is not a certificate",
-                (),
-                _REDEPLOY,
-                run,
-            )
-        allowed = (endpoint.host, *endpoint.certificate_names)
-        if not any(covers_host(name, allowed_name) for name in certificate.names for allowed_name in allowed):
-            summary = f"the certificate in Secret {secret} is not valid for {endpoint.host}: it was issued for {', '.join(certificate.names) or 'nobody'}"
-            return _failed_verdict("route-wrong-name", summary, certificate.evidence(), _REDEPLOY, run)
-        if certificate.expires is not None and certificate.expires < (now or datetime.now(UTC)):
-            summary = f"the certificate in Secret {secret} expired on {certificate.expires:%Y-%m-%d}"
-            remedy = "To renew the certificate, delete the Secret and deploy again, or store a new certificate in the Secret."
-            return _failed_verdict("route-expired", summary, certificate.evidence(), remedy, run)
-        return CheckOutcome(
-            "ok", f"Secret {secret} contains the certificate for {endpoint.host}", certificate.evidence()
-        )
+        return _judge_certificate(endpoint, pem, secret, now or datetime.now(UTC), run)
 
     def served(self, endpoint: Endpoint, fingerprint: str) -> CheckOutcome | None:
         """Whether the gateway uses the certificate in its Secret. None: unknown."""
@@ -203,7 +187,7 @@ class RouteChecker:
         pem = self.edge.certificates.get(secret_key) if secret_key is not None else None
         return certificates.read_pem(pem) if pem else None
 
-    def _find_host(self, endpoint: Endpoint) -> Object | None:
+    def _find_host(self, endpoint: Endpoint) -> KubeObject | None:
         """The Host whose certificate the gateway uses for an endpoint. None if the gateway does not terminate TLS."""
         if self.edge.gateway != "ambassador" or not endpoint.over_tls:
             return None
@@ -215,13 +199,9 @@ class RouteChecker:
         """Whether an Ingress' status has the gateway's address, because external-dns uses it. None: no Ingress has an
         address."""
         addresses_by_route: dict[str, list[str]] = {}
-        for route in (route for route in self.edge.routes if route.serves(endpoint.host)):
-            entries = (get_status(route.object).get("loadBalancer") or {}).get("ingress") or ()
-            stated_addresses = [
-                str(stated_address) for entry in entries if (stated_address := entry.get("ip") or entry.get("hostname"))
-            ]
-            if stated_addresses and route.gateway == self.edge.name:
-                addresses_by_route[route.words] = stated_addresses
+        for route in self.edge.routes:
+            if route.serves(endpoint.host) and route.gateway == self.edge.name and (stated := _read_addresses(route)):
+                addresses_by_route[route.words] = stated
         if not addresses_by_route:
             return None
         right = {normalize_address(address) for address in addresses}
@@ -233,11 +213,53 @@ class RouteChecker:
                 return CheckOutcome("warning", sentence, (), remedy, code="route-other-address", command=run)
         return CheckOutcome("ok", f"{next(iter(addresses_by_route))} has the gateway's address", ())
 
-    def _show_command(self, obj: Object) -> str:
-        meta = get_metadata(obj)
-        return (
-            f"{self._kubectl} -n {meta.get('namespace')} get {str(obj.get('kind')).lower()} {meta.get('name')} -o yaml"
+
+def _is_route_for(endpoint: Endpoint, route: Route) -> bool:
+    if endpoint.protocol == "tcp":
+        return route.is_tcp and route.port == endpoint.port
+    return route.serves(endpoint.host)
+
+
+def _fits_protocol(endpoint: Endpoint, route: Route) -> bool:
+    return endpoint.protocol == "tcp" or route.passthrough == (endpoint.protocol == "tls")
+
+
+def _find_route_fault(endpoint: Endpoint, routes: Sequence[Route]) -> _RouteFault | None:
+    """The reason why the gateway cannot apply routes that fit the endpoint."""
+    if endpoint.protocol == "tcp" and len({route.backend for route in routes}) > 1:
+        users = " and by ".join(route.words for route in routes)
+        remedy = "Set a different port for one of the nodes (p2p port in the preset), or remove the outdated route."
+        return _RouteFault("route-twice", f"port {endpoint.port} is used by {users}", remedy)
+    refusals = [describe_refusal(route.object) for route in routes if route.kind in GATEWAY_API_ROUTES]
+    if refusals and all(refusals):
+        return _RouteFault(
+            "route-refused", f"{routes[0].words} is not accepted: {refusals[0]}", advise_listener(routes[0])
         )
+    return None
+
+
+def _judge_certificate(endpoint: Endpoint, pem: str, secret: str, now: datetime, run: str) -> CheckOutcome:
+    certificate = certificates.read_pem(pem)
+    if certificate is None:
+        return _failed_verdict(
+            "route-no-secret", f"tls.crt in Secret {secret} is not a certificate", (), _REDEPLOY, run
+        )
+    allowed = (endpoint.host, *endpoint.certificate_names)
+    if not any(covers_host(name, allowed_name) for name in certificate.names for allowed_name in allowed):
+        summary = f"the certificate in Secret {secret} is not valid for {endpoint.host}: it was issued for {', '.join(certificate.names) or 'nobody'}"
+        return _failed_verdict("route-wrong-name", summary, certificate.evidence(), _REDEPLOY, run)
+    if certificate.expires is not None and certificate.expires < now:
+        summary = f"the certificate in Secret {secret} expired on {certificate.expires:%Y-%m-%d}"
+        remedy = (
+            "To renew the certificate, delete the Secret and deploy again, or store a new certificate in the Secret."
+        )
+        return _failed_verdict("route-expired", summary, certificate.evidence(), remedy, run)
+    return CheckOutcome("ok", f"Secret {secret} contains the certificate for {endpoint.host}", certificate.evidence())
+
+
+def _read_addresses(route: Route) -> list[str]:
+    entries = JsonView(route.object).parts("status", "loadBalancer", "ingress")
+    return [address for entry in entries if (address := entry.text("ip") or entry.text("hostname"))]
 
 
 def _route_lines(routes: Sequence[Route]) -> tuple[str, ...]:
@@ -248,9 +270,6 @@ def _failed_verdict(code: str, summary: str, evidence: tuple[str, ...], remedy: 
     return CheckOutcome("failed", summary, evidence, remedy, code=code, command=command)
 
 
-_REDEPLOY = (
-    "Deploy again to create a missing object. For a changed one, `bevel-tui diagnose` shows how to undo the change."
-)
 #: reads the present routes of a cluster; None: no access
 ReadEdge = Callable[[], Awaitable[RouteObjects | None]]
 #: there is nothing to compare: the check passes without a result

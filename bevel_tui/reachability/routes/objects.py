@@ -8,7 +8,7 @@ from functools import cached_property
 
 from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.gateways.routes import Route, covers_host, read_routes
-from bevel_tui.records.objects import Object, get_metadata, get_spec
+from bevel_tui.records.objects import KubeObject, KubeService, Object
 
 BACKENDS = (("v1", "Service"), ("discovery.k8s.io/v1", "EndpointSlice"))
 
@@ -30,9 +30,10 @@ class RouteObjects:
         """All objects of a kind. None: no access."""
         return self.objects.get(kind)
 
-    def find(self, kind: str, namespace: str, name: str) -> Object | None:
-        """The object with this name."""
-        return next((o for o in self.objects.get(kind, ()) if _sort_key(o) == (namespace, name)), None)
+    def find_service(self, namespace: str, name: str) -> KubeService | None:
+        """The Service with this name."""
+        services = map(KubeService, self.of("Service") or ())
+        return next((service for service in services if (service.namespace, service.name) == (namespace, name)), None)
 
     @cached_property
     def routes(self) -> tuple[Route, ...]:
@@ -41,29 +42,31 @@ class RouteObjects:
         return tuple(route for kind in kinds for route in read_routes(kind, self.of(kind) or ()))
 
 
-def _sort_key(obj: Object) -> tuple[str, str]:
-    meta = get_metadata(obj)
-    return str(meta.get("namespace") or ""), str(meta.get("name") or "")
+def describe_host(host: KubeObject) -> str:
+    """``Host namespace/name``."""
+    return f"{host.kind} {host.namespace or ''}/{host.name}"
 
 
-def object_name(obj: Object) -> str:
-    """``Ingress namespace/name``."""
-    return f"{obj.get('kind')} {'/'.join(_sort_key(obj))}"
+def read_host_pattern(host: KubeObject) -> str:
+    """The names that a Host serves."""
+    return host.spec.text("hostname") or "*"
 
 
-def host_of(edge: RouteObjects, host: str) -> Object | None:
+def host_of(edge: RouteObjects, name: str) -> KubeObject | None:
     """The Host for a name: an exact match, or else the longest wildcard."""
 
-    def rank(found: Object) -> tuple[bool, int]:
-        pattern = str(get_spec(found).get("hostname") or "*")
+    def rank(host: KubeObject) -> tuple[bool, int]:
+        pattern = read_host_pattern(host)
         return "*" not in pattern, len(pattern)
 
-    fitting = [h for h in edge.of("Host") or () if covers_host(str(get_spec(h).get("hostname") or "*"), host)]
-    return max(fitting, key=rank, default=None)
+    hosts = map(KubeObject, edge.of("Host") or ())
+    return max((host for host in hosts if covers_host(read_host_pattern(host), name)), key=rank, default=None)
 
 
 def secret_of(host: Object) -> tuple[str, str] | None:
     """The (namespace, name) of a Host's certificate."""
-    secret = get_spec(host).get("tlsSecret") or {}
-    name = secret.get("name")
-    return None if not name else (str(secret.get("namespace") or _sort_key(host)[0]), str(name))
+    host = KubeObject(host)
+    secret = host.spec.part("tlsSecret")
+    if not secret.flag("name"):
+        return None
+    return secret.text("namespace") or host.namespace or "", secret.text("name")
