@@ -26,7 +26,7 @@ class KubeconfigEntry:
     namespace: str | None = None
 
 
-def build_kubeconfig(entries: Iterable[KubeconfigEntry]) -> dict[str, Any]:
+def build_kubeconfig(entries: Iterable[KubeconfigEntry]) -> dict[str, object]:
     """The kubeconfig as a tree. The first entry is the current context."""
     entries = list(entries)
     return {

@@ -7,7 +7,8 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
 from importlib import import_module
 from importlib.util import find_spec
 from pkgutil import iter_modules
-from typing import TYPE_CHECKING, Any
+from types import ModuleType
+from typing import TYPE_CHECKING
 
 from bevel_tui.plan.chart_manifests import behaviours
 from bevel_tui.platforms.folders import FOLDERS
@@ -16,6 +17,7 @@ from bevel_tui.sandbox.workloads.behaviour_lookup import Catalogue
 from bevel_tui.sandbox.workloads.shared_state import PlatformServices
 
 if TYPE_CHECKING:
+    from bevel_tui.sandbox.workloads.fake_containers import PodContext
     from bevel_tui.sandbox.workloads.fault import Fault
 
 
@@ -24,7 +26,7 @@ def load_catalogue() -> Catalogue:
     return Catalogue(behaviours().values())
 
 
-def load_programs() -> Mapping[str, Callable[[Any], Awaitable[None]]]:
+def load_programs() -> Mapping[str, Callable[[PodContext], Awaitable[None]]]:
     """The programs of all containers, by the names in the catalogue."""
     from bevel_tui.sandbox.ledgers.common import jobs
 
@@ -54,7 +56,7 @@ def load_faults() -> tuple[Fault, ...]:
     return tuple(fault for module in _load_modules("faults") for fault in module.FAULTS)
 
 
-def _load_modules(name: str) -> Iterator[Any]:
+def _load_modules(name: str) -> Iterator[ModuleType]:
     """The module `name` of each simulated ledger that has one. Shared folders come first, so a ledger can override them."""
     folders = [package.name for package in iter_modules(ledgers.__path__) if package.ispkg]
     shared_folders = [folder for folder in folders if folder not in FOLDERS]

@@ -8,7 +8,7 @@ conflict unless forced.
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Any, Literal
+from typing import Literal
 
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, get_mutable
 from bevel_tui.sandbox.apiserver import fieldset, structure
@@ -104,7 +104,7 @@ def with_managers(obj: MutableObject, managers: Managers) -> MutableObject:
     return {**obj, "metadata": meta}
 
 
-def ownable_fields(obj: MutableObject, type_: Type, reset: tuple[str, ...] = ()) -> dict[Path, Any]:
+def ownable_fields(obj: MutableObject, type_: Type, reset: tuple[str, ...] = ()) -> dict[Path, object]:
     """The fields of an object that can have owners, without the top-level members in `reset`."""
     body = _without_members(obj, reset)
     if "managedFields" in get_mutable(body, "metadata"):
@@ -241,11 +241,11 @@ def _without_members(obj: MutableObject, names: tuple[str, ...]) -> MutableObjec
     return {name: value for name, value in obj.items() if name not in names}
 
 
-def _is_same(first: Any, second: Any) -> bool:
+def _is_same(first: object, second: object) -> bool:
     return type(first) is type(second) and bool(first == second)
 
 
-def _without_nulls(value: Any) -> Any:
+def _without_nulls(value: object) -> object:
     if isinstance(value, dict):
         return {k: _without_nulls(v) for k, v in value.items() if v is not None}
     return value

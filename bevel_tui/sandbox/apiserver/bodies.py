@@ -51,7 +51,7 @@ class Body:
             raise bad_request(f"the object provided is unrecognized (must be of type json): {error}") from None
 
 
-def _parse_yaml(data: bytes) -> Any:
+def _parse_yaml(data: bytes) -> object:
     try:
         return structure.loads(data, [])  # nearly always JSON, which is YAML too
     except (ValueError, RecursionError):

@@ -7,7 +7,7 @@ the same process uses a second port without TLS: its hundreds of connections wou
 from __future__ import annotations
 
 import asyncio
-from typing import Any, Self
+from typing import Self
 
 from aiohttp import web
 
@@ -27,7 +27,7 @@ class SimulatedCluster(ClusterState):
         """
         if self._runner is not None:
             raise RuntimeError(f"the simulated cluster {self.name} is running")
-        handler: Any = Handler(self)
+        handler = Handler(self)
         self._runner = web.ServerRunner(web.Server(handler, access_log=None), shutdown_timeout=1.0)
         await self._runner.setup()
         context = self.authority.server_context([host, "localhost", "kubernetes", "kubernetes.default.svc"])

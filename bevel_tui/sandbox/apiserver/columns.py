@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import datetime
 from collections.abc import Callable
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from bevel_tui.records.objects import (
     JsonView,
@@ -15,7 +15,7 @@ from bevel_tui.records.objects import (
 )
 
 #: computes the column's value for an object
-Cell = Callable[[MutableObject], Any]
+Cell = Callable[[MutableObject], object]
 
 
 class Column(NamedTuple):
@@ -28,19 +28,17 @@ class Column(NamedTuple):
     description: str = ""
 
 
-def member_cell(*keys: str, default: Any = None) -> Cell:
+def member_cell(*keys: str, default: object = None) -> Cell:
     """A cell with the member at a path."""
 
-    def cell(obj: MutableObject) -> Any:
-        node: Any = obj
-        for key in keys:
-            node = node.get(key) if isinstance(node, dict) else None
-        return default if node is None else node
+    def cell(obj: MutableObject) -> object:
+        value = JsonView(obj).value(*keys)
+        return default if value is None else value
 
     return cell
 
 
-def format_age(timestamp: Any) -> str:
+def format_age(timestamp: object) -> str:
     """The age of a timestamp in kubectl's format: ``5s``, ``3m10s``, ``4h``, ``2d``."""
     if not timestamp:
         return "<unknown>"
@@ -72,8 +70,7 @@ def age_cell(cell: Cell) -> Cell:
 
 
 def _count_cell(*keys: str) -> Cell:
-    cell = member_cell(*keys)
-    return lambda obj: len(cell(obj) or ())
+    return lambda obj: len(JsonView(obj).value(*keys) or ())
 
 
 def _ratio_cell(have: Cell, want: Cell) -> Cell:
@@ -81,18 +78,15 @@ def _ratio_cell(have: Cell, want: Cell) -> Cell:
 
 
 def _names_cell(*keys: str) -> Cell:
-    cell = member_cell(*keys)
-    return lambda obj: ",".join(c["name"] for c in cell(obj) or ())
+    return lambda obj: ",".join(container.text("name") for container in JsonView(obj).parts(*keys))
 
 
 def _images_cell(*keys: str) -> Cell:
-    cell = member_cell(*keys)
-    return lambda obj: ",".join(c.get("image", "") for c in cell(obj) or ())
+    return lambda obj: ",".join(container.text("image") for container in JsonView(obj).parts(*keys))
 
 
 def _labels_cell(*keys: str) -> Cell:
-    cell = member_cell(*keys)
-    return lambda obj: ",".join(f"{k}={v}" for k, v in sorted((cell(obj) or {}).items()))
+    return lambda obj: ",".join(f"{k}={v}" for k, v in sorted(JsonView(obj).mapping(*keys).items()))
 
 
 def _describe_end(state: JsonView) -> str:

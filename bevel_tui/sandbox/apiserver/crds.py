@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import re
-from typing import Any
+from collections.abc import Callable
 
 from bevel_tui.records.objects import JsonView, MutableObject, get_mutable
 from bevel_tui.sandbox.apiserver import schema
@@ -83,7 +83,7 @@ def _build_kind(spec: MutableObject, version: MutableObject) -> Kind:
         scale = _describe_subresource("scale", "Scale")
         scale["responseKind"] = {"group": "autoscaling", "version": "v1", "kind": "Scale"}
         subresources.append(scale)
-    entry: dict[str, Any] = {
+    entry: dict[str, object] = {
         "resource": names["plural"],
         "responseKind": {"group": "", "version": "", "kind": names["kind"]},
         "scope": spec.get("scope", "Namespaced"),
@@ -107,7 +107,7 @@ def _build_kind(spec: MutableObject, version: MutableObject) -> Kind:
     )
 
 
-def _describe_subresource(name: str, kind: str) -> dict[str, Any]:
+def _describe_subresource(name: str, kind: str) -> dict[str, object]:
     return {
         "subresource": name,
         "responseKind": {"group": "", "version": "", "kind": kind},
@@ -128,7 +128,7 @@ def _by_preference(kinds: tuple[Kind, ...]) -> tuple[Kind, ...]:
     return tuple(sorted(kinds, key=rank))
 
 
-def build_condition(kind: str, reason: str, message: str) -> dict[str, Any]:
+def build_condition(kind: str, reason: str, message: str) -> dict[str, object]:
     """A condition that became true now."""
     return {
         "type": kind,
@@ -139,5 +139,5 @@ def build_condition(kind: str, reason: str, message: str) -> dict[str, Any]:
     }
 
 
-def _run_soon(action: Any) -> None:
+def _run_soon(action: Callable[[], None]) -> None:
     asyncio.get_running_loop().call_soon(action)

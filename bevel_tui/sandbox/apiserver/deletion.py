@@ -10,9 +10,8 @@ import asyncio
 import datetime
 from collections import Counter
 from collections.abc import Callable
-from typing import Any
 
-from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Pod
+from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object, Pod
 from bevel_tui.sandbox.apiserver.crds import build_condition
 from bevel_tui.sandbox.apiserver.errors import conflict, not_found
 from bevel_tui.sandbox.apiserver.kinds import Kind
@@ -40,7 +39,7 @@ class Lifecycle:
     # ------------------------------------------------------------ DELETE
 
     def delete(
-        self, kind: Kind, namespace: str | None, name: str, options: dict[str, Any], *, dry_run: bool
+        self, kind: Kind, namespace: str | None, name: str, options: Object, *, dry_run: bool
     ) -> tuple[MutableObject, bool]:
         """Delete an object. Returns its last state and whether it is already removed. Raises Refusal: 404, 409.
 
@@ -216,7 +215,7 @@ class Lifecycle:
         if kind is not None and self._store.get(*key):
             self.delete(kind, key[1] or None, key[2], {"propagationPolicy": policy}, dry_run=False)
 
-    def _rewrite(self, key: Key, obj: MutableObject, **members: list[Any]) -> None:
+    def _rewrite(self, key: Key, obj: MutableObject, **members: list[object]) -> None:
         meta = {k: v for k, v in {**obj["metadata"], **members}.items() if v != []}
         stored = self._store.put(key[0], {**obj, "metadata": meta})
         kind = self._api.kinds.storage(key[0])
@@ -267,16 +266,14 @@ class Lifecycle:
             self._store.put("namespaces", {**space, "status": {**status, "conditions": conditions}})
 
 
-def evict_pod(
-    lifecycle: Lifecycle, kind: Kind, namespace: str, name: str, body: dict[str, Any], *, dry_run: bool
-) -> None:
+def evict_pod(lifecycle: Lifecycle, kind: Kind, namespace: str, name: str, body: Object, *, dry_run: bool) -> None:
     """Handle POST pods/{name}/eviction as a deletion, without disruption budgets. Raises Refusal(404)."""
     if lifecycle._store.get(kind.resource, namespace, name) is None:
         raise not_found(kind.plural, kind.group, name)
     lifecycle.delete(kind, namespace, name, body.get("deleteOptions") or {}, dry_run=dry_run)
 
 
-def bind_pod(lifecycle: Lifecycle, kind: Kind, namespace: str, name: str, body: dict[str, Any]) -> None:
+def bind_pod(lifecycle: Lifecycle, kind: Kind, namespace: str, name: str, body: Object) -> None:
     """Handle POST pods/{name}/binding, with which a scheduler assigns a pod to a node. Raises Refusal(404, 409)."""
     live = lifecycle._api.get(kind, namespace, name)
     spec = Pod(live).spec
@@ -286,7 +283,7 @@ def bind_pod(lifecycle: Lifecycle, kind: Kind, namespace: str, name: str, body: 
     lifecycle._store.put(kind.resource, {**live, "spec": {**spec, "nodeName": node}})
 
 
-def _grace_seconds(kind: Kind, live: MutableObject, options: dict[str, Any]) -> int:
+def _grace_seconds(kind: Kind, live: MutableObject, options: Object) -> int:
     """The seconds between the mark and the removal of an object. Only pods have a grace period."""
     if kind.resource != "pods":
         return 0

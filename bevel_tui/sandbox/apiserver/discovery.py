@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from bevel_tui.sandbox.apiserver.kinds import KindTable
 
 AGGREGATED = "application/json;g=apidiscovery.k8s.io;v={version};as=APIGroupDiscoveryList"
@@ -11,7 +9,7 @@ AGGREGATED = "application/json;g=apidiscovery.k8s.io;v={version};as=APIGroupDisc
 GIT_VERSION = "v1.34.2+simulated"
 
 
-def version_info() -> dict[str, Any]:
+def version_info() -> dict[str, object]:
     """The answer of /version."""
     return {
         "major": "1",
@@ -30,7 +28,7 @@ def version_info() -> dict[str, Any]:
     }
 
 
-def aggregated_discovery(kinds: KindTable, api_version: str, *, core: bool) -> dict[str, Any]:
+def aggregated_discovery(kinds: KindTable, api_version: str, *, core: bool) -> dict[str, object]:
     """The APIGroupDiscoveryList in version v2 or v2beta1, for /api (`core`) or /apis."""
     items = []
     for group, versions in kinds.group_versions().items():
@@ -56,7 +54,7 @@ def aggregated_discovery(kinds: KindTable, api_version: str, *, core: bool) -> d
                     del entry["subresources"]
                 resources.append(entry)
             version_entries.append({"version": v, "resources": resources, "freshness": "Current"})
-        meta: dict[str, Any] = {"name": group, "creationTimestamp": None} if group else {"creationTimestamp": None}
+        meta: dict[str, object] = {"name": group, "creationTimestamp": None} if group else {"creationTimestamp": None}
         items.append({"metadata": meta, "versions": version_entries})
     return {
         "kind": "APIGroupDiscoveryList",
@@ -66,7 +64,7 @@ def aggregated_discovery(kinds: KindTable, api_version: str, *, core: bool) -> d
     }
 
 
-def legacy_versions(address: str) -> dict[str, Any]:
+def legacy_versions(address: str) -> dict[str, object]:
     """The plain answer of /api."""
     return {
         "kind": "APIVersions",
@@ -75,32 +73,32 @@ def legacy_versions(address: str) -> dict[str, Any]:
     }
 
 
-def list_groups(kinds: KindTable) -> dict[str, Any]:
+def list_groups(kinds: KindTable) -> dict[str, object]:
     """The plain answer of /apis."""
     group_entries = [_build_group(name, versions) for name, versions in kinds.group_versions().items() if name]
     return {"kind": "APIGroupList", "apiVersion": "v1", "groups": group_entries}
 
 
-def describe_group(kinds: KindTable, name: str) -> dict[str, Any] | None:
+def describe_group(kinds: KindTable, name: str) -> dict[str, object] | None:
     """The answer of /apis/<group>. None if the group does not exist."""
     versions = kinds.group_versions().get(name)
     return {"kind": "APIGroup", "apiVersion": "v1", **_build_group(name, versions)} if versions and name else None
 
 
-def _build_group(name: str, versions: list[str]) -> dict[str, Any]:
+def _build_group(name: str, versions: list[str]) -> dict[str, object]:
     version_entries = [{"groupVersion": f"{name}/{v}", "version": v} for v in versions]
     return {"name": name, "versions": version_entries, "preferredVersion": version_entries[0]}
 
 
-def list_resources(kinds: KindTable, group_name: str, version_name: str) -> dict[str, Any] | None:
+def list_resources(kinds: KindTable, group_name: str, version_name: str) -> dict[str, object] | None:
     """The answer of /apis/<group>/<version>. None if the version is not served."""
-    resource_entries: list[dict[str, Any]] = []
+    resource_entries: list[dict[str, object]] = []
     is_served = False
     for kind in kinds:
         if (kind.group, kind.version) != (group_name, version_name):
             continue
         is_served = True
-        entry: dict[str, Any] = {
+        entry: dict[str, object] = {
             "name": kind.plural,
             "singularName": kind.discovery.get("singularResource", ""),
             "namespaced": kind.namespaced,

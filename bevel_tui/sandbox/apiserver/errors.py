@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import Any, NamedTuple
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
 
 _REASONS = {
     400: "BadRequest",
@@ -40,9 +40,9 @@ class ApiRefusal(Exception):  # noqa: N818 - it is an answer, not a defect
         message: str,
         *,
         reason: str | None = None,
-        details: dict[str, Any] | None = None,
+        details: Mapping[str, object] | None = None,
         headers: dict[str, str] | None = None,
-        meta: dict[str, Any] | None = None,
+        meta: dict[str, object] | None = None,
     ) -> None:
         super().__init__(message)
         self.code = code
@@ -52,9 +52,9 @@ class ApiRefusal(Exception):  # noqa: N818 - it is an answer, not a defect
         self.headers = headers or {}
         self.meta = meta or {}
 
-    def status(self) -> dict[str, Any]:
+    def status(self) -> dict[str, object]:
         """The metav1.Status document."""
-        document: dict[str, Any] = {
+        document: dict[str, object] = {
             "kind": "Status",
             "apiVersion": "v1",
             "metadata": self.meta,
@@ -74,8 +74,8 @@ def resource_name(plural: str, group: str) -> str:
     return f"{plural}.{group}" if group else plural
 
 
-def _build_details(plural: str, group: str, name: str) -> dict[str, Any]:
-    details: dict[str, Any] = {"name": name} if name else {}
+def _build_details(plural: str, group: str, name: str) -> dict[str, object]:
+    details: dict[str, object] = {"name": name} if name else {}
     if group:
         details["group"] = group
     details["kind"] = plural
@@ -129,7 +129,7 @@ def forbidden(plural: str, group: str, name: str, why: str, causes: Sequence[Cau
 def invalid(kind: str, group: str, name: str, causes: Sequence[Cause]) -> ApiRefusal:
     texts = list(dict.fromkeys(f"{cause.field}: {cause.message}" for cause in causes))
     cause_list = texts[0] if len(texts) == 1 else f"[{', '.join(texts)}]"
-    details: dict[str, Any] = _build_details(kind, group, name) if kind else {"group": group}
+    details: dict[str, object] = _build_details(kind, group, name) if kind else {"group": group}
     details["causes"] = [_build_cause(cause) for cause in causes]
     return ApiRefusal(422, f'{resource_name(kind, group)} "{name}" is invalid: {cause_list}', details=details)
 

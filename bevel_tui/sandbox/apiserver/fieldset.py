@@ -19,25 +19,25 @@ FieldSet = set[Path]
 _PRESENT = object()
 
 
-def key_element(keys: tuple[str, ...], values: tuple[Any, ...]) -> str:
+def key_element(keys: tuple[str, ...], values: tuple[object, ...]) -> str:
     """The path element of an item of a list of type map."""
     key_members = {k: v for k, v in sorted(zip(keys, values, strict=True)) if v is not None}
     return "k:" + json.dumps(key_members, separators=(",", ":"), ensure_ascii=False)
 
 
-def value_element(value: Any) -> str:
+def value_element(value: object) -> str:
     """The path element of an item of a list of type set."""
     return "v:" + json.dumps(value, separators=(",", ":"), ensure_ascii=False)
 
 
-def flatten(value: Any, type_: Type, path: Path = ()) -> dict[Path, Any]:
+def flatten(value: object, type_: Type, path: Path = ()) -> dict[Path, object]:
     """All fields of a value with their content: leaves have their values, and items of lists a mark of presence."""
-    out: dict[Path, Any] = {}
+    out: dict[Path, object] = {}
     _collect_values(value, type_, path, out)
     return out
 
 
-def _collect_values(value: Any, type_: Type, path: Path, out: dict[Path, Any]) -> None:
+def _collect_values(value: object, type_: Type, path: Path, out: dict[Path, object]) -> None:
     if isinstance(value, dict) and not type_.atomic and type_.shape in {"struct", "map", "any"}:
         if not value and path:
             out[path] = value
@@ -68,7 +68,7 @@ def _collect_values(value: Any, type_: Type, path: Path, out: dict[Path, Any]) -
         out[path] = value
 
 
-def containers(value: Any, type_: Type, path: Path = (), *, implied: bool = True) -> dict[Path, bool]:
+def containers(value: object, type_: Type, path: Path = (), *, implied: bool = True) -> dict[Path, bool]:
     """The structs, maps and keyed lists inside a value, each with whether Go's zero value also contains it."""
     out: dict[Path, bool] = {}
     if isinstance(value, dict) and not type_.atomic and type_.shape in {"struct", "map", "any"}:
@@ -88,7 +88,7 @@ def containers(value: Any, type_: Type, path: Path = (), *, implied: bool = True
     return out
 
 
-def duplicates(value: Any, type_: Type, path: Path = ()) -> list[tuple[Path, str]]:
+def duplicates(value: object, type_: Type, path: Path = ()) -> list[tuple[Path, str]]:
     """Duplicate items in keyed lists and sets, as pairs of list and item."""
     duplicate_items: list[tuple[Path, str]] = []
     if isinstance(value, dict) and type_.shape in {"struct", "map"} and not type_.atomic:
@@ -109,9 +109,13 @@ def duplicates(value: Any, type_: Type, path: Path = ()) -> list[tuple[Path, str
     return duplicate_items
 
 
-def encode(fields: Iterable[Path]) -> dict[str, Any]:
+#: a set of fields in the format fieldsV1
+FieldTree = dict[str, "FieldTree"]
+
+
+def encode(fields: Iterable[Path]) -> FieldTree:
     """The FieldsV1 document of a set. ``.`` marks a field that also has members in the set."""
-    tree: dict[str, Any] = {}
+    tree: FieldTree = {}
     for path in sorted(fields):
         node = tree
         for element in path:
@@ -121,7 +125,7 @@ def encode(fields: Iterable[Path]) -> dict[str, Any]:
     return tree
 
 
-def _prune_dots(node: dict[str, Any]) -> None:
+def _prune_dots(node: FieldTree) -> None:
     for key, child in node.items():
         if key != ".":
             if len(child) == 1 and "." in child:
@@ -130,14 +134,14 @@ def _prune_dots(node: dict[str, Any]) -> None:
                 _prune_dots(child)
 
 
-def decode(tree: Any) -> FieldSet:
+def decode(tree: object) -> FieldSet:
     """The set in a FieldsV1 document. Raises ValueError if the document is malformed."""
     out: FieldSet = set()
     _collect_paths(tree, (), out)
     return out
 
 
-def _collect_paths(node: Any, path: Path, out: FieldSet) -> None:
+def _collect_paths(node: object, path: Path, out: FieldSet) -> None:
     if not isinstance(node, dict):
         raise ValueError("FieldsV1 holds only objects")
     if not node and path:
@@ -170,7 +174,7 @@ def prefixes(fields: Iterable[Path]) -> FieldSet:
     return {path[:n] for path in fields for n in range(1, len(path) + 1)}
 
 
-def remove(value: Any, doomed: FieldSet, type_: Type, path: Path = ()) -> Any:
+def remove(value: object, doomed: FieldSet, type_: Type, path: Path = ()) -> Any:
     """A copy of a value without the fields in `doomed`. The content of a removed container is removed, too."""
     if isinstance(value, dict):
         out = {}
@@ -193,7 +197,7 @@ def remove(value: Any, doomed: FieldSet, type_: Type, path: Path = ()) -> Any:
     return value
 
 
-def merge(live: Any, config: Any, type_: Type) -> Any:
+def merge(live: object, config: object, type_: Type) -> Any:
     """The result of applying `config` to `live`: granular maps and keyed lists merge, other values are replaced."""
     if isinstance(config, dict) and isinstance(live, dict) and not type_.atomic and type_.shape != "list":
         out = dict(live)
@@ -207,7 +211,7 @@ def merge(live: Any, config: Any, type_: Type) -> Any:
     return config
 
 
-def _merge_list(live: list[Any], config: list[Any], type_: Type) -> list[Any]:
+def _merge_list(live: list[object], config: list[object], type_: Type) -> list[object]:
     """Merge two keyed lists so that the order of both is kept, with the steps of structured-merge-diff's
     mergeListItems."""
     live_items = {type_.key_of(item): item for item in live}
@@ -215,10 +219,10 @@ def _merge_list(live: list[Any], config: list[Any], type_: Type) -> list[Any]:
     live_keys, config_keys = list(live_items), list(config_items)
     shared = iter([key for key in config_keys if key in live_items])
     following = next(shared, None)
-    merged: list[Any] = []
-    taken_keys: set[Any] = set()
+    merged: list[object] = []
+    taken_keys: set[object] = set()
 
-    def take(key: Any) -> None:
+    def take(key: tuple[object, ...] | None) -> None:
         taken_keys.add(key)
         merged.append(
             merge(live_items[key], config_items[key], type_.element) if key in live_items else config_items[key]

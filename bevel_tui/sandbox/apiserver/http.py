@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import inspect
 import logging
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from aiohttp import web
 
@@ -156,13 +156,13 @@ class Handler:
         raise no_such_path()
 
 
-def _require_document(document: Any) -> Any:
+def _require_document(document: object) -> object:
     if document is None:
         raise no_such_path()
     return document
 
 
-def _json_response(document: Any) -> web.Response:
+def _json_response(document: object) -> web.Response:
     return web.Response(body=dumps(document), headers={"Content-Type": "application/json"})
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from typing import Any
 
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.sandbox.apiserver.admission.pod_defaults import SYSTEM
@@ -98,7 +97,7 @@ class Bootstrap:
         meta: MutableObject = {"name": name}
         if namespace:
             meta["namespace"] = namespace
-        obj: Any = {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": meta, **body}
+        obj: object = {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": meta, **body}
         try:
             created_object = self._api.create(kind, namespace, obj, self._write)
         except ApiRefusal:

@@ -7,6 +7,7 @@ validates), and for `kubectl explain`. The schemas are the reduced ones in data/
 from __future__ import annotations
 
 import hashlib
+from collections.abc import Mapping
 from functools import cache
 from typing import Any
 
@@ -31,7 +32,7 @@ class OpenApi:
         self._documents: dict[str, bytes] = {}
         self._generation = -1
 
-    def index(self) -> dict[str, Any]:
+    def index(self) -> dict[str, object]:
         """The answer of /openapi/v3."""
         self._drop_outdated()
         paths = {}
@@ -73,9 +74,9 @@ def _encode_document(kinds: list[Kind]) -> bytes:
     return dumps(_build_document(kinds))
 
 
-def _build_document(kinds: list[Kind]) -> dict[str, Any]:
-    paths: dict[str, Any] = {}
-    schemas: dict[str, Any] = {}
+def _build_document(kinds: list[Kind]) -> dict[str, object]:
+    paths: dict[str, object] = {}
+    schemas: dict[str, Mapping[str, object]] = {}
     pending_schemas: list[str] = []
     for kind in kinds:
         gvk = {"group": kind.group, "version": kind.version, "kind": kind.kind}
@@ -121,9 +122,9 @@ def _build_document(kinds: list[Kind]) -> dict[str, Any]:
     }
 
 
-def _build_operation(action: str, gvk: dict[str, str], body: dict[str, Any] | None = None) -> dict[str, Any]:
+def _build_operation(action: str, gvk: dict[str, str], body: Mapping[str, object] | None = None) -> dict[str, object]:
     names = ["fieldManager", "dryRun", "fieldValidation"] if action in {"post", "put", "patch"} else []
-    operation: dict[str, Any] = {
+    operation: dict[str, object] = {
         "x-kubernetes-action": action,
         "x-kubernetes-group-version-kind": gvk,
         "parameters": [{"name": n, "in": "query", "schema": {"type": "string", "uniqueItems": True}} for n in names],
@@ -134,7 +135,7 @@ def _build_operation(action: str, gvk: dict[str, str], body: dict[str, Any] | No
     return operation
 
 
-def _restore_references(node: Any, pending_schemas: list[str]) -> Any:
+def _restore_references(node: object, pending_schemas: list[str]) -> Any:
     """A reduced schema with the references of a complete document."""
     if isinstance(node, list):
         return [_restore_references(item, pending_schemas) for item in node]

@@ -7,12 +7,13 @@ from __future__ import annotations
 
 from typing import Any
 
+from bevel_tui.records.objects import MutableObject
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal, bad_request
 from bevel_tui.sandbox.apiserver.schema import Type
 from bevel_tui.sandbox.apiserver.store import copy_tree
 
 
-def merge_patch(target: Any, patch: Any) -> Any:
+def merge_patch(target: object, patch: object) -> object:
     """Apply a merge patch (RFC 7386)."""
     if not isinstance(patch, dict):
         return copy_tree(patch)
@@ -28,7 +29,7 @@ def merge_patch(target: Any, patch: Any) -> Any:
 # ---------------------------------------------------------------- JSON patch
 
 
-def json_patch(target: Any, operations: Any) -> Any:
+def json_patch(target: object, operations: object) -> object:
     """Apply a JSON patch (RFC 6902). Raises Refusal: 400 for a malformed patch, 422 if it cannot be applied or a test
     in it fails."""
     if not isinstance(operations, list):
@@ -47,7 +48,7 @@ def json_patch(target: Any, operations: Any) -> Any:
     return document
 
 
-def _apply_operation(document: Any, operation: dict[str, Any]) -> Any:
+def _apply_operation(document: object, operation: dict[str, Any]) -> object:
     op, path = operation.get("op"), _parse_pointer(operation["path"])
     match op:
         case "add":
@@ -75,7 +76,7 @@ def _apply_operation(document: Any, operation: dict[str, Any]) -> Any:
     raise bad_request(f"Unexpected kind: {op}")
 
 
-def _is_same(first: Any, second: Any) -> bool:
+def _is_same(first: object, second: object) -> bool:
     """Whether two JSON values are equal. Unlike in Python, true does not equal 1."""
     if isinstance(first, bool) or isinstance(second, bool):
         return first is second
@@ -101,7 +102,7 @@ def _parse_index(part: str, length: int) -> int:
     return index
 
 
-def _get_value(document: Any, path: list[str]) -> Any:
+def _get_value(document: object, path: list[str]) -> object:
     for part in path:
         if isinstance(document, list):
             document = document[_parse_index(part, len(document))]
@@ -114,7 +115,7 @@ def _get_value(document: Any, path: list[str]) -> Any:
     return document
 
 
-def _add_value(document: Any, path: list[str], value: Any) -> Any:
+def _add_value(document: object, path: list[str], value: object) -> object:
     if not path:
         return value
     parent = _get_value(document, path[:-1])
@@ -128,7 +129,7 @@ def _add_value(document: Any, path: list[str], value: Any) -> Any:
     return document
 
 
-def _remove_value(document: Any, path: list[str]) -> tuple[Any, Any]:
+def _remove_value(document: object, path: list[str]) -> tuple[object, object]:
     if not path:
         return None, document
     parent = _get_value(document, path[:-1])
@@ -143,7 +144,7 @@ def _remove_value(document: Any, path: list[str]) -> tuple[Any, Any]:
 # ---------------------------------------------------------------- strategic merge patch
 
 
-def strategic_merge_patch(target: Any, patch: Any, type_: Type) -> Any:
+def strategic_merge_patch(target: object, patch: object, type_: Type) -> object:
     """Apply Kubernetes' own patch format. Lists merge by the key that their type names. The directives are
     ``$patch``, ``$retainKeys``, ``$deleteFromPrimitiveList`` and ``$setElementOrder``. Raises Refusal(400) for a
     malformed patch."""
@@ -152,7 +153,7 @@ def strategic_merge_patch(target: Any, patch: Any, type_: Type) -> Any:
     return _merge_map(target if isinstance(target, dict) else {}, patch, type_)
 
 
-def _merge_map(target: dict[str, Any], patch: dict[str, Any], type_: Type) -> dict[str, Any]:
+def _merge_map(target: MutableObject, patch: MutableObject, type_: Type) -> MutableObject:
     directive = patch.get("$patch")
     if directive == "replace":
         return {k: copy_tree(v) for k, v in patch.items() if k != "$patch"}
@@ -190,7 +191,9 @@ def _merge_map(target: dict[str, Any], patch: dict[str, Any], type_: Type) -> di
     return result
 
 
-def _merge_list(old: list[Any], patch: list[Any], type_: Type, order: list[Any] | None, name: str) -> list[Any]:
+def _merge_list(
+    old: list[Any], patch: list[object], type_: Type, order: list[object] | None, name: str
+) -> list[object]:
     if any(isinstance(item, dict) and item.get("$patch") == "replace" for item in patch):
         return [copy_tree(i) for i in patch if not (isinstance(i, dict) and i.get("$patch") == "replace")]
     if not type_.merges:
@@ -215,14 +218,14 @@ def _merge_list(old: list[Any], patch: list[Any], type_: Type, order: list[Any] 
     return _order_items(result, patch if order is None else order, key, old)
 
 
-def _order_items(items: list[Any], order: list[Any], key: str | None, old: list[Any]) -> list[Any]:
+def _order_items(items: list[object], order: list[object], key: str | None, old: list[object]) -> list[object]:
     """`items` with those that `order` names in that order, and the others in the order of `old`.
 
     Both parts are merged as in Kubernetes' mergeSortedSlice: another item comes first only if it preceded the next
     named item in `old`. New items therefore come before those that the patch does not mention.
     """
 
-    def identity(item: Any) -> Any:
+    def identity(item: object) -> object:
         return item.get(key) if key and isinstance(item, dict) else item
 
     patch_order = [identity(item) for item in order]
@@ -242,7 +245,7 @@ def _order_items(items: list[Any], order: list[Any], key: str | None, old: list[
     return result + other_items + ordered_items
 
 
-def _without_directives(value: Any) -> Any:
+def _without_directives(value: object) -> object:
     """A copy of a value without directives."""
     if isinstance(value, dict):
         return {k: _without_directives(v) for k, v in value.items() if not k.startswith("$")}

@@ -12,7 +12,7 @@ import asyncio
 import contextlib
 import json
 import re
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from aiohttp import web
 
@@ -121,7 +121,7 @@ def _no_containers() -> ApiRefusal:
 
 
 def _build_exit_status(code: int) -> bytes:
-    status: dict[str, Any] = {"metadata": {}, "status": "Success"}
+    status: dict[str, object] = {"metadata": {}, "status": "Success"}
     if code:
         status |= {
             "status": "Failure",

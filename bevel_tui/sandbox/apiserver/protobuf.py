@@ -14,6 +14,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from bevel_tui.protobuf import decode_fields
+from bevel_tui.records.objects import MutableObject
 from bevel_tui.sandbox.apiserver import schema
 from bevel_tui.sandbox.apiserver.errors import bad_request
 
@@ -29,7 +30,7 @@ _TIMES = {"apis.meta.v1.Time", "apis.meta.v1.MicroTime"}
 _EMPTY_MATTERS = {"storageClassName"}
 
 
-def decode(body: bytes) -> dict[str, Any]:
+def decode(body: bytes) -> dict[str, object]:
     """The JSON tree of a body. Raises Refusal(400) for a malformed body or an unknown kind."""
     if not body.startswith(_MAGIC):
         raise bad_request("provided data does not appear to be a protobuf message, expected prefix [107 56 115 0]")
@@ -56,14 +57,14 @@ def _find_type(version: str, kind: str) -> schema.Type:
     return message_type
 
 
-def _decode_struct(data: bytes, type_: schema.Type) -> dict[str, Any]:
-    numbers: Mapping[str, Any] = schema.document()["protobuf"].get(type_.title, {})
-    out: dict[str, Any] = {}
+def _decode_struct(data: bytes, type_: schema.Type) -> dict[str, object]:
+    numbers = schema.document()["protobuf"].get(type_.title, {})
+    out: dict[str, object] = {}
     _decode_members(data, type_, numbers, out)
     return out
 
 
-def _decode_members(data: bytes, type_: schema.Type, numbers: Mapping[str, Any], out: dict[str, Any]) -> None:
+def _decode_members(data: bytes, type_: schema.Type, numbers: Mapping[str, Any], out: MutableObject) -> None:
     for number, raw in decode_fields(data):
         name = numbers.get(str(number))
         if isinstance(name, Mapping):  # what JSON inlines is a message of its own
@@ -85,7 +86,7 @@ def _decode_members(data: bytes, type_: schema.Type, numbers: Mapping[str, Any],
                 out[name] = value
 
 
-def _decode_value(raw: int | bytes, type_: schema.Type) -> Any:
+def _decode_value(raw: int | bytes, type_: schema.Type) -> object:
     if isinstance(raw, int):
         if type_.shape == "boolean":
             return bool(raw)

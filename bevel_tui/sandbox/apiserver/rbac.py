@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import json
 import secrets
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from dataclasses import dataclass, field
-from typing import Any
 
-from bevel_tui.records.objects import JsonView, KubeObject, MutableObject
+from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal, Cause, forbidden, invalid
 from bevel_tui.sandbox.apiserver.store import Store
 
@@ -136,7 +135,7 @@ class AccessControl:
             )
             raise forbidden(plural, group, name, f"{refusal_reason}\n{missing_list}")
 
-    def rules(self, user: User, namespace: str) -> Iterator[Mapping[str, Any]]:
+    def rules(self, user: User, namespace: str) -> Iterator[Object]:
         """The RBAC rules that apply to a user in a namespace, including cluster-wide ones."""
         if MASTERS in user.groups:
             yield {"verbs": ["*"], "apiGroups": ["*"], "resources": ["*"]}
@@ -150,7 +149,7 @@ class AccessControl:
                 if _binds_user(binding, user):
                     yield from self._role_rules(binding, namespace)
 
-    def _role_rules(self, binding: MutableObject, namespace: str | None) -> Iterator[Mapping[str, Any]]:
+    def _role_rules(self, binding: MutableObject, namespace: str | None) -> Iterator[Object]:
         ref = JsonView(binding).part("roleRef")
         local = ref.get("kind") == "Role"
         role = self._store.get(_ROLES if local else _CLUSTER_ROLES, namespace if local else None, ref.get("name", ""))
@@ -174,7 +173,7 @@ def _binds_user(binding: MutableObject, user: User) -> bool:
     return False
 
 
-def _list_actions(rule: Mapping[str, Any]) -> Iterator[Attributes]:
+def _list_actions(rule: Object) -> Iterator[Attributes]:
     """The single actions that a rule allows."""
     for verb in rule.get("verbs") or ():
         for path in rule.get("nonResourceURLs") or ():
@@ -186,7 +185,7 @@ def _list_actions(rule: Mapping[str, Any]) -> Iterator[Attributes]:
                     yield Attributes(verb, group, resource, subresource, name=name)
 
 
-def _format_rule(rule: Mapping[str, Any]) -> str:
+def _format_rule(rule: Object) -> str:
     """A rule in the format of messages."""
     names = {"apiGroups": "APIGroups", "resources": "Resources", "resourceNames": "ResourceNames",
              "nonResourceURLs": "NonResourceURLs", "verbs": "Verbs"}  # fmt: skip
@@ -194,7 +193,7 @@ def _format_rule(rule: Mapping[str, Any]) -> str:
     return "{" + ", ".join(parts) + "}"
 
 
-def _rule_covers(rule: Mapping[str, Any], attributes: Attributes) -> bool:
+def _rule_covers(rule: Object, attributes: Attributes) -> bool:
     verbs = rule.get("verbs") or ()
     if "*" not in verbs and attributes.verb not in verbs:
         return False
@@ -217,7 +216,7 @@ def _rule_covers(rule: Mapping[str, Any], attributes: Attributes) -> bool:
 # ---------------------------------------------------------------- reviews
 
 
-def answer_review(access: AccessControl, user: User, kind: str, body: Any, namespace: str | None) -> MutableObject:
+def answer_review(access: AccessControl, user: User, kind: str, body: object, namespace: str | None) -> MutableObject:
     """The answer to a POST of an access review or a SelfSubjectReview. Raises Refusal(422)."""
     obj: MutableObject = dict(body) if isinstance(body, dict) else {}
     spec = KubeObject(obj).spec
@@ -258,5 +257,5 @@ def answer_review(access: AccessControl, user: User, kind: str, body: Any, names
     return {**obj, "status": {"allowed": access.allowed(user, attributes)}}
 
 
-def _select_members(rule: Mapping[str, Any], *keys: str) -> MutableObject:
+def _select_members(rule: Object, *keys: str) -> MutableObject:
     return {key: rule[key] for key in keys if rule.get(key)}

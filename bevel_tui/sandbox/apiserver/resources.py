@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from collections.abc import Mapping
+from typing import TYPE_CHECKING
 
 from aiohttp import web
 
@@ -116,7 +117,9 @@ class ResourceHandler:
 
     # ------------------------------------------------------------ reading
 
-    def _build_predicate(self, kind: Kind, query: Any, target: RequestTarget) -> selectors.Predicate | None:
+    def _build_predicate(
+        self, kind: Kind, query: Mapping[str, str], target: RequestTarget
+    ) -> selectors.Predicate | None:
         label_predicate = selectors.parse_labels(query["labelSelector"]) if query.get("labelSelector") else None
         fields = query.get("fieldSelector")
         return selectors.combine(label_predicate, selectors.parse_fields(fields, kind) if fields else None)
@@ -235,7 +238,7 @@ class ResourceHandler:
         if request.query.get("force"):
             raise ApiRefusal(422, 'PatchOptions.meta.k8s.io "" is invalid: force: Forbidden: may not be specified for non-apply patch')  # fmt: skip
 
-        def change(live: MutableObject) -> Any:
+        def change(live: MutableObject) -> object:
             if media == "application/json-patch+json":
                 return patch.json_patch(live, body.value)
             if not isinstance(body.value, dict):
@@ -255,7 +258,7 @@ class ResourceHandler:
             options = body.value if isinstance(body.value, dict) else {}
         for key in ("propagationPolicy", "gracePeriodSeconds", "orphanDependents"):
             if key not in options and request.query.get(key):
-                value: Any = request.query[key]
+                value = request.query[key]
                 options[key] = (
                     int(value) if key.endswith("Seconds") else value == "true" if key.startswith("orphan") else value
                 )
@@ -377,7 +380,7 @@ def _convert_version(obj: MutableObject, kind: Kind) -> MutableObject:
     return obj if obj["apiVersion"] == kind.api_version else {**obj, "apiVersion": kind.api_version}
 
 
-def _json_response(document: Any, status: int = 200) -> web.Response:
+def _json_response(document: object, status: int = 200) -> web.Response:
     headers = {"Content-Type": "application/json", "Cache-Control": "no-cache, private"}
     return web.Response(body=dumps(document), status=status, headers=headers)
 
@@ -390,7 +393,7 @@ def _success_status(kind: Kind, obj: MutableObject) -> MutableObject:
     return {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "details": details}
 
 
-def _is_dry_run(query: Any) -> bool:
+def _is_dry_run(query: Mapping[str, str]) -> bool:
     value = query.get("dryRun")
     if value not in {None, "", "All"}:
         raise ApiRefusal(422, f'CreateOptions.meta.k8s.io "" is invalid: dryRun: Unsupported value: "{value}": supported values: "All"')  # fmt: skip

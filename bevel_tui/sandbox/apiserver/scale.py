@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
-
-from bevel_tui.records.objects import KubeObject, MutableObject, Workload
+from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Workload
 from bevel_tui.sandbox.apiserver.errors import bad_request
 from bevel_tui.sandbox.apiserver.kinds import Kind
 
@@ -34,7 +32,7 @@ def scale_of(kind: Kind, obj: MutableObject) -> MutableObject:
     }
 
 
-def parse_replicas(scale: Any) -> int:
+def parse_replicas(scale: object) -> int:
     """The number of replicas in a Scale. Raises Refusal(400)."""
     number = KubeObject(scale).spec.get("replicas", 0) if isinstance(scale, dict) else None
     if not isinstance(number, int) or isinstance(number, bool) or number < 0:
@@ -52,8 +50,5 @@ def set_replicas(kind: Kind, obj: MutableObject, number: int) -> MutableObject:
     return obj
 
 
-def _member_at(obj: MutableObject, path: str) -> Any:
-    node: Any = obj
-    for key in path.strip(".").split("."):
-        node = node.get(key) if isinstance(node, dict) else None
-    return node
+def _member_at(obj: MutableObject, path: str) -> object:
+    return JsonView(obj).value(*path.strip(".").split("."))

@@ -98,7 +98,7 @@ class Type:
             return self.field(name) or ANY
         return self.element if self.shape == "map" else ANY
 
-    def key_of(self, item: Any) -> tuple[Any, ...] | None:
+    def key_of(self, item: object) -> tuple[object, ...] | None:
         """The key values of an item in a list of type map. None if the item lacks all keys."""
         if not isinstance(item, dict):
             return None

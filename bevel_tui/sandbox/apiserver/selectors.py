@@ -6,13 +6,12 @@ import base64
 import json
 import re
 from collections.abc import Callable, Mapping
-from typing import Any
 
 from bevel_tui.records.objects import JsonView, Object
 from bevel_tui.sandbox.apiserver.errors import Cause, bad_request, invalid
 from bevel_tui.sandbox.apiserver.kinds import Kind
 
-Predicate = Callable[[Mapping[str, Any]], bool]
+Predicate = Callable[[Object], bool]
 
 _SET = re.compile(r"^\s*(\S+?)\s+(in|notin)\s*\(([^()]*)\)\s*$")
 _EQUAL = re.compile(r"^\s*([^\s=!<>]+)\s*(==|=|!=|<|>)\s*([^\s=!,]*)\s*$")
@@ -26,7 +25,7 @@ def parse_labels(selector: str) -> Predicate:
     return lambda obj: all(test(obj["metadata"].get("labels") or {}) for test in tests)
 
 
-def label_map(selector: Mapping[str, Any] | None) -> Predicate:
+def label_map(selector: Object | None) -> Predicate:
     """A metav1.LabelSelector (matchLabels, matchExpressions) as a predicate on maps of labels."""
     tests: list[Predicate] = []
     for key, value in JsonView(selector).mapping("matchLabels").items():
@@ -94,7 +93,7 @@ def _negate(test: Predicate) -> Predicate:
 
 
 def _compare_label(key: str, operator: str, value: str) -> Predicate:
-    def test(found: Mapping[str, Any]) -> bool:
+    def test(found: Object) -> bool:
         try:
             number = int(found[key])
             return number > int(value) if operator == ">" else number < int(value)
@@ -176,7 +175,7 @@ def _field_equals(path: str, value: str) -> Predicate:
         keys = ["source", "component"]
 
     def test(obj: Object) -> bool:
-        node: Any = obj
+        node: object = obj
         for key in keys:
             node = node.get(key) if isinstance(node, Mapping) else None
         if node is None:
@@ -193,7 +192,7 @@ def combine(first: Predicate | None, second: Predicate | None) -> Predicate | No
     return lambda obj: first(obj) and second(obj)
 
 
-def check_parameters(query: Any) -> None:
+def check_parameters(query: Mapping[str, str]) -> None:
     """Raise Refusal(422) if the parameters cannot be combined."""
     causes = []
     if query.get("resourceVersionMatch") and not query.get("resourceVersion"):

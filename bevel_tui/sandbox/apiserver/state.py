@@ -7,7 +7,7 @@ import socket
 import tarfile
 from collections import Counter
 from collections.abc import Awaitable, Callable, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from aiohttp import web
 
@@ -126,7 +126,7 @@ class Counts:
         """The number of mutating requests, by one user or by all."""
         return self.by_user[user] if user is not None else self.by_user.total()
 
-    def document(self) -> dict[str, Any]:
+    def document(self) -> dict[str, object]:
         return {
             "writes": self.writes(),
             "writes_by_user": dict(self.by_user),

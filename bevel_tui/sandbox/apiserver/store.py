@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any, Literal, NamedTuple
 
 from pydantic_core import to_json
@@ -97,7 +97,7 @@ class Store:
         self._dependents: dict[str, set[tuple[str, str, str]]] = {}
         self._by_uid: dict[str, tuple[str, str, str]] = {}
         #: called after every change; must not change the store itself, but may schedule a change
-        self.listeners: list[Any] = []
+        self.listeners: list[Callable[[str, StoreEvent], None]] = []
 
     def collection(self, resource: str) -> ObjectCollection:
         collection = self._collections.get(resource)
@@ -212,7 +212,7 @@ def _owner_uids(obj: MutableObject | None) -> set[str]:
     return {ref.get("uid", "") for ref in obj["metadata"].get("ownerReferences") or ()} if obj else set()
 
 
-def copy_tree(value: Any) -> Any:
+def copy_tree(value: object) -> Any:
     """Copy a JSON value: four times as fast as `copy.deepcopy`, which also copies what JSON cannot hold."""
     if isinstance(value, dict):
         return {key: copy_tree(item) if isinstance(item, dict | list) else item for key, item in value.items()}
@@ -221,6 +221,6 @@ def copy_tree(value: Any) -> Any:
     return value
 
 
-def dumps(value: Any) -> bytes:
+def dumps(value: object) -> bytes:
     """Serialize as compact JSON in UTF-8. The module `json` would take a tenth of the sandbox's processor time."""
     return to_json(value)

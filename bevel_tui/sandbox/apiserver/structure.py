@@ -11,6 +11,7 @@ import json
 import re
 from typing import Any, NamedTuple
 
+from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.text.quantities import BINARY, DECIMAL, FACTORS, QUANTITY, quantity
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal, bad_request
 from bevel_tui.sandbox.apiserver.schema import Type
@@ -20,13 +21,13 @@ _GO = {"string": "string", "integer": "int32", "number": "float64", "boolean": "
 _JSON = {str: "string", bool: "bool", int: "number", float: "number", dict: "object", list: "array"}
 
 
-def loads(text: bytes | str, duplicates: list[str]) -> Any:
+def loads(text: bytes | str, duplicates: list[str]) -> object:
     """Parse JSON. The paths of names that occur more than once in one object are added to `duplicates`, and the last
     value counts."""
     twice: dict[int, list[str]] = {}
-    kept_objects: list[Any] = []  # an object that is dropped must not lend its identity to another one
+    kept_objects: list[object] = []  # an object that is dropped must not lend its identity to another one
 
-    def pairs(found: list[tuple[str, Any]]) -> dict[str, Any]:
+    def pairs(found: list[tuple[str, object]]) -> dict[str, object]:
         result = dict(found)
         if len(result) != len(found):
             names = [key for key, _ in found]
@@ -34,7 +35,7 @@ def loads(text: bytes | str, duplicates: list[str]) -> Any:
             kept_objects.append(result)
         return result
 
-    def walk(value: Any, path: str) -> None:
+    def walk(value: object, path: str) -> None:
         if isinstance(value, dict):
             duplicates.extend(f"{path}{key}" for key in twice.get(id(value), ()))
             for key, item in value.items():
@@ -50,8 +51,8 @@ def loads(text: bytes | str, duplicates: list[str]) -> Any:
 
 
 def conform_object(
-    obj: dict[str, Any], type_: Type, kind: str, version: str, *, custom: bool = False
-) -> tuple[dict[str, Any], list[str]]:
+    obj: MutableObject, type_: Type, kind: str, version: str, *, custom: bool = False
+) -> tuple[MutableObject, list[str]]:
     """The object reduced to the fields of its kind, and the unknown fields (``spec.foo``). Raises Refusal(400).
 
     Wrong types in `custom` objects are kept: Kubernetes decodes these objects as trees, and their validation refuses
@@ -102,7 +103,7 @@ class DecoderPosition(NamedTuple):
         return DecoderPosition(type_.title.rpartition(".")[2] or self.struct, (*self.members, name))
 
 
-def find_misfits(value: Any, type_: Type, path: str = "") -> list[str]:
+def find_misfits(value: object, type_: Type, path: str = "") -> list[str]:
     """The reasons why a value does not match its type in an apply, with the messages of structured-merge-diff."""
     if value is None:
         return []
@@ -134,7 +135,7 @@ def find_misfits(value: Any, type_: Type, path: str = "") -> list[str]:
     return reasons
 
 
-def _format_value(value: Any) -> str:
+def _format_value(value: object) -> str:
     value_text = json.dumps(value) if isinstance(value, bool | int | float | str) else "..."
     return f"&value.valueUnstructured{{Value:{value_text}}}"
 
@@ -152,7 +153,7 @@ def _normalize_base64(text: str) -> str:
         raise TypeError(f"illegal base64 data at input byte {error_offset}") from None
 
 
-def _conform_value(value: Any, type_: Type, path: str, unknown: list[str], go: DecoderPosition) -> Any:
+def _conform_value(value: object, type_: Type, path: str, unknown: list[str], go: DecoderPosition) -> Any:
     match type_.shape:
         case "struct":
             if not isinstance(value, dict):
@@ -193,7 +194,7 @@ def _conform_value(value: Any, type_: Type, path: str, unknown: list[str], go: D
         case "string":
             fits = isinstance(value, str)
             if fits and type_.raw.get("format") == "byte":
-                value = _normalize_base64(value)
+                value = _normalize_base64(str(value))
         case "integer":
             fits = isinstance(value, int) and not isinstance(value, bool)
         case "number":
@@ -211,7 +212,7 @@ def _conform_value(value: Any, type_: Type, path: str, unknown: list[str], go: D
     return value
 
 
-def _prune_value(value: Any, type_: Type, path: str, unknown: list[str]) -> Any:
+def _prune_value(value: object, type_: Type, path: str, unknown: list[str]) -> Any:
     """A custom object without the fields that its schema does not describe. metadata is decoded as for other kinds."""
     if type_.shape == "struct" and isinstance(value, dict):
         out = {}
@@ -234,13 +235,13 @@ def _prune_value(value: Any, type_: Type, path: str, unknown: list[str]) -> Any:
     return value
 
 
-def _build_mismatch(value: Any, go: DecoderPosition, expected_type: str) -> TypeError:
+def _build_mismatch(value: object, go: DecoderPosition, expected_type: str) -> TypeError:
     json_type = _JSON.get(type(value), type(value).__name__)
     place = ".".join((go.struct, *go.members))
     return TypeError(f"json: cannot unmarshal {json_type} into Go struct field {place} of type {expected_type}")
 
 
-def canonical(text: Any) -> str:
+def canonical(text: object) -> str:
     """A quantity in its canonical form, with the largest suffix of its family that gives a whole number: ``0.5`` CPU
     becomes ``500m``, and ``1024Mi`` becomes ``1Gi``.
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
-from typing import Any
 
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.sandbox.apiserver.columns import AGE, COLUMNS, NAME, Cell, Column, age_cell, storage_class
@@ -12,7 +11,7 @@ from bevel_tui.sandbox.apiserver.kinds import Kind
 
 
 def build_table(
-    kind: Kind, objects: Iterable[MutableObject], meta: dict[str, Any], include: str, *, headers: bool = True
+    kind: Kind, objects: Iterable[MutableObject], meta: dict[str, object], include: str, *, headers: bool = True
 ) -> MutableObject:
     """A Table of objects. `include` is the value of the parameter includeObject (Metadata, Object, None)."""
     columns = columns_of(kind)
@@ -64,7 +63,7 @@ def columns_of(kind: Kind) -> list[Column]:
     return [name, *COLUMNS.get(kind.resource, [AGE])]
 
 
-def _read_cell(cell: Cell, obj: MutableObject) -> Any:
+def _read_cell(cell: Cell, obj: MutableObject) -> object:
     try:
         value = cell(obj)
     except (KeyError, IndexError, TypeError, AttributeError, ValueError):
@@ -76,10 +75,10 @@ def _json_path_cell(json_path: str) -> Cell:
     """Evaluate the subset of JSONPath that printer columns commonly use: ``.a.b[0].c`` and ``[?(@.type=="Ready")]``."""
     parts = re.findall(r"\.([\w-]+|\*)|\[(\d+|\*)\]|\[\?\(@\.(\w+)\s*==\s*[\"']([^\"']*)[\"']\)\]", json_path)
 
-    def cell(obj: MutableObject) -> Any:
-        nodes: list[Any] = [obj]
+    def cell(obj: MutableObject) -> object:
+        nodes: list[object] = [obj]
         for member, index, key, value in parts:
-            following: list[Any] = []
+            following: list[object] = []
             for node in nodes:
                 if key and isinstance(node, list):
                     following += [i for i in node if isinstance(i, dict) and i.get(key) == value]

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any
 
 from bevel_tui.sandbox.apiserver.errors import method_not_allowed, no_such_path
 
@@ -38,7 +38,7 @@ def parse_path(path: str) -> RequestTarget | None:
     return RequestTarget(group, version, segments[0], namespace, name, segments[2] if len(segments) > 2 else "")
 
 
-def verb_of(method: str, target: RequestTarget, query: Any) -> str:
+def verb_of(method: str, target: RequestTarget, query: Mapping[str, str]) -> str:
     """The request's verb as in RBAC. Raises Refusal(405)."""
     wants_name = {"POST": bool(target.subresource), "PUT": True, "PATCH": True}.get(method, target.name is not None)
     if wants_name != (target.name is not None):

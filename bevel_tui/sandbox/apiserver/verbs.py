@@ -9,7 +9,6 @@ from __future__ import annotations
 import uuid
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import Any
 
 from bevel_tui.records.objects import KubeObject, MutableObject
 from bevel_tui.sandbox.apiserver import apply, structure, volume_claims
@@ -78,7 +77,7 @@ class Api:
 
     # ------------------------------------------------------------ writing
 
-    def create(self, kind: Kind, namespace: str | None, obj: Any, write: Write) -> MutableObject:
+    def create(self, kind: Kind, namespace: str | None, obj: object, write: Write) -> MutableObject:
         """Create an object. Raises Refusal: 400, 403, 404 (namespace), 409, 422."""
         obj = self._decode_object(kind, namespace, obj, write)
         meta = obj["metadata"]
@@ -94,7 +93,7 @@ class Api:
         obj = apply.update_ownership(None, obj, kind.type, writer, reset=_STATUS if kind.has_status else ())
         return self._commit(kind, obj, write)
 
-    def update(self, kind: Kind, namespace: str | None, name: str, obj: Any, write: Write) -> MutableObject:
+    def update(self, kind: Kind, namespace: str | None, name: str, obj: object, write: Write) -> MutableObject:
         """Replace an object, or its status. Raises Refusal: 400, 404, 409, 422."""
         obj = self._decode_object(kind, namespace, obj, write)
         live = self.get(kind, namespace, name)
@@ -109,7 +108,7 @@ class Api:
         return self._replace_object(kind, live, obj, write)
 
     def modify(
-        self, kind: Kind, namespace: str | None, name: str, change: Callable[[MutableObject], Any], write: Write
+        self, kind: Kind, namespace: str | None, name: str, change: Callable[[MutableObject], object], write: Write
     ) -> MutableObject:
         """Patch an object. `change` returns a new document for the stored one (in `kind`'s version)."""
         live = self.get(kind, namespace, name)
@@ -123,7 +122,7 @@ class Api:
         return self._replace_object(kind, live, obj, write)
 
     def apply(
-        self, kind: Kind, namespace: str | None, name: str, config: Any, write: Write, *, force: bool
+        self, kind: Kind, namespace: str | None, name: str, config: object, write: Write, *, force: bool
     ) -> tuple[MutableObject, bool]:
         """Apply a configuration (server-side apply). Returns the object and whether it was created. Raises Refusal:
         400, 404, 409, 422."""
@@ -164,7 +163,7 @@ class Api:
 
     # ------------------------------------------------------------ steps of a write
 
-    def _decode_object(self, kind: Kind, namespace: str | None, obj: Any, write: Write) -> MutableObject:
+    def _decode_object(self, kind: Kind, namespace: str | None, obj: object, write: Write) -> MutableObject:
         """The object reduced to its kind's fields, in the namespace of the request."""
         if not isinstance(obj, dict):
             raise bad_request("the request body holds no object")
@@ -363,7 +362,7 @@ def _unowned_members(kind: Kind, subresource: str, obj: MutableObject) -> tuple[
     return _STATUS if kind.has_status else ()
 
 
-def _desired_state(kind: Kind, obj: MutableObject) -> Any:
+def _desired_state(kind: Kind, obj: MutableObject) -> object:
     """The part of an object whose changes increase the generation."""
     if kind.custom:
         return {

@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 import itertools
 import random
-from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING, Any
+from collections.abc import Callable, Iterator, Mapping
+from typing import TYPE_CHECKING
 
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal, Cause, bad_request, expired, invalid
@@ -72,7 +72,7 @@ class Stream:
         store: Store,
         kind: Kind,
         namespace: str | None,
-        query: Any,
+        query: Mapping[str, str],
         matches: Predicate | None,
         render: Render,
         bookmark_interval: float,

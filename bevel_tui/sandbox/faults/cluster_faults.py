@@ -6,15 +6,18 @@ import asyncio
 import time
 from collections.abc import Awaitable, Callable
 from email.utils import formatdate
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
-from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.objects import KubeObject, MutableObject
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.clock import timestamp
 from bevel_tui.sandbox.faults.namespace_faults import Heal
 
 if TYPE_CHECKING:
+    from aiohttp import web
+
     from bevel_tui.sandbox.apiserver import SimulatedCluster
+    from bevel_tui.sandbox.apiserver.state import Fault
     from bevel_tui.sandbox.workloads.shared_state import Site
 
 
@@ -83,7 +86,7 @@ async def webhook_down(site: Site, server: SimulatedCluster | None, target: str)
         "clientConfig": {"service": service},
         "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods"]}],
     }
-    configuration: dict[str, Any] = {
+    configuration: MutableObject = {
         "apiVersion": "admissionregistration.k8s.io/v1",
         "kind": kind,
         "metadata": {"name": "policy"},
@@ -150,7 +153,7 @@ async def conversion_down(site: Site, server: SimulatedCluster | None, target: s
 
 
 async def _create_definition(
-    site: Site, entry: dict[str, Any] | None, conversion: dict[str, Any] | None = None
+    site: Site, entry: dict[str, object] | None, conversion: dict[str, object] | None = None
 ) -> Heal:
     name = "meshes.example.test"
     schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
@@ -177,7 +180,7 @@ async def _create_definition(
 async def api_down(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Abort users' connections without an answer. The simulator keeps its access."""
 
-    def break_off(request: Any) -> None:
+    def break_off(request: web.BaseRequest) -> None:
         if request.transport is not None:
             request.transport.abort()
         raise ConnectionResetError
@@ -189,7 +192,7 @@ async def expired(site: Site, server: SimulatedCluster | None, target: str) -> H
     """Answer users with 401, as for an expired token."""
     from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 
-    def refuse(request: Any) -> None:
+    def refuse(request: web.BaseRequest) -> None:
         raise ApiRefusal(401, "Unauthorized", reason="Unauthorized")
 
     return _intercept_requests(server, refuse)
@@ -199,7 +202,7 @@ async def denied(site: Site, server: SimulatedCluster | None, target: str) -> He
     """Answer all requests of users with 403, as for a user without permissions."""
     from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 
-    def refuse(request: Any) -> None:
+    def refuse(request: web.BaseRequest) -> None:
         raise ApiRefusal(403, f'User "admin" cannot get path "{request.path}"', reason="Forbidden")
 
     return _intercept_requests(server, refuse)
@@ -211,7 +214,7 @@ async def rights(site: Site, server: SimulatedCluster | None, target: str) -> He
 
     message = 'services is forbidden: User "admin" cannot list resource "services" in API group "" at the cluster scope'
 
-    def refuse(request: Any) -> None:
+    def refuse(request: web.BaseRequest) -> None:
         if request.path.endswith("/services"):
             raise ApiRefusal(403, message, reason="Forbidden")
 
@@ -221,7 +224,7 @@ async def rights(site: Site, server: SimulatedCluster | None, target: str) -> He
 async def api_slow(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Delay the answer of /version by three seconds."""
 
-    async def later(request: Any) -> None:
+    async def later(request: web.BaseRequest) -> None:
         if request.path == "/version":
             await asyncio.sleep(3.0)
 
@@ -231,7 +234,7 @@ async def api_slow(site: Site, server: SimulatedCluster | None, target: str) -> 
 async def clock(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Set the cluster's clock ten minutes ahead, as shown by its Date header."""
 
-    def ahead(request: Any) -> Any:
+    def ahead(request: web.BaseRequest) -> web.Response | None:
         from aiohttp import web
 
         if request.path != "/version":
@@ -242,13 +245,13 @@ async def clock(site: Site, server: SimulatedCluster | None, target: str) -> Hea
     return _intercept_requests(server, ahead)
 
 
-def _intercept_requests(server: SimulatedCluster | None, answer: Callable[[Any], Any]) -> Heal:
+def _intercept_requests(server: SimulatedCluster | None, answer: Fault) -> Heal:
     """Let `answer` handle users' requests before the server does. If it returns None, the server answers."""
     if server is None:
         raise ValueError("only simulated API servers can withhold answers")
     token = f"Bearer {server.admin.token}"
 
-    def fault(request: Any) -> Any:
+    def fault(request: web.BaseRequest) -> web.StreamResponse | Awaitable[web.StreamResponse | None] | None:
         return answer(request) if request.headers.get("Authorization") == token else None
 
     server.faults.append(fault)

@@ -8,13 +8,16 @@ import gzip
 import json
 import time
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
-from bevel_tui.records.objects import KubeService, MutableObject, Pod
+from bevel_tui.records.objects import KubeObject, KubeService, MutableObject, Pod
 from bevel_tui.records.steps import ObjectRef
 
 if TYPE_CHECKING:
+    from aiohttp import web
+
     from bevel_tui.sandbox.apiserver import SimulatedCluster
+    from bevel_tui.sandbox.apiserver.kinds import Kind
     from bevel_tui.sandbox.workloads.shared_state import Site
 
 #: removes a fault
@@ -24,7 +27,7 @@ _OWN = {"default", "kube-system", "kube-public", "kube-node-lease", "bevel-tui"}
 FINALIZER = "example.com/cleanup"
 
 
-def _act_on_each(site: Site, target: str, kind: str, act: Callable[[MutableObject], Awaitable[Any]]) -> Heal:
+def _act_on_each(site: Site, target: str, kind: str, act: Callable[[MutableObject], Awaitable[object]]) -> Heal:
     """Call `act` once for every object of a kind in the matching namespaces, including objects that are created
     later."""
     on = True
@@ -46,9 +49,9 @@ def _act_on_each(site: Site, target: str, kind: str, act: Callable[[MutableObjec
     return heal
 
 
-def _create_in_namespaces(site: Site, target: str, make: Callable[[str], list[dict[str, Any]]]) -> Heal:
+def _create_in_namespaces(site: Site, target: str, make: Callable[[str], list[MutableObject]]) -> Heal:
     """Create objects in every matching namespace. They are deleted when the fault is removed."""
-    created_objects: list[dict[str, Any]] = []
+    created_objects: list[MutableObject] = []
 
     async def fill(space: MutableObject) -> None:
         for obj in make(space["metadata"]["name"]):
@@ -60,13 +63,12 @@ def _create_in_namespaces(site: Site, target: str, make: Callable[[str], list[di
     async def heal() -> None:
         await stop()
         for obj in created_objects:
-            meta = obj["metadata"]
-            await site.client.delete(ObjectRef(obj["apiVersion"], obj["kind"], meta["name"], meta["namespace"]))
+            await site.client.delete(KubeObject(obj).ref)
 
     return heal
 
 
-def _build_object(version: str, kind: str, namespace: str, name: str = "fault", **fields: Any) -> dict[str, Any]:
+def _build_object(version: str, kind: str, namespace: str, name: str = "fault", **fields: object) -> MutableObject:
     return {"apiVersion": version, "kind": kind, "metadata": {"name": name, "namespace": namespace}, **fields}
 
 
@@ -117,7 +119,7 @@ async def security_constraint(site: Site, server: SimulatedCluster | None, targe
         raise ValueError("only simulated API servers refuse what real ones would allow")
     role, store = "system:openshift:scc:anyuid", server.store
 
-    def plugin(kind: Any, obj: MutableObject) -> None:
+    def plugin(kind: Kind, obj: MutableObject) -> None:
         namespace, account = obj["metadata"].get("namespace"), Pod(obj).spec.get("serviceAccountName")
         if kind.resource != "pods" or not fnmatch.fnmatch(str(namespace), target):
             return
@@ -159,7 +161,7 @@ def _refuse_pods(server: SimulatedCluster | None, target: str, code: int, reason
     if server is None:
         raise ValueError("only simulated API servers refuse what real ones would allow")
 
-    def fault(request: Any) -> None:
+    def fault(request: web.BaseRequest) -> None:
         parts = request.path.split("/")
         wants_pod = request.method == "POST" and parts[:4] == ["", "api", "v1", "namespaces"] and parts[5:] == ["pods"]
         if wants_pod and fnmatch.fnmatch(parts[4], target):
@@ -254,7 +256,7 @@ async def scaled_down(site: Site, server: SimulatedCluster | None, target: str) 
     )
 
 
-def _with_helm_labels(obj: dict[str, Any]) -> dict[str, Any]:
+def _with_helm_labels(obj: MutableObject) -> MutableObject:
     """The labels and annotations that Helm sets on its objects."""
     obj["metadata"]["labels"] = {"app.kubernetes.io/managed-by": "Helm"}
     return obj
@@ -272,7 +274,7 @@ async def ingress_backend(site: Site, server: SimulatedCluster | None, target: s
     return _create_in_namespaces(site, target, lambda namespace: [_build_ingress(namespace, "gone")])
 
 
-def _build_ingress(namespace: str, service: str, **spec: Any) -> dict[str, Any]:
+def _build_ingress(namespace: str, service: str, **spec: object) -> MutableObject:
     backend = {"service": {"name": service, "port": {"number": 8545}}}
     path = {"path": "/", "pathType": "Prefix", "backend": backend}
     rule = {"host": f"node.{namespace}.example.com", "http": {"paths": [path]}}
@@ -282,7 +284,7 @@ def _build_ingress(namespace: str, service: str, **spec: Any) -> dict[str, Any]:
 async def certificate_expired(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Create a route with a certificate that expired yesterday."""
 
-    def made(where: str) -> list[dict[str, Any]]:
+    def made(where: str) -> list[MutableObject]:
         host = f"node.{where}.example.com"
         secret = _build_object(
             "v1",
@@ -341,7 +343,7 @@ async def helm_failed(site: Site, server: SimulatedCluster | None, target: str) 
     return _create_in_namespaces(site, target, lambda namespace: [_build_release(namespace, "failed", message, 60.0)])
 
 
-def _build_release(namespace: str, status: str, description: str, age: float) -> dict[str, Any]:
+def _build_release(namespace: str, status: str, description: str, age: float) -> MutableObject:
     """Create Helm's record of a release: gzipped JSON in base64, encoded in base64 again as in every Secret [helm:
     pkg/storage/driver]."""
     then = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - age))

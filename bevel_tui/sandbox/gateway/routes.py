@@ -9,9 +9,8 @@ because every node of a cluster opens them (Indy without a gateway).
 from __future__ import annotations
 
 import base64
-from collections.abc import Mapping
 from dataclasses import dataclass, replace
-from typing import Any, Literal
+from typing import Literal
 
 from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES, GATEWAYS
 from bevel_tui.records.gateways.listeners import list_parents
@@ -215,7 +214,7 @@ def find_listener(view: WatchCache, port: int) -> MutableObject | None:
     return listener_object
 
 
-def listener_protocol(found: Mapping[str, Any]) -> str:
+def listener_protocol(found: Object) -> str:
     """The listener's protocol: HTTP, HTTPS or TCP."""
     spec = found["spec"]
     stack = spec.get("protocolStack")
@@ -230,7 +229,7 @@ def best_host(view: WatchCache, name: str) -> MutableObject | None:
     return max(fitting, key=lambda h: _rank_pattern(h["spec"].get("hostname", "*")), default=None)
 
 
-def insecure_action(host: Mapping[str, Any] | None) -> str:
+def insecure_action(host: Object | None) -> str:
     """The action for plain HTTP under a Host: Route, Redirect or Reject."""
     if host is None:
         return "Reject"

@@ -8,8 +8,8 @@ from __future__ import annotations
 import asyncio
 import hashlib
 import logging
-from collections.abc import Awaitable, Callable, Mapping
-from typing import Any, TypeVar
+from collections.abc import Awaitable, Callable
+from typing import TypeVar
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.records.objects import KubeObject, MutableObject, Object
@@ -21,7 +21,7 @@ log = logging.getLogger(__name__)
 T = TypeVar("T")
 
 
-def owner_reference(owner: Mapping[str, Any]) -> dict[str, Any]:
+def owner_reference(owner: Object) -> dict[str, object]:
     """The owner reference from a dependent to its controller."""
     return {
         "apiVersion": owner["apiVersion"],
@@ -33,7 +33,7 @@ def owner_reference(owner: Mapping[str, Any]) -> dict[str, Any]:
     }
 
 
-def controlled_by(obj: Object) -> dict[str, Any] | None:
+def controlled_by(obj: Object) -> Object | None:
     """The controller reference of an object, or None."""
     for reference in obj["metadata"].get("ownerReferences") or ():
         if reference.get("controller"):
@@ -85,7 +85,7 @@ class ClusterWriter:
         await self.patch(kind, namespace, name, {"status": dict(status)}, subresource="status")
 
     async def patch(
-        self, kind: str, namespace: str | None, name: str, body: Mapping[str, Any], *, subresource: str | None = None
+        self, kind: str, namespace: str | None, name: str, body: Object, *, subresource: str | None = None
     ) -> MutableObject | None:
         """Apply a merge patch. Returns None if the object does not exist."""
         try:
@@ -119,7 +119,7 @@ class ClusterWriter:
         """Delete an object without a grace period, as a kubelet does after the last container has ended."""
         meta = obj["metadata"]
         path = await self.client.path(object_ref(obj["kind"], meta.get("namespace"), meta["name"]))
-        body: dict[str, Any] = {
+        body: dict[str, object] = {
             "apiVersion": "v1",
             "kind": "DeleteOptions",
             "gracePeriodSeconds": 0,

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
 from ipaddress import ip_address, ip_network
-from typing import Any
 from urllib.parse import urlsplit
 
 from bevel_tui.reachability.dns_records import is_ip
@@ -98,13 +97,13 @@ def resolves(view: WatchCache, pod: Object) -> bool:
     return not holding or any(_rule_allows_dns(rule) for spec in holding for rule in spec.get("egress") or ())
 
 
-def _rule_allows_dns(rule: Mapping[str, Any]) -> bool:
+def _rule_allows_dns(rule: Object) -> bool:
     ports, peers = rule.get("ports") or (), rule.get("to") or ()
     allows_port = any(port.get("port") in _PORTS and port.get("protocol", "TCP") == "UDP" for port in ports)
     return (not ports or allows_port) and (not peers or any(map(_peer_reaches_dns, peers)))
 
 
-def _peer_reaches_dns(peer: Mapping[str, Any]) -> bool:
+def _peer_reaches_dns(peer: Object) -> bool:
     """Whether a peer of a rule includes the name service. Without a namespaceSelector, it selects only pods in the
     policy's namespace."""
     block = peer.get("ipBlock")

@@ -6,7 +6,7 @@ import asyncio
 import hashlib
 import re
 from collections.abc import Mapping
-from typing import Any, Protocol
+from typing import TYPE_CHECKING, Protocol
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.records.objects import KubeObject, MutableObject, Object
@@ -17,6 +17,9 @@ from bevel_tui.sandbox.workloads.behaviour_lookup import ContainerBehaviourMatch
 from bevel_tui.sandbox.workloads.connections import ADDRESS, resolves
 from bevel_tui.sandbox.workloads.pod_requirements import claim_names, environment, files, missing_environment
 from bevel_tui.sandbox.workloads.shared_state import Site, World
+
+if TYPE_CHECKING:
+    from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
 #: seconds for containers without a known behaviour: duration of a task, and start of a server
 TASK_SECONDS = 0.5
@@ -80,14 +83,14 @@ class ContainerRun:
         self.finished = False
         self.ready = False
         self.restarts = 0
-        self._state: dict[str, Any] = {
+        self._state: MutableObject = {
             "waiting": {
                 "reason": "PodInitializing"
                 if pod.pod["spec"].get("initContainers") and not init
                 else "ContainerCreating"
             }
         }
-        self._last: dict[str, Any] = {}
+        self._last: dict[str, object] = {}
         self._since = ""
         self._lines: list[str] = []
         #: no line was logged since the last start
@@ -104,10 +107,10 @@ class ContainerRun:
 
     # ------------------------------------------------------------ status
 
-    def status(self) -> dict[str, Any]:
+    def status(self) -> dict[str, object]:
         """The container's entry in the pod's status."""
         image = self.spec.get("image", "")
-        status: dict[str, Any] = {
+        status: dict[str, object] = {
             "name": self.name,
             "image": image,
             "imageID": f"sandbox://{hashlib.sha256(image.encode()).hexdigest()}" if self.started else "",
@@ -122,7 +125,7 @@ class ContainerRun:
             status["containerID"] = f"sandbox://{hashlib.sha256(identity.encode()).hexdigest()}"
         return status
 
-    def restore(self, found: Mapping[str, Any] | None) -> bool:
+    def restore(self, found: Object | None) -> bool:
         """Restore the state that an earlier simulator wrote. Returns False if the container was not running."""
         if found is None:
             return False
@@ -365,7 +368,7 @@ class ContainerRun:
                 return 1
         return 0 if task else None
 
-    def _build_context(self, groups: Mapping[str, str]) -> Any:
+    def _build_context(self, groups: Mapping[str, str]) -> PodContext:
         from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
         view = self.pod.site.view

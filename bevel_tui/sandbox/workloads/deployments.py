@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 import copy
-from collections.abc import Mapping
-from typing import Any
 
-from bevel_tui.records.objects import MutableObject, Workload
+from bevel_tui.records.objects import MutableObject, Object, Workload
 from bevel_tui.sandbox.clock import timestamp
 from bevel_tui.sandbox.workloads.api_writes import owner_reference
 from bevel_tui.sandbox.workloads.jobs import is_ready, phase
@@ -209,7 +207,7 @@ class DaemonSets(Controller):
         )
 
 
-def _node_affinity(owner: MutableObject, node: str) -> dict[str, Any]:
+def _node_affinity(owner: MutableObject, node: str) -> dict[str, object]:
     """The affinity of a DaemonSet's pod, which the scheduler then places on this node."""
     affinity = Workload(owner).pod_spec.part("affinity")
     fields = [{"key": "metadata.name", "operator": "In", "values": [node]}]
@@ -217,9 +215,7 @@ def _node_affinity(owner: MutableObject, node: str) -> dict[str, Any]:
     return {**affinity, "nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": terms}}
 
 
-def build_condition(
-    before: Mapping[str, Any] | None, kind: str, true: bool, reason: str, message: str
-) -> dict[str, Any]:
+def build_condition(before: Object | None, kind: str, true: bool, reason: str, message: str) -> dict[str, object]:
     """A condition that keeps its timestamps while nothing changes, so that an unchanged status is not written again."""
     value = "True" if true else "False"
     same = before is not None and (before["status"], before.get("reason"), before.get("message")) == (

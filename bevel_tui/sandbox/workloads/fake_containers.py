@@ -18,7 +18,6 @@ import ssl
 from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
-from typing import Any
 from urllib.parse import urlsplit
 
 from bevel_tui.clusters.kube.client import ApiError
@@ -133,7 +132,7 @@ class PodContext:
         """Create an object like kubectl create. Returns False if it exists."""
         self._require_token()
         raw = {key: value.encode() if isinstance(value, str) else value for key, value in data.items()}
-        body: dict[str, Any] = {
+        body: MutableObject = {
             "apiVersion": "v1",
             "kind": kind,
             "metadata": {"name": name, "namespace": self.namespace},
@@ -172,7 +171,7 @@ class PodContext:
     async def replace(self, name: str, data: Mapping[str, str]) -> None:
         """Replace a ConfigMap like `kubectl create configmap --dry-run | kubectl replace`. Labels and other keys are
         lost."""
-        body: dict[str, Any] = {
+        body: MutableObject = {
             "apiVersion": "v1",
             "kind": "ConfigMap",
             "metadata": {"name": name, "namespace": self.namespace},

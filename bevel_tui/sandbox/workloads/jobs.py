@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from datetime import datetime
-from typing import Any
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.reachability.probe_pod.job import ROLE
@@ -88,7 +87,7 @@ class Jobs(Controller):
         if not spec.get("suspend") and missing_pods > 0:
             await self._start_pods(job, key, missing_pods, failed)
 
-    async def _fail_overdue(self, job: MutableObject, active: list[MutableObject], counts: dict[str, Any]) -> None:
+    async def _fail_overdue(self, job: MutableObject, active: list[MutableObject], counts: MutableObject) -> None:
         """Fail a Job after its activeDeadlineSeconds and delete its pods."""
         for pod in active:
             await self.cluster_writer.delete(pod)
@@ -179,7 +178,7 @@ def restart_count(pod: Object) -> int:
     return sum(container.restarts for container in Pod(pod).all_statuses)
 
 
-def build_conditions(types: tuple[str, ...], reason: str, message: str, now: str) -> list[dict[str, Any]]:
+def build_conditions(types: tuple[str, ...], reason: str, message: str, now: str) -> list[dict[str, object]]:
     """Conditions that became true at the same time."""
     return [
         {

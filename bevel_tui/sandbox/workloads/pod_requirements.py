@@ -9,7 +9,6 @@ from __future__ import annotations
 import base64
 import re
 from collections.abc import Iterator, Mapping
-from typing import Any
 
 from bevel_tui.records.objects import JsonView, KubeObject, Object
 from bevel_tui.sandbox.workloads.watch_cache import WatchCache
@@ -28,7 +27,7 @@ def read_value(obj: Object, key: str) -> bytes | None:
     return None if value is None else base64.b64decode(value)
 
 
-def _list_sources(volume: Object) -> Iterator[tuple[str, str, Mapping[str, Any]]]:
+def _list_sources(volume: Object) -> Iterator[tuple[str, str, Object]]:
     """The ConfigMaps and Secrets behind a volume: kind, name, source."""
     if "configMap" in volume:
         source = JsonView(volume["configMap"])

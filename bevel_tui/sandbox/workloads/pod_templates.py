@@ -7,7 +7,6 @@ import hashlib
 import json
 import secrets
 from collections.abc import Mapping
-from typing import Any
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.records.objects import MutableObject, Object, Pod
@@ -17,7 +16,7 @@ from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 from bevel_tui.sandbox.workloads.work_queue import Key, Queue
 
 
-def template_hash(template: Mapping[str, Any]) -> str:
+def template_hash(template: Object) -> str:
     """A short hash of a pod template. Equal templates have equal hashes."""
     text = json.dumps(template, sort_keys=True)
     return hashlib.sha256(text.encode()).hexdigest()[:10]
@@ -28,7 +27,7 @@ async def create_pod(
     cluster_writer: ClusterWriter,
     owner: MutableObject,
     name: str,
-    template: Mapping[str, Any],
+    template: Object,
     labels: Mapping[str, str],
     spec: Object | None = None,
 ) -> MutableObject | None:

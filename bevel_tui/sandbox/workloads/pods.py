@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from typing import Any
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.records.objects import MutableObject, Object, Pod
@@ -258,7 +257,7 @@ class PodRun:
             if "PodScheduled" in self.conditions and self.conditions["PodScheduled"]["status"] == "True":
                 self._set_condition("ContainersReady", ready, *readiness_reason)
                 self._set_condition("Ready", ready, *readiness_reason)
-            status: dict[str, Any] = {
+            status: dict[str, object] = {
                 "phase": self._phase,
                 "conditions": list(self.conditions.values()),
                 "observedGeneration": self.pod["metadata"].get("generation", 1),

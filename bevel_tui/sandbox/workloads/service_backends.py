@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import base64
-from collections.abc import Mapping
-from typing import Any
 
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import ServedPort
@@ -17,10 +15,10 @@ class Unreachable(Exception):  # noqa: N818 - what happened, in the words of the
     """No component answers at an address. The text is the message of a dialer."""
 
 
-def endpoint_pods(site: Site, service: Object) -> list[Mapping[str, Any]]:
+def endpoint_pods(site: Site, service: Object) -> list[Object]:
     """The ready pods in the Service's EndpointSlices."""
     namespace, name = service["metadata"]["namespace"], service["metadata"]["name"]
-    ready_pods: list[Mapping[str, Any]] = []
+    ready_pods: list[Object] = []
     for endpoint_slice in site.view.read_all("EndpointSlice", namespace):
         if endpoint_slice.labels.get("kubernetes.io/service-name") != name:
             continue

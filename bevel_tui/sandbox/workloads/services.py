@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
-from typing import Any
+from collections.abc import Callable
 
 from bevel_tui.records.objects import JsonView, KubeService, MutableObject, Object, Pod
 from bevel_tui.records.text import address_names
@@ -32,7 +31,7 @@ def selected_pods(view: WatchCache, service: Object) -> list[MutableObject]:
     ]
 
 
-def target_port(port: Mapping[str, Any], pod: Object) -> int | None:
+def target_port(port: Object, pod: Object) -> int | None:
     """The container port behind a Service port. None if the pod has no port with that name."""
     port_reference = port.get("targetPort") or port["port"]
     if isinstance(port_reference, int):
@@ -53,7 +52,7 @@ class Endpoints:
         self.view = view
         self.cluster_writer = cluster_writer
         self.queue = Queue("endpoints", self.reconcile)
-        self._known: dict[Key, Any] = {}
+        self._known: dict[Key, object] = {}
         view.listen(["Service"], lambda _change, _kind, obj: self._add(obj))
         view.listen(["Pod"], self._pod)
 
@@ -95,7 +94,7 @@ class Endpoints:
         self._known[key] = state
 
     async def _write_slice(
-        self, service: MutableObject, pods: list[MutableObject], ports: list[dict[str, Any]]
+        self, service: MutableObject, pods: list[MutableObject], ports: list[dict[str, object]]
     ) -> None:
         namespace, name = service["metadata"]["namespace"], service["metadata"]["name"]
         always = bool(service["spec"].get("publishNotReadyAddresses"))
@@ -138,11 +137,11 @@ class Endpoints:
         await self.cluster_writer.patch("EndpointSlice", namespace, slice_name, body)
 
     async def _write_endpoints(
-        self, service: MutableObject, pods: list[MutableObject], ports: list[dict[str, Any]]
+        self, service: MutableObject, pods: list[MutableObject], ports: list[dict[str, object]]
     ) -> None:
         namespace, name = service["metadata"]["namespace"], service["metadata"]["name"]
         always = bool(service["spec"].get("publishNotReadyAddresses"))
-        lists: dict[str, list[dict[str, Any]]] = {"addresses": [], "notReadyAddresses": []}
+        lists: dict[str, list[dict[str, object]]] = {"addresses": [], "notReadyAddresses": []}
         for pod in pods:
             entry = {
                 "ip": pod["status"]["podIP"],
@@ -167,7 +166,7 @@ class Endpoints:
             )
 
 
-def _build_target_reference(pod: Object) -> dict[str, Any]:
+def _build_target_reference(pod: Object) -> dict[str, object]:
     meta = pod["metadata"]
     return {"kind": "Pod", "namespace": meta["namespace"], "name": meta["name"], "uid": meta["uid"]}
 

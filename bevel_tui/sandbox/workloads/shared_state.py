@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any, Literal, Protocol, TypeVar, cast
 
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.records.objects import Object
+from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ServedPort
 from bevel_tui.sandbox.clock import Clock
 from bevel_tui.sandbox.name_server import NameServer
@@ -30,15 +30,15 @@ class BackgroundTasks:
     them."""
 
     def __init__(self) -> None:
-        self._tasks: set[asyncio.Task[Any]] = set()
+        self._tasks: set[asyncio.Task[object]] = set()
 
-    def start(self, work: Coroutine[Any, Any, Any]) -> None:
+    def start(self, work: Coroutine[object, object, object]) -> None:
         """Start a task in the background."""
         task = asyncio.create_task(work)
         self._tasks.add(task)
         task.add_done_callback(self._done)
 
-    def _done(self, task: asyncio.Task[Any]) -> None:
+    def _done(self, task: asyncio.Task[object]) -> None:
         self._tasks.discard(task)
         if not task.cancelled() and task.exception() is not None:
             log.info("an errand failed: %s", task.exception())
@@ -148,7 +148,7 @@ class RunningContainer(Protocol):
     name: str
     spec: Object
 
-    def status(self) -> dict[str, Any]:
+    def status(self) -> Object:
         """The container's entry in the pod's status."""
         ...
 
@@ -196,7 +196,7 @@ class World:
     #: a node's answer to a JSON-RPC request (set by the ledger)
     rpc: Callable[[Component, object], object] | None = None
     #: called for every server container that starts, with its cluster and pod (set by the ledger)
-    server_started: Callable[[Site, dict[str, Any]], None] = lambda _site, _pod: None
+    server_started: Callable[[Site, MutableObject], None] = lambda _site, _pod: None
     #: the binding of each of Vault's Kubernetes auth paths (cluster, namespace, ServiceAccount; the last one applies)
     vault: dict[str, tuple[str, str, str]] = field(default_factory=dict)
     #: runs a container's access to a real Vault (its context, and ``manage`` or ``login``); None: Vault is simulated

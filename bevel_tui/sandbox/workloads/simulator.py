@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Coroutine, Sequence
-from typing import Any
 from urllib.parse import quote
 
 from aiohttp import web
@@ -102,7 +101,7 @@ class Simulator:
             self._start_tasks(keep_alive(site.cluster_writer))
         self._kubelet = Kubelet(self.world, site, scheduler=self.controllers)
 
-    def _start_tasks(self, *work: Coroutine[Any, Any, None]) -> None:
+    def _start_tasks(self, *work: Coroutine[object, object, None]) -> None:
         self._tasks += [asyncio.create_task(coroutine) for coroutine in work]
 
     async def stop(self) -> None:

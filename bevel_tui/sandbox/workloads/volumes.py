@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import Any
 
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
 from bevel_tui.records.text.quantities import quantity
@@ -310,9 +309,7 @@ class Volumes:
         )
 
 
-def _build_volume(
-    name: str, claim: Object, storage_class: Mapping[str, Any], modes: list[str], size: str
-) -> dict[str, Any]:
+def _build_volume(name: str, claim: Object, storage_class: Object, modes: list[str], size: str) -> dict[str, object]:
     meta = claim["metadata"]
     return {
         "apiVersion": "v1",

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Callable, Iterable
-from typing import Any
 
 from bevel_tui.records.objects import (
     JsonView,
@@ -52,7 +51,7 @@ def fill_defaults(kind: Kind, obj: MutableObject, old: MutableObject | None) -> 
             obj["status"] = {}
 
 
-def _schema_defaults(value: Any, type_: Type) -> None:
+def _schema_defaults(value: object, type_: Type) -> None:
     """Set the defaults from a CRD's schema."""
     if isinstance(value, dict):
         for name in type_.names:
@@ -82,7 +81,7 @@ def _fill_template(spec: MutableObject) -> None:
     pod_template_spec(template.setdefault("spec", {}))
 
 
-def _fill_strategy(spec: MutableObject, field: str, **rolling_update: Any) -> None:
+def _fill_strategy(spec: MutableObject, field: str, **rolling_update: object) -> None:
     """Set the strategy of an update, by default RollingUpdate with these values."""
     set_missing(spec, **{field: {}})
     set_missing(spec[field], type="RollingUpdate")
@@ -254,13 +253,13 @@ def _limit_range(obj: MutableObject) -> None:
 
 
 #: resource -> constant values in its `spec`
-_SPECS: dict[str, dict[str, Any]] = {
+_SPECS: dict[str, dict[str, object]] = {
     "persistentvolumeclaims": {"volumeMode": "Filesystem"},
     "persistentvolumes": {"volumeMode": "Filesystem", "persistentVolumeReclaimPolicy": "Retain"},
     "horizontalpodautoscalers.autoscaling": {"minReplicas": 1},
 }
 #: resource -> constant values in the object itself
-_MEMBERS: dict[str, dict[str, Any]] = {
+_MEMBERS: dict[str, dict[str, object]] = {
     "storageclasses.storage.k8s.io": {"reclaimPolicy": "Delete", "volumeBindingMode": "Immediate"},
     "priorityclasses.scheduling.k8s.io": {"preemptionPolicy": "PreemptLowerPriority"},
 }
@@ -334,7 +333,7 @@ def allocate_addresses(
     _node_ports(kind, service, old_spec, other_services)
 
 
-def _choose_address(taken_addresses: set[Any], uid: str) -> str:
+def _choose_address(taken_addresses: set[object], uid: str) -> str:
     start = int(uid.replace("-", "")[:8], 16)
     for step in range(65000):
         number = (start + step) % 65000 + 256  # the first ones are Kubernetes' own

@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterable, Mapping
-from typing import Any
 
 from bevel_tui.records.objects import JsonView, Object
 from bevel_tui.sandbox.apiserver.errors import Cause
@@ -53,16 +52,16 @@ def required(field: str, text: str = "Required value") -> Cause:
     return Cause("FieldValueRequired", text, field)
 
 
-def wrong(field: str, value: Any, why: str) -> Cause:
+def wrong(field: str, value: object, why: str) -> Cause:
     return Cause("FieldValueInvalid", f"Invalid value: {_format_go_value(value)}: {why}", field)
 
 
-def unsupported(field: str, value: Any, allowed: Iterable[str]) -> Cause:
+def unsupported(field: str, value: object, allowed: Iterable[str]) -> Cause:
     allowed_list = ", ".join(f'"{a}"' for a in allowed)
     return Cause("FieldValueNotSupported", f'Unsupported value: "{value}": supported values: {allowed_list}', field)
 
 
-def _format_go_value(value: Any) -> str:
+def _format_go_value(value: object) -> str:
     return (
         json.dumps(value) if isinstance(value, str | int | float | bool) else json.dumps(value, separators=(",", ":"))
     )

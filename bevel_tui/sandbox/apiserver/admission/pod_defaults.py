@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from bevel_tui.records.objects import MutableObject, Pod, get_mutable
 from bevel_tui.sandbox.apiserver.errors import forbidden
 from bevel_tui.sandbox.apiserver.store import Store
 
 
-def set_missing(target: MutableObject, **values: Any) -> None:
+def set_missing(target: MutableObject, **values: object) -> None:
     """Set the values that are missing."""
     for key, value in values.items():
         if target.get(key) is None:

@@ -7,7 +7,6 @@ import re
 from collections.abc import Iterable, Mapping
 from decimal import Decimal
 from operator import gt, lt
-from typing import Any
 
 from bevel_tui.records.objects import (
     ContainerSpec,
@@ -64,7 +63,7 @@ def usage_of(kind: Kind, obj: MutableObject) -> dict[str, Decimal]:
     return used
 
 
-def _format_usage(values: Mapping[str, Any], names: Iterable[str]) -> str:
+def _format_usage(values: Mapping[str, object], names: Iterable[str]) -> str:
     return ",".join(f"{name}={values[name]}" for name in sorted(names))
 
 
@@ -113,7 +112,7 @@ def _containers_without(pod: MutableObject, resource: str) -> str:
     return ",".join(c.name for c in containers if name not in c.mapping("resources", part or "requests"))
 
 
-def _format_amount(value: Decimal, like: Any) -> str:
+def _format_amount(value: Decimal, like: object) -> str:
     """A number in the unit of the quota."""
     suffix = re.sub(r"[0-9.]", "", str(like))
     factor = FACTORS.get(suffix, Decimal(1))

@@ -28,7 +28,7 @@ _TYPES: dict[str, tuple[type, ...]] = {
 }
 
 
-def find_problems(value: Any, schema: dict[str, Any], path: str = "") -> list[Cause]:
+def find_problems(value: object, schema: dict[str, Any], path: str = "") -> list[Cause]:
     """The problems with a value. `path` is its position (empty for the object itself)."""
     if value is None and schema.get("nullable"):
         return []
@@ -64,7 +64,7 @@ def find_problems(value: Any, schema: dict[str, Any], path: str = "") -> list[Ca
     return causes
 
 
-def _check_members(value: dict[str, Any], schema: dict[str, Any], path: str) -> list[Cause]:
+def _check_members(value: dict[str, object], schema: dict[str, Any], path: str) -> list[Cause]:
     causes = []
     prefix = f"{path}." if path else ""
     for name in schema.get("required") or ():
@@ -81,7 +81,7 @@ def _check_members(value: dict[str, Any], schema: dict[str, Any], path: str) -> 
     return causes
 
 
-def _has_type(value: Any, kind: str) -> bool:
+def _has_type(value: object, kind: str) -> bool:
     if isinstance(value, bool):
         return kind == "boolean"
     if kind == "integer" and isinstance(value, float):
@@ -89,7 +89,7 @@ def _has_type(value: Any, kind: str) -> bool:
     return isinstance(value, _TYPES[kind])
 
 
-def _build_type_cause(path: str, value: Any, kind: str) -> Cause:
+def _build_type_cause(path: str, value: object, kind: str) -> Cause:
     type_name = next((name for name, types in _TYPES.items() if isinstance(value, types)), "null")
     if isinstance(value, bool):
         type_name = "boolean"
@@ -97,7 +97,7 @@ def _build_type_cause(path: str, value: Any, kind: str) -> Cause:
     return Cause("FieldValueTypeInvalid", cause.message, cause.field)
 
 
-def _check_length(path: str, value: Any, schema: dict[str, Any], measure: str) -> list[Cause]:
+def _check_length(path: str, value: str | list[object], schema: dict[str, Any], measure: str) -> list[Cause]:
     low, high = schema.get(f"min{measure}"), schema.get(f"max{measure}")
     noun = "chars long" if measure == "Length" else "items"
     if low is not None and len(value) < low:

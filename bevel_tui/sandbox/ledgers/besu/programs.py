@@ -72,7 +72,7 @@ async def genesis(context: PodContext) -> None:
     context.log("Completed ...")
 
 
-def _make_genesis(context: PodContext, consensus: str, keys: list[NodeKey]) -> dict[str, Any]:
+def _make_genesis(context: PodContext, consensus: str, keys: list[NodeKey]) -> dict[str, object]:
     bft = {
         "blockperiodseconds": parse_integer(read_option(context, "blockperiod", "10"), 10),
         "epochlength": parse_integer(read_option(context, "epochLength", "30000"), 30000),
@@ -104,7 +104,7 @@ def _make_genesis(context: PodContext, consensus: str, keys: list[NodeKey]) -> d
     }
 
 
-def _merge_objects(target: dict[str, Any], additions: dict[str, Any]) -> None:
+def _merge_objects(target: dict[str, Any], additions: dict[str, object]) -> None:
     """Merge like jq's operator ``*``."""
     for key, addition in additions.items():
         if isinstance(addition, dict) and isinstance(target.get(key), dict):

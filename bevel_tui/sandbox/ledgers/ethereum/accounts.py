@@ -17,7 +17,7 @@ NO_CODE_RUNS = (
     "The sandbox of bevel-tui runs no contract code. Deploy the network to real clusters to call this contract."
 )
 #: the answers of a chain with free gas, without filters that match, and whose nodes sign for nobody
-_CONSTANTS: Mapping[str, Any] = {
+_CONSTANTS: Mapping[str, object] = {
     "eth_accounts": [],
     "eth_gasPrice": "0x0",
     "eth_maxPriorityFeePerGas": "0x0",
@@ -88,7 +88,7 @@ class Accounts:
         if cost > self.compute_balance(transaction["from"]):
             raise Refused("Upfront cost exceeds account balance")
 
-    def answer(self, method: str, params: Sequence[Any]) -> Any:
+    def answer(self, method: str, params: Sequence[Any]) -> object:
         """The result of one of `METHODS`. Raises Refused."""
         if method in _CONSTANTS:
             return _CONSTANTS[method]
@@ -109,7 +109,7 @@ class Accounts:
         return "0x" if method == "eth_call" else "0x" + "0" * 64
 
 
-def describe_fee_history(newest: int, params: Sequence[Any]) -> dict[str, Any]:
+def describe_fee_history(newest: int, params: Sequence[object]) -> dict[str, object]:
     """The answer to ``eth_feeHistory`` for the newest block of a chain without fees."""
     percentiles = params[2] if len(params) > 2 and isinstance(params[2], list) else []
     return {

@@ -112,7 +112,7 @@ class SimulatedNode:
 class SentTransaction:
     """A transaction that a node has received. `volume` identifies that node's data, and `content` is its JSON."""
 
-    content: dict[str, Any]
+    content: dict[str, object]
     volume: str
     #: its block; None: it is in no block yet
     place: tuple[Branch, int] | None = None
@@ -280,7 +280,7 @@ class Ledger:
                 ]
             yield group
 
-    def period(self, document: dict[str, Any], changed_rules: dict[str, int] | None = None) -> float:
+    def period(self, document: dict[str, object], changed_rules: dict[str, int] | None = None) -> float:
         """The time between two empty blocks in seconds."""
         config = JsonView(document).part("config")
         for name in ("qbft", "ibft2", "ibft", "clique"):
@@ -367,7 +367,7 @@ class Ledger:
         contents = [item.content for item in sent.values() if is_pending or (item.place and item.place[1] <= newest)]
         return accounts.Accounts(_parse_genesis(node.genesis)[0].get("alloc") or {}, contents)
 
-    def transaction(self, node: SimulatedNode, name: str) -> dict[str, Any] | None:
+    def transaction(self, node: SimulatedNode, name: str) -> dict[str, object] | None:
         """A transaction by its hash, with its block. None until the node has that block."""
         sent = self._sent.get(node.chain, {}).get(name)
         branch, newest = self._find_newest_block(node)
@@ -379,7 +379,7 @@ class Ledger:
         place = {"blockNumber": hex(number), "blockHash": self.block_hash(node, number), "transactionIndex": "0x0"}
         return {**sent.content, **place}
 
-    def transactions_in(self, node: SimulatedNode, number: int) -> list[dict[str, Any]]:
+    def transactions_in(self, node: SimulatedNode, number: int) -> list[dict[str, object]]:
         """The transactions in one of a node's blocks."""
         names = [
             name
@@ -500,7 +500,7 @@ def _is_admitted(node: SimulatedNode, peer: SimulatedNode) -> bool:
 # ---------------------------------------------------------------- JSON-RPC
 
 
-def answer(ledger: Ledger, component: Component, body: Any) -> Any:
+def answer(ledger: Ledger, component: Component, body: object) -> Any:
     """The JSON-RPC answer to a request, or to a batch."""
     if isinstance(body, list) and len(body) > 1024:  # Besu's default [JsonRpcArrayExecutor.java]
         error = {"code": -32005, "message": "Number of requests exceeds max batch size"}
@@ -510,7 +510,7 @@ def answer(ledger: Ledger, component: Component, body: Any) -> Any:
     if not isinstance(body, dict) or not isinstance(body.get("method"), str):
         return {"jsonrpc": "2.0", "id": None, "error": {"code": -32600, "message": "Invalid Request"}}
     node = ledger.node(component.site, dict(component.pod))
-    reply: dict[str, Any] = {"jsonrpc": "2.0", "id": body.get("id")}
+    reply: dict[str, object] = {"jsonrpc": "2.0", "id": body.get("id")}
     if node is None:
         return {**reply, "error": {"code": -32603, "message": "Internal error"}}
     if not node.serves(body["method"], component.serves.port):
@@ -530,7 +530,7 @@ def answer(ledger: Ledger, component: Component, body: Any) -> Any:
     return {**reply, "result": result}
 
 
-def _call_method(ledger: Ledger, node: SimulatedNode, method: str, params: list[Any]) -> Any:
+def _call_method(ledger: Ledger, node: SimulatedNode, method: str, params: list[Any]) -> object:
     if method == "eth_blockNumber":
         return hex(ledger.block_number(node))
     if method == "eth_chainId":
@@ -594,7 +594,7 @@ def _read_client_version(node: SimulatedNode) -> str:
     return f"{name}/v{image.rpartition(':')[2]}/sandbox-simulated"
 
 
-def _find_block(ledger: Ledger, node: SimulatedNode, tag: str, *, full: bool) -> dict[str, Any] | None:
+def _find_block(ledger: Ledger, node: SimulatedNode, tag: str, *, full: bool) -> dict[str, object] | None:
     """The block with a number or name. None if the node does not have it."""
     newest = ledger.block_number(node)
     try:
@@ -613,7 +613,7 @@ def _list_in_header(genesis: JsonView, validators: list[str]) -> str:
     return extra_data(consensus, [address.removeprefix("0x") for address in validators])
 
 
-def _describe_block(ledger: Ledger, node: SimulatedNode, number: int, *, full: bool) -> dict[str, Any]:
+def _describe_block(ledger: Ledger, node: SimulatedNode, number: int, *, full: bool) -> dict[str, object]:
     """A block with its transactions, or with their hashes only.
 
     With Clique and GoQuorum's IBFT, `miner` is the candidate of a vote.

@@ -164,7 +164,7 @@ def _deliver_payload(world: World, sender: SimulatedManager, name: str, recipien
 
 def call(
     world: World, site: Site, pod: MutableObject, method: str, params: Sequence[Any], send: Callable[[str], str]
-) -> Any:
+) -> object:
     """The result of a node's JSON-RPC method for private transactions. `send` sends a public transaction and returns
     its hash. NotImplemented for other methods. Raises Refused."""
     if method not in _METHODS or not params:

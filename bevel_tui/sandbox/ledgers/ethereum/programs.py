@@ -97,7 +97,7 @@ def extra_data(consensus: str, addresses: Sequence[str]) -> str:
     return "0x" + encode([bytes(32), validators, vote, round_number, []]).hex()
 
 
-def validators_of(genesis: dict[str, Any]) -> list[str]:
+def validators_of(genesis: dict[str, object]) -> list[str]:
     """The addresses (hex, no ``0x``) of the validators in a genesis. Empty if `extraData` is invalid."""
     try:
         data = bytes.fromhex(str(genesis.get("extraData", "")).removeprefix("0x"))
@@ -221,7 +221,7 @@ def _find_vote_method(context: PodContext) -> str:
     return match.group(1) if match else context.env.get("CONSENSUS_METHOD", "")
 
 
-def ask_node(context: PodContext, url: str, body: dict[str, Any]) -> dict[str, Any] | None:
+def ask_node(context: PodContext, url: str, body: dict[str, object]) -> dict[str, object] | None:
     """The answer of a node inside the cluster. None if there is no answer."""
     parts = urlsplit(url)
     backend = context.find_component(f"{parts.hostname}:{parts.port or 80}")

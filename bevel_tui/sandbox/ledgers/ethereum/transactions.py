@@ -102,7 +102,7 @@ def find_receiver(transaction: Mapping[str, Any]) -> str:
     return "0x" + hash_bytes(encode([bytes.fromhex(transaction["from"][2:]), int(transaction["nonce"], 16)]))[26:]
 
 
-def describe_receipt(transaction: Mapping[str, Any]) -> dict[str, Any]:
+def describe_receipt(transaction: Mapping[str, object]) -> dict[str, object]:
     """The receipt of a transaction in a block. Every transaction succeeds, and contracts emit no events."""
     return {
         "transactionHash": transaction["hash"],
@@ -123,8 +123,14 @@ def describe_receipt(transaction: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def describe_header(
-    number: int, parent: str, timestamp: int, gas_limit: str, extra_data: str, miner: str, transactions: Sequence[Any]
-) -> dict[str, Any]:
+    number: int,
+    parent: str,
+    timestamp: int,
+    gas_limit: str,
+    extra_data: str,
+    miner: str,
+    transactions: Sequence[object],
+) -> dict[str, object]:
     """The header of a block without its hash. The state never changes."""
     return {
         "number": hex(number),

@@ -15,7 +15,6 @@ import shlex
 import tarfile
 import zlib
 from collections.abc import Sequence
-from typing import Any
 
 from bevel_tui.platforms.fabric.chart_facts import INIT_ONCE_LINE
 from bevel_tui.platforms.fabric.definitions.policies import parse_policy
@@ -142,7 +141,7 @@ async def install_external(context: PodContext) -> None:
     context.log(f"Chaincode code package identifier: {package.id}\nChaincode installed for Fabric v.2.X")
 
 
-def _unpack_package(context: PodContext, content: bytes) -> tuple[dict[str, Any], dict[str, Any]]:
+def _unpack_package(context: PodContext, content: bytes) -> tuple[dict[str, object], dict[str, object]]:
     def entry(data: bytes, name: str) -> bytes:
         with tarfile.open(fileobj=io.BytesIO(gzip.decompress(data))) as archive:
             member = archive.extractfile(name)

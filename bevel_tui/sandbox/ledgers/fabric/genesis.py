@@ -43,13 +43,13 @@ async def genesis(context: PodContext) -> None:
         await _write_config_map(context, f"{channel}-genesis", block)
 
 
-async def _write_config_map(context: PodContext, name: str, document: dict[str, Any]) -> None:
+async def _write_config_map(context: PodContext, name: str, document: dict[str, object]) -> None:
     if await context.read("ConfigMap", name) is None:
         encoded = base64.b64encode(json.dumps(document, sort_keys=True).encode()).decode()
         await context.write("ConfigMap", name, {f"{name}_base64": encoded})
 
 
-async def _write_definition(context: PodContext, name: str, members: dict[str, dict[str, Any]]) -> None:
+async def _write_definition(context: PodContext, name: str, members: dict[str, dict[str, object]]) -> None:
     """``configtxgen -printOrg``: an organization's part of a channel's configuration."""
     (msp,) = _find_names(rf"-printOrg (\S+) > {name}_new", context)
     if name not in members or _read_owners(context).get(msp) != name:
@@ -65,7 +65,7 @@ async def _write_definition(context: PodContext, name: str, members: dict[str, d
 
 
 async def _write_transactions(
-    context: PodContext, profiles: dict[str, Any], members: dict[str, dict[str, Any]]
+    context: PodContext, profiles: dict[str, Any], members: dict[str, dict[str, object]]
 ) -> None:
     """2.2: the system channel's block, and for each channel the transactions that create it and set anchors."""
     system = JsonView(profiles).part("OrdererGenesis")
@@ -179,7 +179,7 @@ async def _orderer_digest(context: PodContext, orderer: str, owner: str) -> str:
     return context.world.ledger(Ledgers).keep_certificate(certificate)
 
 
-def _read_profiles(context: PodContext) -> dict[str, Any]:
+def _read_profiles(context: PodContext) -> dict[str, object]:
     text = context.text("/templates/configtx.yaml")
     try:
         document = yaml.safe_load(text)
@@ -199,7 +199,7 @@ def _read_owners(context: PodContext) -> dict[str, str]:
 
 def _make_block(
     context: PodContext, channel: str, profiles: dict[str, Any], members: dict[str, dict[str, Any]]
-) -> dict[str, Any]:
+) -> dict[str, object]:
     profile = profiles.get(channel)
     if profile is None:
         raise context.fail(f"[common.tools.configtxgen.localconfig] Load -> PANI Could not find profile: {channel}")

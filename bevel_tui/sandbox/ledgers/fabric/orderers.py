@@ -10,7 +10,6 @@ import base64
 import binascii
 import json
 import re
-from typing import Any
 
 from bevel_tui.platforms.fabric.patched_scripts import EVERY_ORDERER_LINE
 from bevel_tui.sandbox.ledgers.fabric import blocks
@@ -45,7 +44,7 @@ async def create(context: PodContext) -> None:
         raise context.fail(f"Error: these orderers are not in channel {name}: {' '.join(absent)}")
 
 
-async def _join_channel(context: PodContext, name: str, block: dict[str, Any], orderer: str, url: str) -> None:
+async def _join_channel(context: PodContext, name: str, block: dict[str, object], orderer: str, url: str) -> None:
     for part in ("msp", "tls"):
         if await context.read("Secret", f"{orderer}-{part}") is None:
             raise context.fail(
@@ -80,7 +79,7 @@ async def _join_channel(context: PodContext, name: str, block: dict[str, Any], o
     note_progress(context.world, channel)
 
 
-def _create_channel(block: dict[str, Any], former: SimulatedChannel | None) -> SimulatedChannel:
+def _create_channel(block: dict[str, object], former: SimulatedChannel | None) -> SimulatedChannel:
     """A channel with a new first block. Nodes that have a channel with this name keep that one."""
     channel = SimulatedChannel(block)
     if former is not None:
@@ -89,10 +88,10 @@ def _create_channel(block: dict[str, Any], former: SimulatedChannel | None) -> S
     return channel
 
 
-def _read_block(context: PodContext, name: str) -> dict[str, Any]:
+def _read_block(context: PodContext, name: str) -> dict[str, object]:
     data = next((d for p, d in context.files.items() if p.endswith("/genesis.block.base64")), b"")
     try:
-        block: dict[str, Any] = json.loads(base64.b64decode(data))
+        block: dict[str, object] = json.loads(base64.b64decode(data))
     except (ValueError, binascii.Error):
         raise context.fail(
             "osnadmin: error: reading config block: proto: cannot parse invalid wire-format data"

@@ -8,7 +8,6 @@ import hashlib
 import json
 import ssl
 from datetime import UTC, datetime
-from typing import Any
 
 from cryptography import x509
 
@@ -60,7 +59,7 @@ async def _enrol_again(
 
 
 async def _check_node(context: PodContext, host: str, port: str, fingerprint: str, channels: str) -> str:
-    state, channel_states = "silent", list[dict[str, Any]]()
+    state, channel_states = "silent", list[dict[str, int | str]]()
     for _ in range(PATIENCE // 2):
         component = context.find_component(f"{host}:{port}")
         state, channel_states = _node_state(context, component, fingerprint, channels == "channels")
@@ -72,7 +71,7 @@ async def _check_node(context: PodContext, host: str, port: str, fingerprint: st
 
 def _node_state(
     context: PodContext, component: Component | None, fingerprint: str, asks: bool
-) -> tuple[str, list[dict[str, Any]]]:
+) -> tuple[str, list[dict[str, int | str]]]:
     if component is None or component.certificate is None:
         return "silent", []
     served_fingerprint = hashlib.sha256(ssl.PEM_cert_to_DER_cert(component.certificate.decode())).hexdigest()

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import base64
 import json
-from typing import TYPE_CHECKING, Any
+from collections.abc import Mapping
+from typing import TYPE_CHECKING
 
 from bevel_tui.records.objects import Pod
 from bevel_tui.sandbox.clock import timestamp
@@ -25,7 +26,7 @@ _NO_DOCKER = {
 }
 
 
-def _json_answer(document: dict[str, Any], status: int = 200) -> HttpAnswer:
+def _json_answer(document: Mapping[str, object], status: int = 200) -> HttpAnswer:
     return HttpAnswer(status, json.dumps(document).encode(), "application/json")
 
 

@@ -6,7 +6,6 @@ import base64
 import hashlib
 import json
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any
 
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import hash_header
 from bevel_tui.protobuf import encode
@@ -43,7 +42,7 @@ def write_call(
 
 def describe_call(
     creator: Mapping[str, str], chaincode: str, version: str, arguments: Sequence[str | bytes], endorsers: Sequence[str]
-) -> dict[str, Any]:
+) -> dict[str, object]:
     """A transaction for `add_block` that reads and writes nothing. `endorsers` are results of `serialize_identity`."""
     return {
         "type": _CALL,
@@ -89,7 +88,7 @@ def write_configuration(
     )
 
 
-def add_block(world: World, channel: SimulatedChannel, transaction: Mapping[str, Any], code: int = 0) -> str:
+def add_block(world: World, channel: SimulatedChannel, transaction: Mapping[str, object], code: int = 0) -> str:
     """Add a block with one transaction and its validation code. Return the transaction's id, which is made if it has none."""
     number = len(channel.blocks) + 1
     written_at = moment()

@@ -9,8 +9,8 @@ import hashlib
 import json
 import secrets
 import string
+from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
@@ -82,6 +82,6 @@ def verkey_of(seed: str) -> str:
     return encode(key.public_key().public_bytes_raw())
 
 
-def format_json(document: dict[str, Any]) -> str:
+def format_json(document: Mapping[str, object]) -> str:
     """JSON in one line, as jq prints it."""
     return json.dumps(document, separators=(",", ":"))

@@ -9,16 +9,19 @@ import hashlib
 import json
 import re
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from bevel_tui.platforms.common.base58 import encode
 from bevel_tui.platforms.indy.expected_objects import GENESIS
+from bevel_tui.records.objects import JsonView
 from bevel_tui.sandbox.ledgers.indy.programs import Pools, ledger_id, parse_transactions, pool_of
 from bevel_tui.sandbox.workloads.shared_state import PlatformServices
 from bevel_tui.tasks import stop_tasks
 
 if TYPE_CHECKING:
+    import zmq.asyncio
+
     from bevel_tui.sandbox.workloads.shared_state import Component, World
 
 #: the numbers of the ledgers [plenum: common/constants.py]
@@ -74,7 +77,7 @@ async def _join_streams(*ends: tuple[asyncio.StreamReader, asyncio.StreamWriter]
         right_writer.transport.abort()
 
 
-async def _answer_requests(world: World, component: Component, node: Any) -> None:
+async def _answer_requests(world: World, component: Component, node: zmq.asyncio.Socket) -> None:
     while True:
         sender, text = await node.recv_multipart()
         request = json.loads(text)
@@ -90,11 +93,11 @@ async def _answer_requests(world: World, component: Component, node: Any) -> Non
             )
 
 
-async def _send_message(node: Any, receiver: bytes, message: dict[str, Any]) -> None:
+async def _send_message(node: zmq.asyncio.Socket, receiver: bytes, message: dict[str, object]) -> None:
     await node.send_multipart([receiver, json.dumps(message).encode()])
 
 
-def read_transaction(world: World, component: Component, ledger: int = _DOMAIN, number: int = 1) -> dict[str, Any]:
+def read_transaction(world: World, component: Component, ledger: int = _DOMAIN, number: int = 1) -> dict[str, object]:
     """A node's answer to GET_TXN. Its `data` is None if the ledger does not have the transaction.
 
     It contains new identities and signatures only while the node reaches the pool and the pool has a quorum.
@@ -123,9 +126,9 @@ def read_transaction(world: World, component: Component, ledger: int = _DOMAIN, 
     content = [domain, identities[:size]] if ledger == _DOMAIN else transactions
     root = encode(hashlib.sha256(json.dumps(content).encode()).digest())
     document = transactions[number - 1]
-    about = {**document.get("txnMetadata", {}), "seqNo": number}
+    about = {**JsonView(document).part("txnMetadata"), "seqNo": number}
     sizes = {"ledgerSize": len(transactions), "rootHash": root}
-    answer: dict[str, Any] = {"data": {**document, "txnMetadata": about, **sizes}, "seqNo": number}
+    answer: dict[str, object] = {"data": {**document, "txnMetadata": about, **sizes}, "seqNo": number}
     if signed:
         signature = {
             "participants": sorted(participants),
@@ -135,7 +138,7 @@ def read_transaction(world: World, component: Component, ledger: int = _DOMAIN, 
     return answer
 
 
-def _list_identities(pools: Pools, pool: str, domain: Sequence[dict[str, Any]], size: int) -> list[dict[str, Any]]:
+def _list_identities(pools: Pools, pool: str, domain: Sequence[dict[str, Any]], size: int) -> list[dict[str, object]]:
     """The NYM transactions after the genesis, which the first trustee has signed."""
     founders = (entry["txn"]["data"] for entry in domain)
     trustee = next((str(data.get("dest")) for data in founders if data.get("role") == "0"), "")
@@ -145,7 +148,7 @@ def _list_identities(pools: Pools, pool: str, domain: Sequence[dict[str, Any]], 
     ]
 
 
-def _list_joined_nodes(pools: Pools, pool: str) -> list[dict[str, Any]]:
+def _list_joined_nodes(pools: Pools, pool: str) -> list[dict[str, object]]:
     transactions = []
     for alias, node in pools.joined_nodes.get(pool, {}).items():
         addresses = {
@@ -158,7 +161,7 @@ def _list_joined_nodes(pools: Pools, pool: str) -> list[dict[str, Any]]:
     return transactions
 
 
-def _make_transaction(kind: str, author: str, written: int, data: dict[str, Any]) -> dict[str, Any]:
+def _make_transaction(kind: str, author: str, written: int, data: Mapping[str, object]) -> dict[str, object]:
     identity = hashlib.sha256(json.dumps([kind, written, data]).encode()).hexdigest()
     txn = {"data": data, "metadata": {"from": author}, "type": kind}
     return {"reqSignature": {}, "txn": txn, "txnMetadata": {"txnId": identity, "txnTime": written}, "ver": "1"}

@@ -12,7 +12,6 @@ import hashlib
 import json
 import re
 import secrets
-from typing import Any
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
@@ -42,7 +41,7 @@ async def keys(context: PodContext) -> None:
     await vault_token(context)
     name = f"{context.release}-keys"
     flags = re.findall(r"\[\[ (\w*) == true \]\]", context.args)
-    key_fields: dict[str, Any] | None = None
+    key_fields: dict[str, object] | None = None
     for kind, flag in zip(("member", "validator"), flags, strict=False):
         if flag == "true":
             context.log(f"Generating nodekey for the {kind} node named {context.release}")
@@ -123,7 +122,7 @@ def _encode_keys(authorities: list[str]) -> str:
     return "0x" + bytes([len(authorities) << 2]).hex() + b"".join(map(public_of, authorities)).hex()
 
 
-def _is_address(text: Any) -> bool:
+def _is_address(text: object) -> bool:
     try:
         public_of(str(text))
     except ValueError:
@@ -131,7 +130,7 @@ def _is_address(text: Any) -> bool:
     return True
 
 
-async def _read_key_fields(context: PodContext, name: str, namespace: str) -> dict[str, Any] | None:
+async def _read_key_fields(context: PodContext, name: str, namespace: str) -> dict[str, object] | None:
     """The fields of a node's keys. None if they cannot be read. The namespace's ServiceAccount can read only its own
     namespace."""
     if namespace != context.namespace:
@@ -141,7 +140,7 @@ async def _read_key_fields(context: PodContext, name: str, namespace: str) -> di
     return _parse_key_fields((secret_data or {}).get(KEYS_KEY, b""))
 
 
-def _parse_key_fields(text: bytes) -> dict[str, Any] | None:
+def _parse_key_fields(text: bytes) -> dict[str, object] | None:
     try:
         fields = json.loads(text)["data"]
     except (ValueError, TypeError, KeyError):
@@ -191,7 +190,7 @@ async def node(context: PodContext) -> None:
         if boot is None or not is_peer_id(boot[1]):
             raise context.fail("error: Invalid value for '--bootnodes <ADDR>...': Parsing of multiaddress failed", 2)
     own_id = peer_id(bytes.fromhex(private))
-    chain_data = spec.get("properties", {}).get("simulated", {})
+    chain_data = JsonView(spec).part("properties", "simulated")
     validates = "--validator" in context.args and fields.get("aura_addr") in chain_data.get("authorities", ())
     context.log(f"Chain specification: {spec.get('name')}")
     context.log(f"Role: {'AUTHORITY' if '--validator' in context.args else 'FULL'}")
@@ -202,7 +201,7 @@ async def node(context: PodContext) -> None:
         context.log("this node is not authorised by the chain: no other node will talk to it")
 
 
-def _parse_specification(encoded: bytes) -> dict[str, Any] | None:
+def _parse_specification(encoded: bytes) -> dict[str, object] | None:
     try:
         document = json.loads(base64.b64decode(encoded))
     except (ValueError, binascii.Error):
@@ -210,7 +209,7 @@ def _parse_specification(encoded: bytes) -> dict[str, Any] | None:
     return document if isinstance(document, dict) else None
 
 
-def _decode_text(text: Any) -> str:
+def _decode_text(text: object) -> str:
     try:
         return base64.b64decode(str(text)).decode(errors="replace")
     except (ValueError, binascii.Error):
@@ -315,7 +314,7 @@ def ed25519_public(seed: bytes) -> bytes:
     return Ed25519PrivateKey.from_private_bytes(seed).public_key().public_bytes_raw()
 
 
-def key_file(scheme: str) -> dict[str, Any]:
+def key_file(scheme: str) -> dict[str, object]:
     """The output of ``key generate --output-type json``."""
     seed = secrets.token_bytes(32)
     public = ed25519_public(seed) if scheme == "Ed25519" else hashlib.blake2b(seed, digest_size=32).digest()
@@ -329,11 +328,11 @@ def key_file(scheme: str) -> dict[str, Any]:
     }
 
 
-def node_keys(*, member: bool) -> dict[str, Any]:
+def node_keys(*, member: bool) -> dict[str, object]:
     """The private and public fields of a node's keys."""
     node = secrets.token_bytes(32)
     schemes = {"aura": "Sr25519", "grandpa": "Ed25519", **({"account": "Sr25519"} if member else {})}
-    fields: dict[str, Any] = {"node_id": peer_id(node), "node_key": node.hex()}
+    fields: dict[str, object] = {"node_id": peer_id(node), "node_key": node.hex()}
     for name, scheme in schemes.items():
         key_data = key_file(scheme)
         fields[f"{name}_seed"] = key_data["secretSeed"]

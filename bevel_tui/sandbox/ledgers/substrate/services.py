@@ -37,7 +37,7 @@ def _answer_rpc(world: World, component: Component, method: str, path: str, body
     return HttpAnswer(200, json.dumps(answers).encode(), "application/json")
 
 
-def _answer_call(world: World, component: Component, call: Mapping[str, Any]) -> dict[str, Any]:
+def _answer_call(world: World, component: Component, call: Mapping[str, Any]) -> dict[str, object]:
     if call["method"] == "chain_getHeader":
         return {"result": {"number": hex(state(world, component.site, component.pod).finalized)}}
     if call["method"] == "state_getStorage":
