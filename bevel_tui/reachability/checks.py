@@ -31,6 +31,7 @@ from bevel_tui.reachability.routes.broken_routes import ObjectChecks, ReadEdge, 
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.records.text.shell import kubectl
+from bevel_tui.tasks import run_tasks
 
 #: returns when an endpoint's component has started; None: when all components of the cluster have
 Ready = Callable[[Endpoint | None], Awaitable[None]]
@@ -116,15 +117,10 @@ async def check_cluster(
         names=NameChecks(domain, tuple(addresses), resolver, remedies, {} if others is None else others),
     )
     run.objects = ObjectChecks(edge, run.edge, tuple(addresses), kubectl(context))
-    work = asyncio.create_task(run.all(endpoints))
-    try:
+    async with run_tasks(run.all(endpoints)) as (work,):
         while (result := await run.results.get()) is not None:
             yield result
         await work
-    finally:
-        work.cancel()
-        with contextlib.suppress(asyncio.CancelledError):
-            await work
 
 
 @dataclass(slots=True)

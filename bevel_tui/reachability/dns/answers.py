@@ -181,10 +181,7 @@ def merge_answers(name: str, zone: Zone, answers: Sequence[Answer]) -> Lookup:
         chain = next((answer.chain for answer in answers if answer.chain), ())  # a circle, which nobody can answer
         return Lookup(name, zone, tuple(answers), outcome, chain=chain)
     first = spoke[0]
-    same = all(
-        (a.outcome, sorted(a.addresses), a.chain) == (first.outcome, sorted(first.addresses), first.chain)
-        for a in spoke
-    )
+    same = len({(answer.outcome, tuple(sorted(answer.addresses)), answer.chain) for answer in spoke}) == 1
     addresses = tuple(dict.fromkeys(address for answer in spoke for address in answer.addresses))
     return Lookup(
         name,

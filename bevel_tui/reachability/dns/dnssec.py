@@ -108,6 +108,17 @@ def _has_trusted_key(trusted: dns.rrset.RRset, keys: dns.rrset.RRset, zone: str)
     return False
 
 
+def _explain_invalid_signatures(name: str, signatures: dns.rrset.RRset, error: str, now: float) -> SignatureResult:
+    items = [cast("dns.rdtypes.ANY.RRSIG.RRSIG", item) for item in signatures]
+    evidence = tuple(
+        f"signature over {name}: {_format_time(i.inception)} to {_format_time(i.expiration)} UTC" for i in items
+    )
+    subject, end = f"the signature over the zone's {name} record", max(item.expiration for item in items)
+    if end < now:
+        return SignatureResult(f"{subject} expired on {_format_time(end)} UTC", "dns-dnssec-expired", evidence)
+    return SignatureResult(f"{subject} failed verification ({error})", "dns-dnssec-signature", evidence)
+
+
 def _find_signature_fault(name: str, pair: _Pair | None, keys: dns.rrset.RRset, now: float) -> SignatureResult | None:
     """The fault of a record set's signatures. None if one of them is valid."""
     import dns.dnssec
@@ -119,18 +130,7 @@ def _find_signature_fault(name: str, pair: _Pair | None, keys: dns.rrset.RRset, 
     try:
         dns.dnssec.validate(records, signatures, {keys.name: keys}, now=now)
     except dns.exception.ValidationFailure as error:
-        ends = [cast("dns.rdtypes.ANY.RRSIG.RRSIG", item) for item in signatures]
-        until = tuple(
-            f"signature over {name}: {_format_time(i.inception)} to {_format_time(i.expiration)} UTC" for i in ends
-        )
-        if all(item.expiration < now for item in ends):
-            return SignatureResult(
-                f"the signature over the zone's {name} record expired on {_format_time(max(i.expiration for i in ends))} UTC",
-                "dns-dnssec-expired",
-                until,
-            )
-        summary = f"the signature over the zone's {name} record failed verification ({error})"
-        return SignatureResult(summary, "dns-dnssec-signature", until)
+        return _explain_invalid_signatures(name, signatures, str(error), now)
     except dns.exception.DNSException as error:
         return SignatureResult(f"the signature over {name} cannot be read ({error})", "dns-dnssec-signature")
     return None

@@ -24,6 +24,7 @@ from bevel_tui.records.problem import Problem, ProblemError
 
 if TYPE_CHECKING:
     import dns.message
+    import dns.rcode
     import dns.update
 
 MARK = "_bevel-tui"
@@ -99,6 +100,11 @@ class _CurrentRecords:
     @property
     def mark(self) -> OwnerMark | None:
         return next((mark for mark in map(OwnerMark.parse, self.marks) if mark is not None), None)
+
+    def leads_to(self, addresses: Sequence[str]) -> bool:
+        """Whether the wildcard exists and has exactly these values."""
+        values = {value for record_set in self.wild.values() for value in record_set}
+        return bool(values) and values == set(addresses)
 
 
 @dataclass(frozen=True, slots=True)
@@ -211,8 +217,7 @@ class Updater:
             mark = present.mark
             if mark is None:
                 return UpdateResult("left", present.zone, f"bevel-tui did not create {star}")
-            current_values = frozenset(value for values in present.wild.values() for value in values)
-            if mark.network != network and not (current_values and current_values == frozenset(addresses)):
+            if mark.network != network and not present.leads_to(addresses):
                 return UpdateResult("left", present.zone, f"{star} belongs to network {mark.network}")
             is_unchanged = mark.digest == _digest_records(present.wild)
             update = await self._new_update(present.zone)
@@ -337,7 +342,6 @@ class Updater:
         """Send an update. False if a prerequisite no longer holds. Raises UpdateError."""
         import dns.asyncquery
         import dns.exception
-        import dns.rcode
         import dns.tsig
 
         server = await self._resolve_server()
@@ -360,13 +364,18 @@ class Updater:
             problem = f"{server.label} rejected the update: {str(error) or type(error).__name__}"
             remedy = "Open TCP port 53 to the server, or correct dns.rfc2136.server."
             raise UpdateError("update-server-silent", problem, remedy, passing=True) from None
-        rcode = answer.rcode()
+        return self._judge_rcode(answer.rcode(), server, name, zone)
+
+    @staticmethod
+    def _judge_rcode(rcode: dns.rcode.Rcode, server: Server, key: str, zone: str) -> bool:
+        import dns.rcode
+
         if rcode == dns.rcode.NOERROR:
             return True
         if rcode in (dns.rcode.YXDOMAIN, dns.rcode.YXRRSET, dns.rcode.NXRRSET, dns.rcode.NXDOMAIN):
             return False
         if rcode == dns.rcode.REFUSED:
-            problem = f"{server.label} does not allow the key {name} to update zone {zone}"
+            problem = f"{server.label} does not allow the key {key} to update zone {zone}"
             remedy = f"On the server, allow updates to *.{zone} and to TXT records: use update-policy (BIND) or an acl with the update action (Knot)."
             raise UpdateError("update-refused", problem, remedy)
         if rcode in (dns.rcode.NOTAUTH, dns.rcode.NOTZONE):

@@ -200,17 +200,16 @@ class _Followers:
     async def follow(self, agreed: _Round) -> _Round:
         """Add the resolvers' answers to the round. It is not ready while a wrong cached answer will expire in time."""
         current_time = asyncio.get_running_loop().time()
-        self._ends = current_time + self._patience if self._ends is None else self._ends
+        if self._ends is None:
+            self._ends = current_time + self._patience
         # if authoritative servers give different answers (a changing ALIAS), a resolver could still cache a missing
         # name
         open_ends = [lookup for lookup in agreed.agreed if lookup.name not in self._done and lookup.outcome == "answer"]
         late: list[tuple[int, str]] = []
         answers = await asyncio.gather(*(self._resolver.here(lookup) for lookup in open_ends))
         for lookup, resolver_answers in zip(open_ends, answers, strict=True):
-            waits = [wait for answer in resolver_answers if (wait := self._store_answer(lookup, answer)) is not None]
+            waits = self._store_answers(lookup, resolver_answers)
             late += [(seconds, resolver) for seconds, resolver in waits if current_time + seconds <= self._ends]
-            if all(lookup.name not in self._wrong.get(_resolver_of(answer), {}) for answer in resolver_answers):
-                self._done.add(lookup.name)
         behind = {resolver: next(iter(wrong.values())) for resolver, wrong in self._wrong.items() if wrong}
         resolver_states = {**self._right, **behind}
         seconds, waiting_for = max(late, default=(0, ""))
@@ -221,6 +220,13 @@ class _Followers:
             waiting_for=waiting_for,
             late=max(seconds, 1) if late else 0,
         )
+
+    def _store_answers(self, lookup: Lookup, answers: Sequence[Answer]) -> list[tuple[int, str]]:
+        """Store the answers of all resolvers for a name. Returns the waits for wrong ones."""
+        waits = [wait for answer in answers if (wait := self._store_answer(lookup, answer)) is not None]
+        if all(lookup.name not in self._wrong.get(_resolver_of(answer), {}) for answer in answers):
+            self._done.add(lookup.name)
+        return waits
 
     def _store_answer(self, lookup: Lookup, answer: Answer) -> tuple[int, str] | None:
         """Store a resolver's answer. Returns the seconds until a wrong answer expires, and its resolver, if known."""
@@ -271,9 +277,7 @@ async def _ask_servers(
         return _describe_wait(domain, lookup, expected, mode)
 
     first = await resolver.lookup(names[0], accept=is_right)
-    servers = {answer.server.label: answer.words for answer in first.answers}
-    if first.outcome == "no-authority":
-        servers["authority"] = first.zone.problem or "not found"
+    servers = _describe_servers(first)
     if not is_right(first):
         elsewhere = first.addresses if first.source == "authorities" else ()
         return _Round(False, servers, (), wait_for(first), first.zone.name, elsewhere=elsewhere)
@@ -284,6 +288,13 @@ async def _ask_servers(
             return _Round(False, servers, (), wait_for(lookup), lookup.zone.name)
     is_only_inside = any(lookup.source == "pods" for lookup in lookups)
     return _Round(True, servers, first.addresses, "", first.zone.name, lookups, is_only_inside=is_only_inside)
+
+
+def _describe_servers(lookup: Lookup) -> dict[str, str]:
+    servers = {answer.server.label: answer.words for answer in lookup.answers}
+    if lookup.outcome == "no-authority":
+        servers["authority"] = lookup.zone.problem or "not found"
+    return servers
 
 
 def _describe_wait(domain: str, lookup: Lookup, expected: Sequence[str], mode: Mode) -> str:

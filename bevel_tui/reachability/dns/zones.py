@@ -141,6 +141,11 @@ def _judge_working_zone(facts: ZoneFacts) -> CheckOutcome:
         summary = f"{zone.name} is delegated to {', '.join(zone.unresolved)}, which has no address"
         remedy = "Correct that name in the NS records of both the zone and its parent, or add an address for it."
         return CheckOutcome("warning", summary, evidence, remedy, code="dns-nameserver-unresolvable")
+    return _compare_delegation(facts, serving)
+
+
+def _compare_delegation(facts: ZoneFacts, serving: Sequence[ServedZone]) -> CheckOutcome:
+    zone, evidence = facts.zone, facts.evidence
     names_in_zone = {name for reply in serving for name in reply.nameservers}
     if zone.nameservers and names_in_zone and names_in_zone != set(zone.nameservers):
         parent_names, zone_names = ", ".join(sorted(zone.nameservers)), ", ".join(sorted(names_in_zone))

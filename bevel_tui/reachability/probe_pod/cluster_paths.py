@@ -39,6 +39,21 @@ class LocalResults:
     dead: set[str] = field(default_factory=set)
     problems: list[CheckResult] = field(default_factory=list)
 
+    def add(self, result: CheckResult) -> None:
+        """Note what one result of this machine says."""
+        if result.id == "dns-address" and result.status in ("ok", "warning"):
+            self.addresses[result.target] = tuple(result.facts.get("addresses", "").split())
+        if result.id == "tls-handshake" and "certificate" in result.facts:
+            host, _, port = result.target.rpartition(":")
+            self.certificates[host, int(port)] = result.facts["certificate"]
+        host, port_number = split_target(result.target)
+        if result.id in ("tls-handshake", "protocol") and port_number is not None:
+            self.ports.setdefault(host, set()).add(port_number)
+        if result.status == "failed":
+            self.problems.append(result)
+            if result.id == "tcp-connect":
+                self.dead.add(result.target)
+
 
 @dataclass(frozen=True, slots=True)
 class PodFailure:
@@ -52,22 +67,8 @@ def results_by_cluster(results: Iterable[CheckResult]) -> dict[str, LocalResults
     """This machine's results, by the checked cluster."""
     seen_by_cluster: dict[str, LocalResults] = {}
     for result in results:
-        if result.vantage != "here":
-            continue
-        seen_cluster = seen_by_cluster.setdefault(result.cluster, LocalResults())
-        addresses = tuple(result.facts.get("addresses", "").split())
-        if result.id == "dns-address" and result.status in ("ok", "warning"):
-            seen_cluster.addresses[result.target] = addresses
-        if result.id == "tls-handshake" and "certificate" in result.facts:
-            host, _, port = result.target.rpartition(":")
-            seen_cluster.certificates[host, int(port)] = result.facts["certificate"]
-        host, port_number = split_target(result.target)
-        if result.id in ("tls-handshake", "protocol") and port_number is not None:
-            seen_cluster.ports.setdefault(host, set()).add(port_number)
-        if result.id == "tcp-connect" and result.status == "failed":
-            seen_cluster.dead.add(result.target)
-        if result.status == "failed":
-            seen_cluster.problems.append(result)
+        if result.vantage == "here":
+            seen_by_cluster.setdefault(result.cluster, LocalResults()).add(result)
     return seen_by_cluster
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 
 from bevel_tui.reachability.probe_pod.script import TIMED_OUT, HostQuestion, ProbeLog
 from bevel_tui.records.checks import HOST_FACT
@@ -27,13 +27,15 @@ def describe_hosts(
             for port in ports.get(host, ())
             if (address, port) in connections
         )
-        tls = _summarize(
-            _compare_certificate(served, certificates[host, port])
-            for (name, port, _), served in log.tls.items()
-            if name == host and (host, port) in certificates and tcp in ("ok", "-")
-        )
+        tls = _summarize(_compare_certificates(host, log, certificates) if tcp in ("ok", "-") else ())
         facts[HOST_FACT + host] = f"{dns} {tcp} {tls}"
     return facts
+
+
+def _compare_certificates(host: str, log: ProbeLog, certificates: Mapping[tuple[str, int], str]) -> Iterator[str]:
+    for (name, port, _), served in log.tls.items():
+        if name == host and (host, port) in certificates:
+            yield _compare_certificate(served, certificates[host, port])
 
 
 def _compare_certificate(served: str | None, expected: str) -> str:

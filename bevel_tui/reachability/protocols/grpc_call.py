@@ -169,16 +169,20 @@ class GrpcConnection:
                 for unfinished in by_stream.values():
                     unfinished.has_ended = True
             stream = getattr(event, "stream_id", 0)
-            if (response := by_stream.get(stream)) is None:
-                continue
-            match event:
-                case events.ResponseReceived() | events.TrailersReceived():
-                    response.headers |= {str(name): str(value) for name, value in event.headers or ()}
-                case events.DataReceived():
-                    response.body += event.data or b""
-                    self._connection.acknowledge_received_data(event.flow_controlled_length or 0, stream)
-                case events.StreamEnded() | events.StreamReset():
-                    response.has_ended = True
+            if stream in by_stream:
+                self._add_event(by_stream[stream], event, stream)
+
+    def _add_event(self, response: GrpcResponse, event: object, stream: int) -> None:
+        from h2 import events
+
+        match event:
+            case events.ResponseReceived() | events.TrailersReceived():
+                response.headers |= {str(name): str(value) for name, value in event.headers or ()}
+            case events.DataReceived():
+                response.body += event.data or b""
+                self._connection.acknowledge_received_data(event.flow_controlled_length or 0, stream)
+            case events.StreamEnded() | events.StreamReset():
+                response.has_ended = True
 
 
 @contextlib.asynccontextmanager

@@ -47,11 +47,14 @@ class RouteChecker:
         kinds = [routes[0].kind] if routes else self._list_route_kinds(endpoint)
         planned = Backend.planned(endpoint.service)
         run = f"{self._kubectl} -n {planned.namespace} get {','.join(kinds).lower()}"
-        if not routes:
-            if any(self.edge.of(kind) is None for kind in kinds):
-                return None
-            wanted = f"uses port {endpoint.port}" if endpoint.protocol == "tcp" else f"matches the host {endpoint.host}"
-            return _failed_verdict("route-missing", f"no {' or '.join(kinds)} {wanted}", (), _REDEPLOY, run)
+        if routes:
+            return self._judge_routes(endpoint, routes, planned, run)
+        if any(self.edge.of(kind) is None for kind in kinds):
+            return None
+        wanted = f"uses port {endpoint.port}" if endpoint.protocol == "tcp" else f"matches the host {endpoint.host}"
+        return _failed_verdict("route-missing", f"no {' or '.join(kinds)} {wanted}", (), _REDEPLOY, run)
+
+    def _judge_routes(self, endpoint: Endpoint, routes: Sequence[Route], planned: Backend, run: str) -> CheckOutcome:
         served = [route for route in routes if self.edge.gateway == "ambassador" or route.gateway == self.edge.name]
         usable = [route for route in served if _fits_protocol(endpoint, route)]
         fault = _find_route_fault(endpoint, usable) if usable else self._explain_unusable(routes, served)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import re
-from collections.abc import Callable
 
 from bevel_tui.records.objects import JsonView, MutableObject, get_mutable
 from bevel_tui.sandbox.apiserver import schema
@@ -34,7 +33,7 @@ class Definitions:
             return
         if event.old is None or event.old.get("spec") != event.obj.get("spec"):
             self._serve_versions(event.obj)
-            _run_soon(lambda: self._accept_names(name))
+            asyncio.get_running_loop().call_soon(lambda: self._accept_names(name))
 
     def _serve_versions(self, definition: MutableObject) -> None:
         spec = definition["spec"]
@@ -137,7 +136,3 @@ def build_condition(kind: str, reason: str, message: str) -> dict[str, object]:
         "message": message,
         "lastTransitionTime": timestamp(),
     }
-
-
-def _run_soon(action: Callable[[], None]) -> None:
-    asyncio.get_running_loop().call_soon(action)

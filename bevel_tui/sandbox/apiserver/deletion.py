@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import datetime
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Mapping
 
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object, Pod
 from bevel_tui.sandbox.apiserver.crds import build_condition
@@ -48,27 +48,10 @@ class Lifecycle:
         """
         live = self._api.get(kind, namespace, name)
         meta = live["metadata"]
-        preconditions = options.get("preconditions") or {}
-        ends = {"uid": ("UID", "deleted and then recreated"), "resourceVersion": ("ResourceVersion", "modified")}
-        for key, (field_label, perhaps) in ends.items():
-            if preconditions.get(key) and preconditions[key] != meta[key]:
-                conflict_reason = (
-                    f"the {field_label} in the precondition ({preconditions[key]}) does not match the {field_label} in record "
-                    f"({meta[key]}). The object might have been {perhaps}"
-                )
-                raise conflict(kind.kind, kind.group, name, conflict_reason)
+        _check_preconditions(kind, meta, JsonView(options).mapping("preconditions"))
         if kind.resource == "namespaces":
             return self._delete_namespace(live, dry_run=dry_run), False
-        finalizers = [f for f in meta.get("finalizers") or () if f not in {FOREGROUND, ORPHAN}]
-        policy = options.get("propagationPolicy")
-        if options.get("orphanDependents") is True:
-            policy = "Orphan"
-        if policy == "Orphan":
-            finalizers.append(ORPHAN)
-        elif policy == "Foreground":
-            finalizers.append(FOREGROUND)
-        elif policy is None:
-            finalizers = list(meta.get("finalizers") or ())
+        finalizers = _choose_finalizers(list(meta.get("finalizers") or ()), options)
         grace = _grace_seconds(kind, live, options)
         if not finalizers and grace == 0:
             if dry_run:
@@ -97,7 +80,7 @@ class Lifecycle:
         if dry_run:
             return marked
         stored = self._store.put("namespaces", marked)
-        _run_soon(self._empty_namespace, name)
+        asyncio.get_running_loop().call_soon(self._empty_namespace, name)
         return stored
 
     def _remove_finalized(self, kind: Kind, obj: MutableObject) -> None:
@@ -116,20 +99,20 @@ class Lifecycle:
         meta = event.obj["metadata"]
         uid = meta["uid"]
         if resource in FINALIZERS and meta.get("deletionTimestamp"):
-            _run_soon(self._let_volumes_go, resource)
+            asyncio.get_running_loop().call_soon(self._let_volumes_go, resource)
         if event.change == "DELETED":
             if resource == "pods" and event.obj["spec"].get("volumes"):
-                _run_soon(self._let_volumes_go, "persistentvolumeclaims")
+                asyncio.get_running_loop().call_soon(self._let_volumes_go, "persistentvolumeclaims")
             if self._store.dependents(uid):
-                _run_soon(self._delete_dependents, uid)
+                asyncio.get_running_loop().call_soon(self._delete_dependents, uid)
             for owner in meta.get("ownerReferences") or ():
-                _run_soon(self._review_owner, owner.get("uid", ""))
+                asyncio.get_running_loop().call_soon(self._review_owner, owner.get("uid", ""))
             namespace = meta.get("namespace")
             if namespace and self._is_terminating(namespace):
-                _run_soon(self._empty_namespace, namespace)
+                asyncio.get_running_loop().call_soon(self._empty_namespace, namespace)
             return
         if meta.get("deletionTimestamp") and {FOREGROUND, ORPHAN} & set(meta.get("finalizers") or ()):
-            _run_soon(self._review_owner, uid)
+            asyncio.get_running_loop().call_soon(self._review_owner, uid)
         elif meta.get("ownerReferences") and event.change == "ADDED":
             key = (resource, meta.get("namespace") or "", meta["name"])
             if all(self._store.by_uid(ref.get("uid", "")) is None for ref in meta["ownerReferences"]):
@@ -283,6 +266,30 @@ def bind_pod(lifecycle: Lifecycle, kind: Kind, namespace: str, name: str, body: 
     lifecycle._store.put(kind.resource, {**live, "spec": {**spec, "nodeName": node}})
 
 
+def _check_preconditions(kind: Kind, meta: Object, preconditions: Mapping[str, str]) -> None:
+    for key, label, perhaps in (
+        ("uid", "UID", "deleted and then recreated"),
+        ("resourceVersion", "ResourceVersion", "modified"),
+    ):
+        if preconditions.get(key) and preconditions[key] != meta[key]:
+            reason = (
+                f"the {label} in the precondition ({preconditions[key]}) does not match the {label} in record "
+                f"({meta[key]}). The object might have been {perhaps}"
+            )
+            raise conflict(kind.kind, kind.group, meta["name"], reason)
+
+
+def _choose_finalizers(finalizers: list[str], options: Object) -> list[str]:
+    """A propagation policy replaces the garbage collector's finalizers with its own."""
+    policy = "Orphan" if options.get("orphanDependents") is True else options.get("propagationPolicy")
+    if policy is None:
+        return finalizers
+    others = [name for name in finalizers if name not in {FOREGROUND, ORPHAN}]
+    if policy == "Orphan":
+        return [*others, ORPHAN]
+    return [*others, FOREGROUND] if policy == "Foreground" else others
+
+
 def _grace_seconds(kind: Kind, live: MutableObject, options: Object) -> int:
     """The seconds between the mark and the removal of an object. Only pods have a grace period."""
     if kind.resource != "pods":
@@ -310,7 +317,3 @@ def _with_deletion_mark(live: MutableObject, finalizers: list[str], grace: int) 
     if finalizers:
         meta["finalizers"] = finalizers
     return {**live, "metadata": meta}
-
-
-def _run_soon(action: Callable[[str], None], argument: str) -> None:
-    asyncio.get_running_loop().call_soon(action, argument)

@@ -64,10 +64,7 @@ class ResourceHandler:
         self._cluster = cluster
         self._api = cluster.api
 
-    async def answer(
-        self, request: web.BaseRequest, target: RequestTarget, verb: str, user: rbac.User
-    ) -> web.StreamResponse:
-        """Answer a request. Raises Refusal."""
+    def _find_kind(self, target: RequestTarget, verb: str) -> Kind:
         kind = self._cluster.kinds.at(target.group, target.version, target.plural)
         if kind is None and target.version not in self._cluster.kinds.group_versions().get(target.group, ()):
             raise NoSuchPath
@@ -75,6 +72,13 @@ class ResourceHandler:
             raise no_such_path()
         if kind.namespaced and target.namespace is None and verb not in {"list", "watch"}:
             raise no_such_path() if target.name else method_not_allowed()
+        return kind
+
+    async def answer(
+        self, request: web.BaseRequest, target: RequestTarget, verb: str, user: rbac.User
+    ) -> web.StreamResponse:
+        """Answer a request. Raises Refusal."""
+        kind = self._find_kind(target, verb)
         if target.subresource:
             return await self._answer_subresource(request, kind, target, verb, user)
         if verb not in kind.verbs:
@@ -124,22 +128,30 @@ class ResourceHandler:
         fields = query.get("fieldSelector")
         return selectors.combine(label_predicate, selectors.parse_fields(fields, kind) if fields else None)
 
-    def _answer_list(self, request: web.BaseRequest, kind: Kind, target: RequestTarget) -> web.Response:
-        query = request.query
-        matches = self._build_predicate(kind, query, target)
+    def _find_list_start(self, kind: Kind, query: Mapping[str, str]) -> tuple[int, tuple[str, str] | None]:
+        """The version of a list, and the last key of its previous page. Raises Refusal: 400, 410, 504."""
         store = self._cluster.store
-        version, start = store.version, None
         selectors.check_parameters(query)
         requested_version = parse_version(query["resourceVersion"]) if query.get("resourceVersion") else 0
-        if requested_version > version:
-            raise too_large(requested_version, version)
-        if query.get("resourceVersionMatch") == "Exact" and requested_version not in {0, version}:
+        if requested_version > store.version:
+            raise too_large(requested_version, store.version)
+        if query.get("resourceVersionMatch") == "Exact" and requested_version not in {0, store.version}:
             raise expired("The resourceVersion for the provided list is too old.")
-        if query.get("continue"):
-            version, start = selectors.parse_token(query["continue"])
-            if store.since(kind.resource, version) is None:
-                raise expired("The provided continue parameter is too old to display a consistent list result. "
-"You can start a new list without the continue parameter.", selectors.make_token(store.version, *start))  # fmt: skip
+        if not query.get("continue"):
+            return store.version, None
+        version, start = selectors.parse_token(query["continue"])
+        if store.since(kind.resource, version) is None:
+            message = (
+                "The provided continue parameter is too old to display a consistent list result. "
+                "You can start a new list without the continue parameter."
+            )
+            raise expired(message, selectors.make_token(store.version, *start))
+        return version, start
+
+    def _answer_list(self, request: web.BaseRequest, kind: Kind, target: RequestTarget) -> web.Response:
+        query, store = request.query, self._cluster.store
+        matches = self._build_predicate(kind, query, target)
+        version, start = self._find_list_start(kind, query)
         limit = int(query.get("limit") or 0)
         objects: list[MutableObject] = []
         meta: MutableObject = {"resourceVersion": str(version)}
@@ -157,9 +169,14 @@ class ResourceHandler:
                     meta["remainingItemCount"] = len(matching_objects) - n
                 break
             objects.append(obj)
+        return self._list_response(request, kind, objects, meta)
+
+    def _list_response(
+        self, request: web.BaseRequest, kind: Kind, objects: list[MutableObject], meta: MutableObject
+    ) -> web.Response:
         accept = request.headers.get("Accept", "")
         if "as=Table" in accept:
-            include = query.get("includeObject") or "Metadata"
+            include = request.query.get("includeObject") or "Metadata"
             rows = [_convert_version(o, kind) for o in objects]
             return _json_response(table.build_table(kind, rows, meta, include))
         if "as=PartialObjectMetadataList" in accept:
@@ -295,26 +312,21 @@ class ResourceHandler:
         self, request: web.BaseRequest, kind: Kind, target: RequestTarget, verb: str, user: rbac.User
     ) -> web.StreamResponse:
         name, namespace, sub = target.name or "", target.namespace, target.subresource
-        if kind.resource == "pods" and sub == "binding" and verb == "create":
+        is_pod = kind.resource == "pods"
+        created = {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "code": 201}
+        if is_pod and (sub, verb) == ("binding", "create"):
             bind_pod(self._cluster.lifecycle, kind, namespace or "", name, (await Body.read(request)).value or {})
-            return _json_response(
-                {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "code": 201}, 201
-            )
+            return _json_response(created, 201)
         if sub not in kind.subresources:
             raise no_such_path()
-        if kind.resource == "pods" and sub == "log" and verb == "get":
-            return await pod_log(self._cluster, request, self._api.get(kind, namespace, name))
-        if kind.resource == "pods" and sub == "exec":
-            return await pod_exec(self._cluster, request, self._api.get(kind, namespace, name))
-        if kind.resource == "pods" and sub == "portforward":
-            return await forward_pod_port(self._cluster, request, self._api.get(kind, namespace, name))
-        if kind.resource == "pods" and sub == "eviction" and verb == "create":
+        if is_pod and (sub in {"exec", "portforward"} or (sub, verb) == ("log", "get")):
+            stream = {"log": pod_log, "exec": pod_exec, "portforward": forward_pod_port}[sub]
+            return await stream(self._cluster, request, self._api.get(kind, namespace, name))
+        if is_pod and (sub, verb) == ("eviction", "create"):
             body = await Body.read(request)
             dry = _is_dry_run(request.query)
             evict_pod(self._cluster.lifecycle, kind, namespace or "", name, body.value or {}, dry_run=dry)
-            return _json_response(
-                {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "code": 201}, 201
-            )
+            return _json_response(created, 201)
         if verb not in kind.subresources[sub]:
             raise method_not_allowed()
         if sub == "scale":

@@ -17,6 +17,14 @@ from bevel_tui.sandbox.apiserver.errors import ApiRefusal, bad_request
 from bevel_tui.sandbox.apiserver.schema import Type
 
 _QUANTITY = re.compile(r"([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)")
+_SCALARS: dict[str, tuple[type, ...]] = {
+    "string": (str,),
+    "integer": (int,),
+    "number": (int, float),
+    "boolean": (bool,),
+    "int-or-string": (str, int, float),
+    "quantity": (str, int, float),
+}
 _GO = {"string": "string", "integer": "int32", "number": "float64", "boolean": "bool", "quantity": "resource.Quantity"}
 _JSON = {str: "string", bool: "bool", int: "number", float: "number", dict: "object", list: "array"}
 
@@ -158,20 +166,7 @@ def _conform_value(value: object, type_: Type, path: str, unknown: list[str], go
         case "struct":
             if not isinstance(value, dict):
                 raise _build_mismatch(value, go, type_.title.rpartition(".")[2] or "object")
-            out = {}
-            for key, item in value.items():
-                place = f"{path}.{key}" if path else key
-                field = type_.field(key)
-                if field is None:
-                    if type_.open:
-                        out[key] = item
-                    else:
-                        unknown.append(place)
-                elif item is not None:
-                    conformed_item = _conform_value(item, field, place, unknown, go.member(type_, key))
-                    if conformed_item or key not in type_.omits:
-                        out[key] = conformed_item
-            return out
+            return _conform_struct(value, type_, path, unknown, go)
         case "map":
             if not isinstance(value, dict):
                 raise _build_mismatch(value, go, "map")
@@ -191,24 +186,39 @@ def _conform_value(value: object, type_: Type, path: str, unknown: list[str], go
             ]
         case "any":
             return value
-        case "string":
-            fits = isinstance(value, str)
-            if fits and type_.raw.get("format") == "byte":
-                value = _normalize_base64(str(value))
-        case "integer":
-            fits = isinstance(value, int) and not isinstance(value, bool)
-        case "number":
-            fits = isinstance(value, int | float) and not isinstance(value, bool)
-        case "boolean":
-            fits = isinstance(value, bool)
-        case "int-or-string" | "quantity":
-            fits = isinstance(value, str | int | float) and not isinstance(value, bool)
-            if fits and type_.shape == "quantity":
-                if not _QUANTITY.fullmatch(str(value)):
-                    raise TypeError(f"quantities must match the regular expression '^{_QUANTITY.pattern}$'")
-                return canonical(value)
-    if not fits:
-        raise _build_mismatch(value, go, _GO.get(type_.shape, "intstr.IntOrString"))
+    return _conform_scalar(value, type_, go)
+
+
+def _conform_struct(
+    value: dict[str, object], type_: Type, path: str, unknown: list[str], go: DecoderPosition
+) -> dict[str, object]:
+    out = {}
+    for key, item in value.items():
+        place = f"{path}.{key}" if path else key
+        field = type_.field(key)
+        if field is None:
+            if type_.open:
+                out[key] = item
+            else:
+                unknown.append(place)
+        elif item is not None:
+            conformed_item = _conform_value(item, field, place, unknown, go.member(type_, key))
+            if conformed_item or key not in type_.omits:
+                out[key] = conformed_item
+    return out
+
+
+def _conform_scalar(value: object, type_: Type, go: DecoderPosition) -> object:
+    shape = type_.shape
+    # in Python, a bool is an int
+    if not isinstance(value, _SCALARS[shape]) or (isinstance(value, bool) and shape != "boolean"):
+        raise _build_mismatch(value, go, _GO.get(shape, "intstr.IntOrString"))
+    if shape == "string" and type_.raw.get("format") == "byte":
+        return _normalize_base64(str(value))
+    if shape == "quantity":
+        if not _QUANTITY.fullmatch(str(value)):
+            raise TypeError(f"quantities must match the regular expression '^{_QUANTITY.pattern}$'")
+        return canonical(value)
     return value
 
 

@@ -100,22 +100,25 @@ class Stream:
         self._watcher = store.watch(kind.resource, namespace)
         self._initial: Iterator[bytes] = iter(())
         if streaming or (number == 0 and query.get("sendInitialEvents") is None):
-            objects = store.collection(kind.resource).all(namespace)
-            present = [obj for obj in objects if matches is None or matches(obj)]
-            end = [self._encode_bookmark({INITIAL_END: "true"})] if streaming else []
-            # encoded while it is sent, because copies of all objects for hundreds of watches would need too much
-            # memory
-            self._initial = itertools.chain((self._encode_line("ADDED", obj) for obj in present), end)
+            self._initial = self._list_present(namespace, is_streaming=streaming)
         elif number:
-            missed = store.since(kind.resource, number)
-            if missed is None:
-                self._initial = iter([_encode_expiry(number, store)])
-                self._watcher.closed = True
-            relevant_events = [
-                e for e in missed or () if namespace is None or e.obj["metadata"].get("namespace") == namespace
-            ]
-            if relevant_events:
-                self._initial = (line for event in relevant_events for line in self._encode_event(event))
+            self._initial = self._list_missed(namespace, number)
+
+    def _list_present(self, namespace: str | None, *, is_streaming: bool) -> Iterator[bytes]:
+        objects = self._store.collection(self._kind.resource).all(namespace)
+        present = [obj for obj in objects if self._matches is None or self._matches(obj)]
+        end = [self._encode_bookmark({INITIAL_END: "true"})] if is_streaming else []
+        # encoded while it is sent, because copies of all objects for hundreds of watches would need too much memory
+        return itertools.chain((self._encode_line("ADDED", obj) for obj in present), end)
+
+    def _list_missed(self, namespace: str | None, version: int) -> Iterator[bytes]:
+        """The events since a version. If the store has forgotten them, the watch ends with an error."""
+        missed = self._store.since(self._kind.resource, version)
+        if missed is None:
+            self._watcher.closed = True
+            return iter([_encode_expiry(version, self._store)])
+        events = [event for event in missed if namespace in (None, event.obj["metadata"].get("namespace"))]
+        return (line for event in events for line in self._encode_event(event))
 
     async def write_to(self, response: web.StreamResponse) -> None:
         """Send lines until the timeout, or until the client or the server closes the watch."""

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import json
 import re
+from collections.abc import Mapping
 from typing import Any
 
 from bevel_tui.records.objects import MutableObject, Pod
@@ -55,12 +56,16 @@ def find_problems(value: object, schema: dict[str, Any], path: str = "") -> list
             if schema.get("pattern") and not _matches_pattern(schema["pattern"], value):
                 causes.append(wrong(path, value, f"{path} in body should match '{schema['pattern']}'"))
         case int() | float() if not isinstance(value, bool):
-            if "minimum" in schema and value < schema["minimum"]:
-                causes.append(
-                    wrong(path, value, f"{path} in body should be greater than or equal to {schema['minimum']}")
-                )
-            if "maximum" in schema and value > schema["maximum"]:
-                causes.append(wrong(path, value, f"{path} in body should be less than or equal to {schema['maximum']}"))
+            causes += _check_range(path, value, schema)
+    return causes
+
+
+def _check_range(path: str, value: float, schema: Mapping[str, float]) -> list[Cause]:
+    causes = []
+    if "minimum" in schema and value < schema["minimum"]:
+        causes.append(wrong(path, value, f"{path} in body should be greater than or equal to {schema['minimum']}"))
+    if "maximum" in schema and value > schema["maximum"]:
+        causes.append(wrong(path, value, f"{path} in body should be less than or equal to {schema['maximum']}"))
     return causes
 
 

@@ -14,7 +14,7 @@ import json
 import re
 import secrets
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 from functools import cache, lru_cache, partial
 from typing import Any
@@ -530,32 +530,30 @@ def answer(ledger: Ledger, component: Component, body: object) -> Any:
     return {**reply, "result": result}
 
 
+#: the methods that ignore their parameters
+_PLAIN_METHODS: Mapping[str, Callable[[Ledger, SimulatedNode], object]] = {
+    "eth_blockNumber": lambda ledger, node: hex(ledger.block_number(node)),
+    "eth_chainId": lambda ledger, node: hex(ledger.chain_id(node)),
+    "eth_coinbase": lambda _, node: f"0x{node.key.address}",
+    "eth_getLogs": lambda *_: [],  # simulated contracts emit no events
+    "eth_syncing": lambda *_: False,
+    "net_listening": lambda *_: True,
+    "net_peerCount": lambda ledger, node: hex(len(ledger.peers(node))),
+    "net_version": lambda ledger, node: str(ledger.chain_id(node)),
+    "web3_clientVersion": lambda _, node: _read_client_version(node),
+}
+
+
 def _call_method(ledger: Ledger, node: SimulatedNode, method: str, params: list[Any]) -> object:
-    if method == "eth_blockNumber":
-        return hex(ledger.block_number(node))
-    if method == "eth_chainId":
-        return hex(ledger.chain_id(node))
-    if method == "net_version":
-        return str(ledger.chain_id(node))
-    if method == "net_peerCount":
-        return hex(len(ledger.peers(node)))
-    if method == "net_listening":
-        return True
-    if method == "eth_coinbase":
-        return f"0x{node.key.address}"
-    if method == "eth_syncing":
-        return False
+    if method in _PLAIN_METHODS:
+        return _PLAIN_METHODS[method](ledger, node)
     if method in accounts.METHODS:
         return ledger.read_accounts(node, is_pending="pending" in params).answer(method, params)
     if method == "eth_feeHistory":
         return accounts.describe_fee_history(ledger.block_number(node), params)
-    if method == "eth_getLogs":
-        return []  # simulated contracts emit no events
-    if method == "web3_clientVersion":
-        return _read_client_version(node)
     if method == "admin_addPeer" and params:
         return ledger.add_peer(node, str(params[0]))
-    if method in {"admin_peers"}:
+    if method == "admin_peers":
         return [{"id": f"0x{peer.key.public}", "name": _read_client_version(peer)} for peer in ledger.peers(node)]
     if method == "admin_nodeInfo" or (method == "net_enode" and node.config):
         enode = f"enode://{node.key.public}@0.0.0.0:30303"

@@ -137,11 +137,21 @@ def _submit_update(context: PodContext, channel: SimulatedChannel, document: dic
         )
     if orderer and member not in signed and not document.get("leaver"):
         raise context.fail(f"{refused}: policy for [Value]  {group}/{member}/Endpoints not satisfied")
-    if batch:
+    write_configuration(context, channel, _apply_update(channel, document), sorted(signed))
+    context.log(f"Successfully submitted channel update\nChannel {name} is updated.")
+
+
+def _apply_update(channel: SimulatedChannel, document: dict[str, Any]) -> list[str]:
+    """Change the channel, and return the changed parts of its configuration."""
+    if batch := document["batch"]:
         channel.batch |= batch
-    elif orderer:
+        return sorted({"Orderer/BatchTimeout" if key == "timeout" else "Orderer/BatchSize" for key in batch})
+    channel.sequence += 1
+    if document["orderer"]:
         _update_consenters(channel, document)
-    elif document["joins"]:
+        return ["Orderer/ConsensusType"]
+    member = document["member"]
+    if document["joins"]:
         channel.members[member] = document["admin"]
         channel.authority_keys[member] = document["authority"]
         channel.anchors.add(document["anchor"].partition(":")[0])
@@ -149,13 +159,7 @@ def _submit_update(context: PodContext, channel: SimulatedChannel, document: dic
         del channel.members[member]
         channel.revocations.pop(member, None)
         channel.authority_keys.pop(member, None)
-    if batch:
-        changed = sorted({"Orderer/BatchTimeout" if key == "timeout" else "Orderer/BatchSize" for key in batch})
-    else:
-        channel.sequence += 1
-        changed = ["Orderer/ConsensusType"] if orderer else [f"Application/{member}"]
-    write_configuration(context, channel, changed, sorted(signed))
-    context.log(f"Successfully submitted channel update\nChannel {name} is updated.")
+    return [f"Application/{member}"]
 
 
 def _update_consenters(channel: SimulatedChannel, document: dict[str, Any]) -> None:
