@@ -21,7 +21,7 @@ from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.corda import change_rules, notary_registration
 from bevel_tui.platforms.corda.exposure import find_exposures
-from bevel_tui.records.objects import Object, get_pod_spec
+from bevel_tui.records.objects import Object, Workload
 from bevel_tui.records.steps import HandoffStep, PasswordsStep, ReleaseStep, SecretStep
 from bevel_tui.records.text.shell import read_script
 from bevel_tui.sandbox.ledger_certificates import self_signed
@@ -42,7 +42,7 @@ def make_network(
 
 
 def list_secret_keys(step: ReleaseStep) -> set[tuple[str, str]]:
-    pods = [get_pod_spec(manifest) for manifest in manifests(step) if manifest["kind"] in ("StatefulSet", "Job")]
+    pods = [Workload(manifest).pod_spec for manifest in manifests(step) if manifest["kind"] in ("StatefulSet", "Job")]
     variables = [
         each
         for pod in pods

@@ -12,7 +12,7 @@ from itertools import pairwise
 
 from bevel_tui.platforms.besu import versions
 from bevel_tui.platforms.besu.chain_rules import TIMED_SETTINGS, ChainRules, estimate_delay
-from bevel_tui.platforms.besu.history import plan_change, read_history, read_rules
+from bevel_tui.platforms.besu.history import BesuHistory, plan_change, read_history, read_rules
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.versions.supported_node_versions import Version, format_version
 from bevel_tui.platforms.common.versions.version_facts import read_current, read_since
@@ -77,16 +77,9 @@ def _list_timed_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effec
 def _find_obstacle(past: PermanentFacts, wanted: Network, old: ChainRules, new: ChainRules) -> str:
     """The reason why the running chain cannot get these rules. Empty if it can."""
     besu, ledger = versions.read_settings(wanted), read_history(past)
-    if any(organization.state == "existing" for organization in wanted.organizations):
-        return _ADOPTED
-    if others := [organization.name for organization in wanted.organizations if not organization.managed]:
-        return (
-            f"all nodes must receive the change before it takes effect, and this run cannot confirm that for {', '.join(others)}. "
-            "A node without it would leave the chain. One operator must deploy it with access to all clusters"
-        )
-    # only the clusters tell whether an incomplete run has got its change confirmed
-    last = ledger.changes[-1] if ledger.changes and ledger.observed_at else None
-    if last is not None and (last.state == "proposed" or (last.state == "confirmed" and last.block)):
+    if obstacle := _find_foreign_nodes(wanted):
+        return obstacle
+    if _has_unfinished_change(ledger):
         return "the previous change of the rules has not finished; to keep the ledger, first deploy its preset again"
     if FORKS.index(new.evm_version) < FORKS.index(old.evm_version):
         return "a fork cannot be undone"
@@ -106,6 +99,26 @@ def _find_obstacle(past: PermanentFacts, wanted: Network, old: ChainRules, new: 
                 f"platform.version: {read_current('besu')} alone, and then this change"
             )
     return ""
+
+
+def _find_foreign_nodes(network: Network) -> str:
+    """The reason why this run cannot give a change to all nodes. Empty if it can."""
+    if any(organization.state == "existing" for organization in network.organizations):
+        return _ADOPTED
+    if others := [organization.name for organization in network.organizations if not organization.managed]:
+        return (
+            f"all nodes must receive the change before it takes effect, and this run cannot confirm that for {', '.join(others)}. "
+            "A node without it would leave the chain. One operator must deploy it with access to all clusters"
+        )
+    return ""
+
+
+def _has_unfinished_change(ledger: BesuHistory) -> bool:
+    # only the clusters tell whether an incomplete run has got its change confirmed
+    if not ledger.changes or not ledger.observed_at:
+        return False
+    last = ledger.changes[-1]
+    return last.state == "proposed" or (last.state == "confirmed" and bool(last.block))
 
 
 def _can_run(version: Version | None, consensus: str, old: ChainRules, new: ChainRules) -> bool:

@@ -28,6 +28,29 @@ def add_confirmations(network: Network, past: PermanentFacts | None, steps: Sequ
     changes = read_history(past).changes
     if past is None or not changes:
         return list(steps)
+    latest = changes[-1]
+    planned = _add_secrets(network, changes, steps)
+    # validators that leave do not get the change, so they must be voted out before it
+    earlier = [step for step in steps if _has_chart(step, "besu-node", CHART)]
+    needs: tuple[str, ...] = ()
+    if latest.state == "proposed":
+        proposed = [
+            _plan_first_confirmation(network, owner, latest, _list_ids(earlier)) for owner in network.organizations
+        ]
+        planned += proposed
+        needs = _list_ids([*earlier, *proposed])
+    patience = 2 * estimate_delay(read_settings(past.founding), changes[:-1], latest)
+    for organization in network.organizations:
+        job = _plan_job(network, organization, latest, needs or _list_own_ids(earlier, organization.name), account)
+        # a node that joins later may need hours to download the ledger
+        planned.append(
+            membership.without_wait(job) if latest.state == "reached" else replace(job, waits_up_to=patience)
+        )
+    return planned
+
+
+def _add_secrets(network: Network, changes: Sequence[RuleChange], steps: Sequence[Step]) -> list[Step]:
+    """The confirmations of the changes that count, and then the steps, whose nodes need those of their organization."""
     confirmations = [
         _plan_confirmation(network, organization, change)
         for organization in network.organizations
@@ -36,29 +59,21 @@ def add_confirmations(network: Network, past: PermanentFacts | None, steps: Sequ
     ]
     planned: list[Step] = [*confirmations]
     for step in steps:
-        is_node = isinstance(step, ReleaseStep) and step.chart == "besu-node"
-        own_ids = [secret.id for secret in confirmations if is_node and secret.organization == step.organization]
+        own_ids = _list_own_ids(confirmations, step.organization) if _has_chart(step, "besu-node") else ()
         planned.append(replace(step, needs=(*step.needs, *own_ids)) if own_ids else step)
-    # validators that leave do not get the change, so they must be voted out before it
-    earlier = [step for step in steps if isinstance(step, ReleaseStep) and step.chart in ("besu-node", CHART)]
-    needs: tuple[str, ...] = ()
-    if changes[-1].state == "proposed":
-        needs = tuple(step.id for step in earlier)
-        proposed = [_plan_first_confirmation(network, one, changes[-1], needs) for one in network.organizations]
-        planned += proposed
-        needs += tuple(step.id for step in proposed)
-    jobs = [
-        _plan_job(network, one, changes[-1], needs or _list_own_ids(earlier, one), account)
-        for one in network.organizations
-    ]
-    if changes[-1].state == "reached":  # a node that joins later may need hours to download the ledger
-        return [*planned, *map(membership.without_wait, jobs)]
-    delay = estimate_delay(read_settings(past.founding), changes[:-1], changes[-1])
-    return [*planned, *(replace(job, waits_up_to=2 * delay) for job in jobs)]
+    return planned
 
 
-def _list_own_ids(steps: Sequence[Step], organization: Organization) -> tuple[str, ...]:
-    return tuple(step.id for step in steps if step.organization == organization.name)
+def _has_chart(step: Step, *charts: str) -> bool:
+    return isinstance(step, ReleaseStep) and step.chart in charts
+
+
+def _list_ids(steps: Sequence[Step]) -> tuple[str, ...]:
+    return tuple(step.id for step in steps)
+
+
+def _list_own_ids(steps: Sequence[Step], organization: str | None) -> tuple[str, ...]:
+    return tuple(step.id for step in steps if step.organization == organization)
 
 
 def _plan_confirmation(network: Network, organization: Organization, change: RuleChange) -> SecretStep:

@@ -17,7 +17,7 @@ from __future__ import annotations
 import json
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Any, Literal
+from typing import Literal
 
 from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
 
@@ -97,9 +97,9 @@ def estimate_delay(founding: Besu, earlier: Sequence[RuleChange], change: RuleCh
     return change.room * slowdown
 
 
-def build_config(founding: Besu, changes: Sequence[RuleChange]) -> dict[str, Any]:
+def build_config(founding: Besu, changes: Sequence[RuleChange]) -> dict[str, object]:
     """The entries that these changes add to ``config`` in the genesis. None of them affects the hash of block 0."""
-    config: dict[str, Any] = {}
+    config: dict[str, object] = {}
     transitions = []
     former = ChainRules.of(founding)
     for change in changes:
@@ -129,7 +129,7 @@ def build_node_values(founding: Besu, changes: Sequence[RuleChange]) -> dict[str
     }
 
 
-def _format_entries(config: dict[str, Any]) -> str:
+def _format_entries(config: dict[str, object]) -> str:
     """Text that fits after the opening brace of an object with further entries."""
     return "".join(f"{json.dumps(key)}:{json.dumps(value, separators=(',', ':'))}," for key, value in config.items())
 

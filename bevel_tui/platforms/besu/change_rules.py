@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from bevel_tui.platforms.besu.chain_rule_effects import list_rule_effects
 from bevel_tui.platforms.besu.history import read_history
 from bevel_tui.platforms.besu.versions import has_change, read_settings, read_version
+from bevel_tui.platforms.common.membership import Member
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.versions.supported_node_versions import format_version
 from bevel_tui.platforms.common.versions.version_facts import read_since
@@ -70,31 +71,36 @@ def _describe_accounts(besu: Besu) -> str:
 
 def _find_stopped_leavers(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """A vote needs blocks, and the address of the validator that leaves, which only its release tells."""
-    ledger = read_history(past)
-    absent = [one for one in ledger.absent_leavers if not has_left(past, one.release)]
-    idle = [one for one in ledger.failed_leavers if not has_left(past, one.release)]
-    if not past.is_complete and past.completed is None and not past.listed.members:
-        idle += absent  # the first deployment has not reached them, and no node has a block
-    voters = {voter.node for voter in list_voters(past, set())}
-    idle = [one for one in idle if one.node in voters]
-    total = len(voters)
-    needed = quorum(total, read_settings(past.founding).consensus)
-    if idle and total - len(idle) < needed:
-        names = ", ".join(one.release for one in idle)
-        sentence = (
-            f"a vote needs blocks, and a block needs {needed} of the {total} validators, but these do not work: {names}. "
-            "To keep the ledger, first deploy the previous preset until they run, and then this one"
-        )
-        yield make_effect("no-blocks-for-vote", names, sentence, "found", GENESIS)
+    absent = [leaver for leaver in read_history(past).absent_leavers if not has_left(past, leaver.release)]
+    if stall := _find_stalled_vote(past, absent):
+        yield stall
         return
     staying = {organization.name for organization in wanted.organizations}
-    # an incomplete run may have voted them out and uninstalled them
-    if past.is_complete and (names := ", ".join(one.release for one in absent if one.organization in staying)):
+    names = ", ".join(leaver.release for leaver in absent if leaver.organization in staying)
+    if names and past.is_complete:  # an incomplete run may have voted them out and uninstalled them
         sentence = (
             f"the ledger cannot vote out validators that are not running, and would count them as failed permanently: {names}. "
             "First deploy the previous preset, which starts them, and then this one"
         )
         yield make_effect("leaver-is-stopped", names, sentence, "risk", VALIDATORS)
+
+
+def _find_stalled_vote(past: PermanentFacts, absent: list[Member]) -> Effect | None:
+    """The effect if the validators that work are too few to make the blocks for a vote."""
+    stopped = [leaver for leaver in read_history(past).failed_leavers if not has_left(past, leaver.release)]
+    if not past.is_complete and past.completed is None and not past.listed.members:
+        stopped += absent  # the first deployment has not reached them, and no node has a block
+    voters = {voter.node for voter in list_voters(past, set())}
+    idle = [leaver.release for leaver in stopped if leaver.node in voters]
+    needed = quorum(len(voters), read_settings(past.founding).consensus)
+    if not idle or len(voters) - len(idle) >= needed:
+        return None
+    names = ", ".join(idle)
+    sentence = (
+        f"a vote needs blocks, and a block needs {needed} of the {len(voters)} validators, but these do not work: {names}. "
+        "To keep the ledger, first deploy the previous preset until they run, and then this one"
+    )
+    return make_effect("no-blocks-for-vote", names, sentence, "found", GENESIS)
 
 
 def _find_version_obstacle(past: PermanentFacts, wanted: Network) -> str | None:

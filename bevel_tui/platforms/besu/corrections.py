@@ -63,15 +63,20 @@ def _mount_one_key(volume: str, folder: str, key: str) -> ContainerChange:
     return ContainerChange(removed_mounts=(volume,), added_mounts=(mount,))
 
 
+def _add_patches(correction: Correction, step: ReleaseStep, *patches: str) -> ReleaseStep:
+    return mark_correction(correction, step, replace(step, patches=(*step.patches, *patches)))
+
+
 def correct_node(network: Network, step: ReleaseStep, role: Role, *, has_tessera: bool) -> ReleaseStep:
     """Return the release of a node that bevel-tui has deployed, with its corrections."""
     step = _correct_containers(network, step, role, has_tessera=has_tessera)
     # with the former defaults a pod has no DNS name until it is ready, and Besu resolves its peers when it starts
     probes = (PATIENT_LIVENESS, STARTUP_PROBE) if network.has_current_defaults else (PATIENT_LIVENESS,)
-    for correction, patches in ((PATIENT_PROBES, probes), (KEPT_POOL, (SAVED_POOL,)), (SAFE_BASE64, (JAVA_BASE64,))):
-        step = mark_correction(correction, step, replace(step, patches=(*step.patches, *patches)))
+    step = _add_patches(PATIENT_PROBES, step, *probes)
+    step = _add_patches(KEPT_POOL, step, SAVED_POOL)
+    step = _add_patches(SAFE_BASE64, step, JAVA_BASE64)
     if network.has_current_defaults:
-        step = mark_correction(LATE_DNS, step, replace(step, patches=(*step.patches, PEER_NAMES)))
+        step = _add_patches(LATE_DNS, step, PEER_NAMES)
     return correct_node_js(step)
 
 
@@ -91,14 +96,13 @@ def correct_node_js(step: ReleaseStep) -> ReleaseStep:
 
 def _correct_containers(network: Network, step: ReleaseStep, role: Role, *, has_tessera: bool) -> ReleaseStep:
     besu = f"{step.release}-besu"
-    step = mark_correction(RESTART_FOR_SETTINGS, step, replace(step, patches=(*step.patches, SETTINGS_CHECKSUM)))
+    step = _add_patches(RESTART_FOR_SETTINGS, step, SETTINGS_CHECKSUM)
     with_own_keys = {besu: _mount_one_key("tessera-keys", "/tessera", "tm.pub")} if has_tessera else {}
     if allowlist.PEER_FILTER in step.patches:
         with_own_keys[allowlist.CONTAINER] = _mount_one_key("besu-keys", "/keys", "nodekey")
     step = mark_correction(NEEDED_KEYS, step, correct_containers(step, with_own_keys))
-    if (
-        not network.has_current_defaults
-    ):  # its pods have no DNS name until they are ready, and may write wherever root can
+    # with the former defaults, pods have no DNS name until they are ready, and may write wherever root can
+    if not network.has_current_defaults:
         return step
     step = mark_correction(PROXY_PROBE, step, correct_containers(step, _probe_proxy(step)))
     step = correct_root(step, (besu, allowlist.CONTAINER))

@@ -16,13 +16,13 @@ from bevel_tui.platforms.besu.genesis import ADDITIONS_VALUE, GENESIS_ADDITIONS
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
+from bevel_tui.platforms.common.shared_names import whole_name
 from bevel_tui.platforms.ethereum.expected import expected_objects as ethereum
 from bevel_tui.platforms.ethereum.expected.expected_objects import (
     BESU,
     ENTER_PEERS,
     PEERS_AT_ONCE,
     enode_address,
-    fullname,
     tessera_name,
 )
 from bevel_tui.platforms.ethereum.expected.expected_pods import VERSION, charts
@@ -57,9 +57,8 @@ BEHAVIOURS: dict[str, ChartBehaviour] = charts(
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """The objects of a Besu release. Raises KeyError for a chart of another platform."""
     chart = Chart(step)
-    return shared_charts.with_placement(
-        {"besu-genesis": _make_genesis, "besu-node": _make_node}[step.chart](chart), chart
-    )
+    render = {"besu-genesis": _make_genesis, "besu-node": _make_node}[step.chart]
+    return shared_charts.with_placement(render(chart), chart)
 
 
 # ---------------------------------------------------------------- besu-genesis
@@ -78,7 +77,7 @@ def _make_genesis(chart: Chart) -> list[MutableObject]:
         removed=("besu-genesis", "besu-peers"),
         volumes=[manifest_builders.empty("generated-config")],
     )
-    job = next(one for one in objects if one["metadata"]["name"] == "besu-genesis-init")
+    job = next(manifest for manifest in objects if manifest["metadata"]["name"] == "besu-genesis-init")
     job["spec"]["template"]["spec"]["containers"][0]["env"][:0] = [
         {"name": ADDRESS_VARIABLE + file.rpartition("/")[2].replace("-", "_"), "value": ChartFile(file)}
         for file in sorted(chart.step.files)
@@ -105,7 +104,7 @@ def _genesis_script(chart: Chart) -> list[str]:
 
 def _make_node(chart: Chart) -> list[MutableObject]:
     release, namespace = chart.release, chart.namespace
-    name = fullname("besu-node", release)
+    name = whole_name("besu-node", release)
     privacy = chart.on("tessera.enabled")
     service, node_set = ethereum.service(chart, name), _node_set(chart, name, privacy)
     if UNREADY_ADDRESSES in chart.step.patches:
@@ -117,7 +116,7 @@ def _make_node(chart: Chart) -> list[MutableObject]:
     objects = [
         shared_charts.storage_class(chart),
         manifest_builders.config_map(f"{name}-besu-config", namespace, {"config.toml": _config_toml(chart, privacy)}),
-        ethereum.cleanup_hook(chart, name, _cleanup_script(chart, name)),
+        ethereum.cleanup_hook(chart, name, _cleanup_script(chart, name), chart.pull_secret),
         ethereum.key_hook(chart, name, _key_script(chart, name)),
         service,
         node_set,
@@ -245,17 +244,12 @@ def _node_set(chart: Chart, name: str, privacy: bool) -> MutableObject:
         besu["livenessProbe"] = dict(corrections.LIVENESS)
     if STARTUP_PROBE in chart.step.patches:
         besu["startupProbe"] = dict(corrections.STARTUP)
-    return ethereum.node_set(
-        chart,
-        BESU,
-        name,
-        besu,
-        [
-            *([confirmation] if has_changes else []),
-            manifest_builders.from_config_map("genesis", "besu-genesis", "genesis.json"),
-            manifest_builders.from_config_map("static-nodes", "besu-peers", "static-nodes.json"),
-            manifest_builders.from_config_map("besu-config", f"{name}-besu-config"),
-            manifest_builders.from_secret("besu-keys", f"{name}-keys"),
-            *([manifest_builders.from_secret("tessera-keys", f"{tessera_name(release)}-keys")] if privacy else []),
-        ],
-    )
+    volumes = [
+        *([confirmation] if has_changes else []),
+        manifest_builders.from_config_map("genesis", "besu-genesis", "genesis.json"),
+        manifest_builders.from_config_map("static-nodes", "besu-peers", "static-nodes.json"),
+        manifest_builders.from_config_map("besu-config", f"{name}-besu-config"),
+        manifest_builders.from_secret("besu-keys", f"{name}-keys"),
+        *([manifest_builders.from_secret("tessera-keys", f"{tessera_name(release)}-keys")] if privacy else []),
+    ]
+    return ethereum.node_set(chart, BESU, name, besu, volumes)

@@ -10,13 +10,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.besu import keys
 from bevel_tui.platforms.besu.names import releases
 from bevel_tui.platforms.besu.versions import read_settings
 from bevel_tui.platforms.common import release_steps
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.shared_names import full_name
-from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id, keys_id, namespace_id, release_id
+from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id, keys_id, namespace_id
+from bevel_tui.platforms.common.step_places import identify_release
 from bevel_tui.platforms.ethereum.names import besu_roles
 from bevel_tui.platforms.ethereum.patch_names import ALL_VALIDATORS
 from bevel_tui.records.network import Network, Organization
@@ -39,34 +41,32 @@ def can_found_together(network: Network) -> bool:
 def add_founding_validators(network: Network, steps: Sequence[Step]) -> list[Step]:
     """Return the steps of a new network with those that bring all addresses to its genesis."""
     first = founder(network)
-    genesis, *own_nodes = (_identify(network, first, release.name) for release in releases(network, first))
-    added: list[Step] = []
-    needs: dict[str, tuple[str, ...]] = {}
-    addresses: list[HandoffStep] = []
-    for organization in network.organizations[1:]:
-        for node in (release.name for release in releases(network, organization) if release.role == "validator"):
-            node_keys = _plan_keys(network, organization, node)
-            copy = _plan_handoff(node_keys, f"address-of-{node}", organization)
-            config_map = ObjectRef("v1", "ConfigMap", f"{full_name('besu-node', node)}-address", node_keys.namespace)
-            address = _plan_handoff(node_keys, f"address-of-{node}", first)
-            addresses.append(replace(address, target_step=genesis, target_file=f"{ADDRESS_FOLDER}/{node}"))
-            added += [node_keys, replace(copy, target_object=config_map), addresses[-1]]
-            needs[_identify(network, organization, node)] = (copy.id,)
-    needs[genesis] = tuple(address.id for address in addresses)
+    genesis, *own_nodes = (identify_release(network, first, release.name) for release in releases(network, first))
     # Validators without a quorum double their timeouts, so the founder's must not wait for another cluster's DNS records.
-    domains = tuple(dns_step_id(one.cluster) for one in network.organizations if besu_roles(one).validators)
-    needs |= dict.fromkeys(own_nodes, domains)
-    for step in steps:
-        if isinstance(step, ReleaseStep) and step.id == genesis:
-            files = tuple(str(address.target_file) for address in addresses)
-            added.append(replace(step, files=files, patches=(*step.patches, ALL_VALIDATORS)))
-        else:
-            added.append(step)
-    return [replace(step, needs=tuple(dict.fromkeys((*step.needs, *needs.get(step.id, ()))))) for step in added]
+    domains = tuple(dns_step_id(owner.cluster) for owner in network.organizations if besu_roles(owner).validators)
+    needs = dict.fromkeys(own_nodes, domains) | {genesis: ()}
+    planned: list[Step] = []
+    files: list[str] = []
+    for organization, release in names_and_ports.nodes(network):
+        if organization is first or release.role != "validator":
+            continue
+        node = release.name
+        node_keys = _plan_keys(network, organization, node)
+        config_map = ObjectRef("v1", "ConfigMap", f"{full_name('besu-node', node)}-address", node_keys.namespace)
+        copy = replace(_plan_handoff(node_keys, f"address-of-{node}", organization), target_object=config_map)
+        address = _plan_handoff(node_keys, f"address-of-{node}", first)
+        files.append(f"{ADDRESS_FOLDER}/{node}")
+        planned += [node_keys, copy, replace(address, target_step=genesis, target_file=files[-1])]
+        needs[identify_release(network, organization, node)] = (copy.id,)
+        needs[genesis] += (address.id,)
+    planned += [_add_files(step, files) if step.id == genesis else step for step in steps]
+    return [replace(step, needs=tuple(dict.fromkeys((*step.needs, *needs.get(step.id, ()))))) for step in planned]
 
 
-def _identify(network: Network, organization: Organization, release: str) -> str:
-    return release_id(organization.cluster, namespace_of(network, organization), release)
+def _add_files(genesis: Step, files: Sequence[str]) -> Step:
+    if not isinstance(genesis, ReleaseStep):
+        return genesis
+    return replace(genesis, files=tuple(files), patches=(*genesis.patches, ALL_VALIDATORS))
 
 
 def _plan_keys(network: Network, organization: Organization, node: str) -> KeysStep:

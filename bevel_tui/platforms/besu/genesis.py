@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
 from bevel_tui.platforms.ethereum.consensus_limits import REQUEST_TIMEOUT
 
@@ -15,19 +13,21 @@ _WEI_PER_ETHER = 10**18
 _SHORTEST_TIMEOUT = 4
 
 
-def build_additions(besu: Besu) -> dict[str, Any]:
+def build_additions(besu: Besu) -> dict[str, object]:
     """The fields of genesis.json that differ from the chart's. Empty for the chart's own genesis."""
     forks = FORKS[1 : FORKS.index(besu.evm_version) + 1]
-    config: dict[str, Any] = {f"{fork}Time": 0 for fork in forks}
+    config: dict[str, object] = {f"{fork}Time": 0 for fork in forks}
+    consensus = {}
     if "osaka" in forks:
         # Osaka would limit a transaction to 16.8 million gas, whatever a block can hold
-        config[besu.consensus] = {"pertxgaslimit": 0}
+        consensus["pertxgaslimit"] = 0
     if besu.empty_block_period and besu.consensus == "qbft":
         # Validators wait for an absent proposer for the empty period and then for the timeout, even with pending
         # transactions [besu: QbftBlockHeightManager.java].
         timeout = min(max(2 * besu.block_period, _SHORTEST_TIMEOUT), REQUEST_TIMEOUT)
-        periods = {"emptyblockperiodseconds": besu.empty_block_period, "requesttimeoutseconds": timeout}
-        config["qbft"] = {**config.get("qbft", {}), **periods}
+        consensus |= {"emptyblockperiodseconds": besu.empty_block_period, "requesttimeoutseconds": timeout}
+    if consensus:
+        config[besu.consensus] = consensus
     additions = {
         "config": config,
         "gasLimit": None if besu.gas_limit is None else hex(besu.gas_limit),

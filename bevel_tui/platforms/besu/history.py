@@ -10,7 +10,7 @@ import json
 import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
-from typing import Any, get_args
+from typing import get_args
 
 from bevel_tui.platforms.besu import running_rules
 from bevel_tui.platforms.besu.chain_rules import CONFIRMATION, ChainRules, RuleChange, State, choose_room
@@ -28,7 +28,7 @@ from bevel_tui.platforms.ethereum.history import MostValidators
 from bevel_tui.platforms.ethereum.names import besu_roles
 from bevel_tui.records.kubernetes.readiness import judge_readiness
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.objects import Object, get_pod_spec
+from bevel_tui.records.objects import JsonView, Object, Workload
 from bevel_tui.records.steps import ObjectRef
 
 _CHANGES_KEY, _GAS_TARGET_KEY = "rule-changes.json", "gas-target"
@@ -164,9 +164,9 @@ def _correct_changes(past: PermanentFacts, objects: Sequence[Object]) -> Permane
 def _correct_restrictions(past: PermanentFacts, objects: Sequence[Object]) -> PermanentFacts:
     """A preset without them then announces that it opens the network."""
     applied, known = past.applied, (past.deployed, past.applied)
-    if running_rules.has_allowlist(objects) and not any(read_settings(one).node_allowlist for one in known):
+    if running_rules.has_allowlist(objects) and not any(read_settings(network).node_allowlist for network in known):
         applied = _with_settings(applied, node_allowlist=True)
-    is_public = applied.gateway.type != "none" and all(one.exposure.rpc == "public" for one in known)
+    is_public = applied.gateway.type != "none" and all(network.exposure.rpc == "public" for network in known)
     if is_public and running_rules.has_token(objects):
         applied = applied.model_copy(update={"exposure": applied.exposure.model_copy(update={"rpc": "token"})})
     return past if applied is past.applied else replace(past, applied=applied)
@@ -180,7 +180,9 @@ def _find_last_confirmed(network: Network, objects: Mapping[str, Sequence[Object
     """The time of the latest change that the confirmations make count. 0 without one."""
     times = {name: running_rules.list_confirmed_times(own_objects) for name, own_objects in objects.items()}
     for time in sorted(set[int]().union(*times.values()), reverse=True):
-        unconfirmed = [one for one in network.organizations if one.name in times and time not in times[one.name]]
+        unconfirmed = [
+            owner for owner in network.organizations if owner.name in times and time not in times[owner.name]
+        ]
         if not _keeps_former_rules(network, unconfirmed):
             return time
     return 0
@@ -242,14 +244,7 @@ def _settle_last_change(past: PermanentFacts, now: float, read: Read) -> BesuHis
         return ledger
     *earlier, change = ledger.changes
     network = past.applied
-    jobs = {one.name: _find_job(network, one, change, read) for one in network.organizations}
-    unconfirmed = [
-        organization
-        for organization in network.organizations
-        if read(organization.cluster, _locate(network, organization, "v1", "Secret", change.secret)) is None
-        and not _is_ready(jobs[organization.name])  # the volumes remember a confirmation whose Secret is lost
-    ]
-    has_begun = len(unconfirmed) < len(network.organizations) or any(jobs.values())
+    unconfirmed, has_begun = _read_confirmations(network, change, read)
     if unconfirmed and has_begun and now < change.confirm_by + _CLOCK_TOLERANCE:
         return ledger  # it can still be confirmed everywhere
     if _keeps_former_rules(network, unconfirmed):
@@ -258,19 +253,32 @@ def _settle_last_change(past: PermanentFacts, now: float, read: Read) -> BesuHis
     return replace(ledger, changes=(*earlier, replace(change, state="confirmed")))
 
 
+def _read_confirmations(network: Network, change: RuleChange, read: Read) -> tuple[list[Organization], bool]:
+    """The organizations that have not confirmed a change, and whether a run has begun to confirm it."""
+    unconfirmed, has_begun = [], False
+    for organization in network.organizations:
+        job = _find_job(network, organization, change, read)
+        secret = read(organization.cluster, _locate(network, organization, "v1", "Secret", change.secret))
+        if secret is None and not _is_ready(job):  # the volumes remember a confirmation whose Secret is lost
+            unconfirmed.append(organization)
+        if secret is not None or job:
+            has_begun = True
+    return unconfirmed, has_begun
+
+
 def _locate(network: Network, organization: Organization, api_version: str, kind: str, name: str) -> ObjectRef:
     return ObjectRef(api_version, kind, name, namespace_of(network, organization))
 
 
 def _is_ready(workload: Object | None) -> bool:
-    return bool(workload) and judge_readiness(str((workload or {}).get("kind")), workload).state == "ready"
+    return bool(workload) and judge_readiness(Workload(workload).kind, workload).state == "ready"
 
 
 def _find_job(network: Network, organization: Organization, change: RuleChange, read: Read) -> Object | None:
     """The Job that waits for this change. It starts after the confirmation, or writes that itself."""
     job = read(organization.cluster, _locate(network, organization, "batch/v1", "Job", CONFIRMATION))
-    containers = get_pod_spec(job or {}).get("containers", ())
-    is_own = any({"name": "SECRET", "value": change.secret} in container.get("env", ()) for container in containers)
+    variable = {"name": "SECRET", "value": change.secret}
+    is_own = any(variable in container.env for container in Workload(job).pod_spec.containers)
     return job if is_own else None
 
 
@@ -292,7 +300,7 @@ def _find_leavers(past: PermanentFacts, wanted: Network, read: Read) -> dict[Mem
     """The StatefulSet of each validator of this operator that has left the preset. No plan installs or repairs it."""
     staying = set(list_nodes(wanted, "validator"))
     foreign_names = {organization.name for organization in wanted.organizations if not organization.managed}
-    own = {one.name: one for one in past.applied.organizations if one.managed and one.state == "new"}
+    own = {owner.name: owner for owner in past.applied.organizations if owner.managed and owner.state == "new"}
     return {
         Member(name, node): _read_node(past.applied, own[name], node, read)
         for name, node in list_nodes(past.applied, "validator")
@@ -319,13 +327,13 @@ def to_data(ledger: BesuHistory) -> dict[str, str]:
 
 def of_data(data: Mapping[str, str], founding: Network) -> BesuHistory:
     """Read the history from these entries. Raises ValueError, KeyError or TypeError for invalid data."""
-    changes = tuple(_read_change(entry) for entry in json.loads(data.get(_CHANGES_KEY) or "[]"))
+    changes = tuple(_read_change(JsonView(entry)) for entry in json.loads(data.get(_CHANGES_KEY) or "[]"))
     ledger = BesuHistory(changes=changes, has_gas_target=_GAS_TARGET_KEY in data)
     count = data.get(_COUNT_KEY, "").partition(";")[0]
     return _with_validators(ledger, history.of_data({**data, _COUNT_KEY: count}, founding))
 
 
-def _read_change(entry: Mapping[str, Any]) -> RuleChange:
+def _read_change(entry: JsonView) -> RuleChange:
     """The data may come from another operator's bundle, and the values reach a shell script."""
     rules = ChainRules.of(Besu.model_validate({**entry["rules"], "type": "besu"}))
     if entry["state"] not in get_args(State):

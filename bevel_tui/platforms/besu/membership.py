@@ -17,7 +17,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import Any, Literal
+from typing import Literal
 
 from bevel_tui.platforms.besu import membership_chart
 from bevel_tui.platforms.besu.membership_chart import CHART, NODES_KEY, OWN_VARIABLE, name_variable
@@ -27,7 +27,8 @@ from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
 from bevel_tui.platforms.common.shared_names import full_name
-from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id, release_id
+from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id
+from bevel_tui.platforms.common.step_places import identify_release, place_handoff, place_release
 from bevel_tui.platforms.ethereum.consensus_limits import idle_period
 from bevel_tui.platforms.ethereum.names import besu_roles
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, HTTP_PORT
@@ -75,16 +76,23 @@ class _AdmissionRound:
         steps: list[Step] = [self._plan_announcement(source) for source in sources]
         admissions = []
         for organization in organizations:
-            handoffs = [self._plan_handoff(source, organization) for source in sources if source is not organization]
+            others = [source for source in sources if source is not organization]
+            handoffs = [self._plan_handoff(source, organization) for source in others]
             steps += handoffs
-            admissions.append(self._plan_admission(organization, sources, handoffs))
+            admissions.append(self._plan_admission(organization, others, handoffs, is_source=organization in sources))
+        return [*steps, *self._choose_waits(organizations, admissions)]
+
+    def _choose_waits(
+        self, organizations: Sequence[Organization], admissions: Sequence[ReleaseStep]
+    ) -> list[ReleaseStep]:
+        """The admissions of these organizations, of which only the necessary ones wait for their Jobs."""
         if all(organization.managed for organization in organizations):
             # only the last one waits for the votes, so that tools can install them one after the other
             first, *others = admissions
             last = replace(first, needs=(*first.needs, *(step.id for step in others)))
-            return [*steps, *map(without_wait, others), last]
+            return [*map(without_wait, others), last]
         # Other operators vote when they deploy. But a validator must not be uninstalled before it is voted out.
-        return steps + [
+        return [
             admission if self._list_former(organization) else without_wait(admission)
             for organization, admission in zip(organizations, admissions, strict=True)
         ]
@@ -113,14 +121,14 @@ class _AdmissionRound:
         name = full_name(node.chart, node.name)
         return f"{name}-0.{name}.{namespace_of(self.network, organization)}.svc.cluster.local"
 
-    def _identify(self, organization: Organization, release: str) -> str:
-        return release_id(organization.cluster, namespace_of(self.network, organization), release)
-
     def _list_needs(self, organization: Organization) -> tuple[str, ...]:
         """With the allowlist, a node has no peers before it is admitted, so the round for all nodes cannot wait for it."""
         genesis, *nodes = releases(self.network, organization)
         earlier = [genesis] if self.subject == "nodes" else nodes
-        return (*(self._identify(organization, release.name) for release in earlier), dns_step_id(organization.cluster))
+        return (
+            *(identify_release(self.network, organization, release.name) for release in earlier),
+            dns_step_id(organization.cluster),
+        )
 
     def _plan_announcement(self, organization: Organization) -> ReleaseStep:
         wanted = self._list_wanted(organization)
@@ -150,55 +158,62 @@ class _AdmissionRound:
         namespace = namespace_of(self.network, source)
         return HandoffStep(
             id=handoff_id(self._name_set(source), source.name, target.name),
-            cluster=source.cluster,
-            namespace=namespace,
-            organization=source.name,
-            managed=source.managed and target.managed,
-            needs=(self._identify(source, f"announce-{self.subject}"),),
+            **place_handoff(self.network, source, target),
+            needs=(identify_release(self.network, source, f"announce-{self.subject}"),),
             estimate=0.2,
             source=ObjectRef("v1", "ConfigMap", f"besu-own-{self.subject}", namespace),
             key=NODES_KEY,
-            target_cluster=target.cluster,
-            target_step=self._identify(target, f"admit-{self.subject}"),
+            target_step=identify_release(self.network, target, f"admit-{self.subject}"),
             target_file=f"files/{source.name}.json",
         )
 
     def _plan_admission(
-        self, organization: Organization, sources: Sequence[Organization], handoffs: Sequence[HandoffStep]
+        self,
+        organization: Organization,
+        others: Sequence[Organization],
+        handoffs: Sequence[HandoffStep],
+        *,
+        is_source: bool,
     ) -> ReleaseStep:
-        others = [source for source in sources if source is not organization]
-        variables = [(name_variable(index), source) for index, source in enumerate(others)]
-        is_source = len(others) < len(sources)
+        """`handoffs` bring the announcements of the `others`. `is_source`: the organization has one, too."""
+        sources = {name_variable(index): source for index, source in enumerate(others)}
+        needs = [handoff.id for handoff in handoffs]
         if is_source:
-            variables.append((OWN_VARIABLE, organization))
+            sources[OWN_VARIABLE] = organization
+            needs.insert(0, identify_release(self.network, organization, f"announce-{self.subject}"))
+        environment = self._describe_admission(organization, sources)
+        values = {"environment": environment, "ownAnnouncement": f"besu-own-{self.subject}" if is_source else ""}
+        step = self._plan_job(organization, "admit", values, environment["KNOWN"])
+        step = replace(
+            step,
+            needs=(*step.needs, *needs),
+            waits=self._wait_for_names(organization, others),
+            files=tuple(str(handoff.target_file) for handoff in handoffs),
+            waits_up_to=self._estimate_votes() if self.subject == "validators" else 0,
+            about="connect to the nodes of the preset" if self.subject == "nodes" else "vote on the validators",
+        )
+        return finish_job(step)
+
+    def _describe_admission(self, organization: Organization, sources: Mapping[str, Organization]) -> dict[str, str]:
+        """The Job's environment. `sources` are by the variable with their announcement."""
         consensus = read_settings(self.network).consensus
-        environment = {
-            "SOURCES": json.dumps([{"variable": name, "hosts": self._map_hosts(source)} for name, source in variables]),
-            "KNOWN": f"besu-known-{self.subject}",
-            "URLS": join_urls(
-                self.network, organization, [*self._list_nodes(organization), *self._list_former(organization)]
+        nodes = [*self._list_nodes(organization), *self._list_former(organization)]
+        return {
+            "SOURCES": json.dumps(
+                [{"variable": name, "hosts": self._map_hosts(owner)} for name, owner in sources.items()]
             ),
+            "KNOWN": f"besu-known-{self.subject}",
+            "URLS": join_urls(self.network, organization, nodes),
             "LIST_METHOD": _LIST_METHODS[consensus],
             "VOTE_METHOD": METHODS["besu", consensus] if self.subject == "validators" else "",
         }
-        values = {"environment": environment, "ownAnnouncement": f"besu-own-{self.subject}" if is_source else ""}
-        step = self._plan_job(organization, "admit", values, environment["KNOWN"])
-        own_announcement = (self._identify(organization, f"announce-{self.subject}"),) if is_source else ()
-        # Besu resolves the name of a peer once
+
+    def _wait_for_names(self, organization: Organization, others: Sequence[Organization]) -> tuple[StepNeed, ...]:
+        """Besu resolves the name of a peer once."""
         names = tuple(host for source in others for host in self._map_hosts(source).values())
-        is_exposed = self.network.gateway.type != "none"
-        return finish_job(
-            replace(
-                step,
-                needs=(*step.needs, *own_announcement, *(handoff.id for handoff in handoffs)),
-                waits=(StepNeed(dns_step_id(organization.cluster), "resolved", names=names),)
-                if is_exposed and names
-                else (),
-                files=tuple(str(handoff.target_file) for handoff in handoffs),
-                waits_up_to=self._estimate_votes() if self.subject == "validators" else 0,
-                about="connect to the nodes of the preset" if self.subject == "nodes" else "vote on the validators",
-            )
-        )
+        if self.network.gateway.type == "none" or not names:
+            return ()
+        return (StepNeed(dns_step_id(organization.cluster), "resolved", names=names),)
 
     def _estimate_votes(self) -> float:
         """Seconds for the most votes that a run can need. A block has one vote, and a change needs one of each proposer."""
@@ -208,7 +223,9 @@ class _AdmissionRound:
     def _map_hosts(self, organization: Organization) -> dict[str, str]:
         return {node.name: self._name_host(organization, node) for node in self._list_wanted(organization)}
 
-    def _plan_job(self, organization: Organization, action: str, values: dict[str, Any], product: str) -> ReleaseStep:
+    def _plan_job(
+        self, organization: Organization, action: str, values: Mapping[str, object], product: str
+    ) -> ReleaseStep:
         release, needs = f"{action}-{self.subject}", self._list_needs(organization)
         step = plan_job(self.network, organization, release, values, self.account, needs)
         return replace(step, produces=(Produced(ObjectRef("v1", "ConfigMap", product, step.namespace), (NODES_KEY,)),))
@@ -225,23 +242,17 @@ def plan_job(
     network: Network,
     organization: Organization,
     release: str,
-    values: Mapping[str, Any],
+    values: Mapping[str, object],
     account: str,
     needs: tuple[str, ...],
 ) -> ReleaseStep:
     """A release of `membership_chart`, whose name begins with its action. Pass the result to `finish_job`."""
-    namespace = namespace_of(network, organization)
     placement = shared_chart_values.placement_values(network)
     global_values = {"serviceAccountName": account, **({"placement": placement} if placement else {})}
     action = release.partition("-")[0]
     return ReleaseStep(
-        id=release_id(organization.cluster, namespace, release),
-        cluster=organization.cluster,
-        namespace=namespace,
-        organization=organization.name,
-        managed=organization.managed,
+        **place_release(network, organization, release),
         needs=needs,
-        release=release,
         chart=CHART,
         chart_version=membership_chart.VERSION,
         origin="own",

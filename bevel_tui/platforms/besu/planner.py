@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 from dataclasses import replace
-from typing import Any, cast
+from typing import Any
 
 from bevel_tui.platforms.besu import containers, expected_objects, keys, versions
 from bevel_tui.platforms.besu.chain_rule_steps import add_confirmations
@@ -22,12 +22,13 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import founder, is_joining, namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.shared_names import full_name
+from bevel_tui.platforms.common.step_places import Ports, name_account
 from bevel_tui.platforms.ethereum import monitoring, passwords
 from bevel_tui.platforms.ethereum.besu_settings import HIGHEST_GAS_LIMIT, Besu
 from bevel_tui.platforms.ethereum.history import list_voters
 from bevel_tui.platforms.ethereum.names import has_tessera
 from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING, PEER_RETRY
-from bevel_tui.platforms.ethereum.planner import EthereumPlanner, FounderFile, Ports
+from bevel_tui.platforms.ethereum.planner import EthereumPlanner, FounderFile
 from bevel_tui.platforms.ethereum.rpc_interfaces import BESU_PUBLIC_APIS
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
@@ -54,13 +55,9 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 
 def steps(network: Network, ports: Ports | None = None, past: PermanentFacts | None = None) -> tuple[Step, ...]:
     """All steps of a Besu network except the gateways'. `ports`: p2p port by (cluster, namespace, release)."""
-    account = _name_account(network)
+    account = name_account(network)
     planned = (*_BesuPlanner.plan(network, ports, past), *plan_membership(network, list_voters(past, network), account))
     return tuple(add_confirmations(network, past, planned, account))
-
-
-def _name_account(network: Network) -> str:
-    return "bevel-auth" if network.vault is None else "vault-auth"
 
 
 #: the JSON-RPC interfaces in the chart's default values, and Clique's [besu-node/values.yaml]
@@ -79,7 +76,7 @@ class _BesuPlanner(EthereumPlanner):
 
     @property
     def besu(self) -> Besu:
-        return cast("Besu", self.network.platform)
+        return versions.read_settings(self.network)
 
     @property
     def in_genesis(self) -> Besu:
@@ -92,15 +89,12 @@ class _BesuPlanner(EthereumPlanner):
 
     @property
     def handed(self) -> tuple[FounderFile, ...]:
-        required_files = (
-            FounderFile("genesis", "besu-genesis", "genesis.json", "files/genesis.json"),
-            FounderFile("static-nodes", "besu-peers", "static-nodes.json", "files/static-nodes.json"),
-        )
+        required_files = super().handed
         bootnodes = FounderFile("bootnodes", "besu-bootnodes", "bootnodes-json", "files/bootnodes.json")
         return (*required_files, bootnodes) if self.besu.bootnodes else required_files
 
     def account(self) -> str:
-        return _name_account(self.network)
+        return name_account(self.network)
 
     def list_traits(self, organization: Organization, release: NamedRelease) -> dict[str, bool]:
         for_version = versions.list_patches(self.network, self.founding, has_tessera=has_tessera(self.network, release))
@@ -141,17 +135,6 @@ class _BesuPlanner(EthereumPlanner):
         forms = (EarlierForm(step.values, patches), *super().earlier_forms(values, replace(step, patches=patches)))
         return tuple(replace(form, values=_drop_cpu_limit(form.values)) for form in forms)
 
-    def raw_genesis(self) -> dict[str, Any]:
-        return {
-            "config": {
-                "chainId": self.besu.chain_id,
-                "algorithm": {
-                    "consensus": self.besu.consensus,
-                    "blockperiodseconds": self.in_genesis.block_period,
-                },
-            }
-        }
-
     def genesis_products(self, namespace: str, validators: int) -> tuple[Produced, ...]:
         """The ConfigMaps and Secrets that the genesis Job writes. They are kept as long as the chain data."""
         maps = (
@@ -168,16 +151,12 @@ class _BesuPlanner(EthereumPlanner):
             products += [Produced(address, ("address",), keep=True), _produced_keys(name, namespace)]
         return tuple(products)
 
-    def own_values(self, organization: Organization, release: NamedRelease) -> dict[str, Any]:
+    def own_values(self, organization: Organization, release: NamedRelease) -> dict[str, object]:
         besu = self.besu
         first = releases(self.network, founder(self.network))[1]
         bootnode = besu.bootnodes and release.name == first.name and not is_joining(self.network, organization)
         password = passwords.choose_value(self.network, organization)
-        # the chart does not enable Clique's interface, which is necessary for votes and for the list of signers
-        apis = CLIQUE_APIS if besu.consensus == "clique" else None
-        if organization.is_closed:
-            is_removed = versions.has_change(versions.read_version(self.network), "no_privacy_apis")
-            apis = json.dumps([api for api in BESU_PUBLIC_APIS if not (is_removed and api in versions.PRIVACY_APIS)])
+        apis = self.choose_apis(organization)
         # another spelling would restart a running node
         repository = "docker.io/hyperledger/besu" if self.network.has_current_defaults else "hyperledger/besu"
         history = read_history(self.past)
@@ -201,6 +180,14 @@ class _BesuPlanner(EthereumPlanner):
             },
         }
 
+    def choose_apis(self, organization: Organization) -> str | None:
+        """The JSON-RPC interfaces of an organization's nodes. None: the chart's default."""
+        if organization.is_closed:
+            is_removed = versions.has_change(versions.read_version(self.network), "no_privacy_apis")
+            return json.dumps([api for api in BESU_PUBLIC_APIS if not (is_removed and api in versions.PRIVACY_APIS)])
+        # the chart does not enable Clique's interface, which is necessary for votes and for the list of signers
+        return CLIQUE_APIS if self.besu.consensus == "clique" else None
+
     def node_products(self, organization: Organization, release: NamedRelease) -> tuple[Produced, ...]:
         namespace = namespace_of(self.network, organization)
         name = full_name("besu-node", release.name)
@@ -209,7 +196,7 @@ class _BesuPlanner(EthereumPlanner):
         return (_produced_keys(name, namespace), Produced(address, ("address",)))
 
 
-def _drop_cpu_limit(values: Mapping[str, Any]) -> dict[str, Any]:
+def _drop_cpu_limit(values: Mapping[str, Any]) -> dict[str, object]:
     settings = {key: value for key, value in values["node"]["besu"].items() if key != "resources"}
     return {**values, "node": {**values["node"], "besu": settings}}
 

@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from itertools import product
 
 from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.besu import versions
 from bevel_tui.platforms.common import organizations
-from bevel_tui.platforms.common.naming import NamedRelease
+from bevel_tui.platforms.common.naming import NamedRelease, PortMap
 from bevel_tui.platforms.common.versions.supported_node_versions import CANNOT_START, format_version
 from bevel_tui.platforms.common.versions.version_facts import read_current
 from bevel_tui.platforms.ethereum import names as ethereum
 from bevel_tui.platforms.ethereum import rules
 from bevel_tui.platforms.ethereum.besu_settings import Besu
-from bevel_tui.records.network import Network
+from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
 
 #: release names end with a number, and `validator-1` is part of `validator-10`
@@ -54,41 +55,45 @@ def check_release_names(network: Network) -> Iterator[PresetProblem]:
     if not isinstance(network.platform, Besu):
         return
     ports = names_and_ports.p2p_ports(network)
-    entries = [
-        [
-            (
-                release,
-                "\n".join(f"enode://@{a}" for a in ethereum.enode_addresses(network, organization, release, ports)),
-            )
-            for release in names_and_ports.releases(network, organization)
-            if release.chart == "besu-node" and release.index < MOST_PER_ROLE
-        ]
-        for organization in network.organizations
+    enodes = [_list_enodes(network, organization, ports) for organization in network.organizations]
+    for (i, own), (j, others) in product(enumerate(enodes), repeat=2):
+        if conflict := _find_conflict(own, others):
+            yield _report_substring(network, i, j, *conflict)
+
+
+def _list_enodes(network: Network, organization: Organization, ports: PortMap) -> list[tuple[NamedRelease, str]]:
+    """An organization's nodes, each with its entries in the list of peers."""
+    return [
+        (
+            node,
+            "\n".join(
+                f"enode://@{address}" for address in ethereum.enode_addresses(network, organization, node, ports)
+            ),
+        )
+        for node in names_and_ports.releases(network, organization)
+        if node.chart == "besu-node" and node.index < MOST_PER_ROLE
     ]
-    organization_texts = ["\n".join(text for _, text in organization_entries) for organization_entries in entries]
-    for i, own_entries in enumerate(entries):
-        for j, other_entries in enumerate(entries):
-            release_pair = next(
-                (
-                    (release, victim)
-                    for release, _ in own_entries
-                    if release.name in organization_texts[j]
-                    for victim, text in other_entries
-                    if victim.name != release.name and release.name in text
-                ),
-                None,
-            )
-            if release_pair:
-                yield _report_substring(network, i, j, *release_pair)
+
+
+def _find_conflict(
+    own: Sequence[tuple[NamedRelease, str]], others: Sequence[tuple[NamedRelease, str]]
+) -> tuple[NamedRelease, NamedRelease] | None:
+    """The first own node whose name occurs in the entries of another node, and that node."""
+    all_entries = "\n".join(entries for _, entries in others)
+    for release, _ in own:
+        if release.name not in all_entries:  # one search is enough for most pairs of a large network
+            continue
+        for victim, entries in others:
+            if victim.name != release.name and release.name in entries:
+                return release, victim
+    return None
 
 
 def _report_substring(network: Network, i: int, j: int, release: NamedRelease, victim: NamedRelease) -> PresetProblem:
     """The problem for a release name that occurs in an enode of another or the same organization."""
     organization, other_organization = network.organizations[i], network.organizations[j]
-    namespace, domain = (
-        organizations.namespace_of(network, other_organization),
-        organizations.domain_of(network, other_organization) or "",
-    )
+    namespace = organizations.namespace_of(network, other_organization)
+    domain = organizations.domain_of(network, other_organization) or ""
     path: YamlPath
     if release.name in namespace:
         path = ("organizations", j, "namespace" if other_organization.namespace else "name")
@@ -107,8 +112,8 @@ def _report_substring(network: Network, i: int, j: int, release: NamedRelease, v
     )
 
 
-def check_genesis(network: Network) -> Iterator[PresetProblem]:
-    """The version must have the fork, and an account has one balance."""
+def check_fork(network: Network) -> Iterator[PresetProblem]:
+    """The version must have the fork."""
     besu = network.platform
     if not isinstance(besu, Besu):
         return
@@ -124,6 +129,13 @@ def check_genesis(network: Network) -> Iterator[PresetProblem]:
     elif is_known and (corrected := versions.find_fork_correction(version, besu.evm_version)):
         message = f"Besu {besu.version} cannot run {besu.evm_version}; use {format_version(corrected)} or later"
         yield error(CANNOT_START, ("platform", "evm_version"), message)  # a chain that has it already may keep it
+
+
+def check_accounts(network: Network) -> Iterator[PresetProblem]:
+    """An account has one balance, and its address a valid checksum."""
+    besu = network.platform
+    if not isinstance(besu, Besu):
+        return
     addresses = [account.address.lower() for account in besu.accounts]
     for index, address in enumerate(addresses):
         path, stated = ("platform", "accounts", index, "address"), besu.accounts[index].address
@@ -161,4 +173,4 @@ def check_allowlist(network: Network) -> Iterator[PresetProblem]:
         )
 
 
-RULES = (*rules.RULES, check_node_counts, check_release_names, check_genesis, check_allowlist)
+RULES = (*rules.RULES, check_node_counts, check_release_names, check_fork, check_accounts, check_allowlist)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -16,7 +16,7 @@ from bevel_tui.platforms.besu import allowlist
 from bevel_tui.platforms.besu.chain_rules import ChainRules, RuleChange, build_node_values, find_change_time
 from bevel_tui.platforms.ethereum.besu_settings import FORKS, HIGHEST_GAS_LIMIT, Besu
 from bevel_tui.platforms.ethereum.rpc_interfaces import TOKEN_PORT
-from bevel_tui.records.objects import Object, get_name, get_pod_spec
+from bevel_tui.records.objects import ContainerSpec, JsonView, KubeObject, Object, Workload
 
 _CALL = re.compile(r"^ *apply_chain_rules '([^']*)' '([^']*)' (\d+) ", re.MULTILINE)
 _GAS_TARGET = re.compile(r"export BESU_TARGET_GAS_LIMIT=(\d+)")
@@ -35,23 +35,23 @@ class NodeRules(NamedTuple):
     latest: str = ""
 
 
-def _list_containers(objects: Iterable[Object]) -> list[Object]:
-    pods = [get_pod_spec(obj) for obj in objects if obj["kind"] == "StatefulSet"]
-    return [container for pod in pods for container in pod.get("containers", ())]
+def _list_containers(objects: Iterable[Object]) -> list[ContainerSpec]:
+    stateful_sets = (workload for workload in map(Workload, objects) if workload.kind == "StatefulSet")
+    return [container for workload in stateful_sets for container in workload.pod_spec.containers]
 
 
 def _join_scripts(objects: Iterable[Object]) -> str:
-    return "\n".join(str(text) for container in _list_containers(objects) for text in container.get("args") or ())
+    return "\n".join(text for container in _list_containers(objects) for text in container.texts("args"))
 
 
 def has_allowlist(objects: Iterable[Object]) -> bool:
     """Whether a StatefulSet admits only the nodes of the preset."""
-    return any(container["name"] == allowlist.CONTAINER for container in _list_containers(objects))
+    return any(container.name == allowlist.CONTAINER for container in _list_containers(objects))
 
 
 def has_token(objects: Iterable[Object]) -> bool:
     """Whether a StatefulSet asks its clients for the token."""
-    ports = (port for container in _list_containers(objects) for port in container.get("ports") or ())
+    ports = (port for container in _list_containers(objects) for port in container.ports)
     return any(port.get("containerPort") == TOKEN_PORT for port in ports)
 
 
@@ -70,14 +70,16 @@ def find_gas_target(objects: Iterable[Object]) -> int | None:
 
 def list_confirmed_times(objects: Iterable[Object]) -> set[int]:
     """The times of the changes that these Secrets confirm."""
-    matches = (_CONFIRMATION.fullmatch(get_name(obj)) for obj in objects if obj["kind"] == "Secret")
+    matches = (_CONFIRMATION.fullmatch(obj.name) for obj in map(KubeObject, objects) if obj.kind == "Secret")
     return {int(match[1]) for match in matches if match}
 
 
 def read_genesis(objects: Iterable[Object], presumed: Besu) -> Besu:
     """The `presumed` settings with what the genesis states. They stay as they are without a readable genesis."""
     try:
-        config_map = next(obj for obj in objects if (obj["kind"], get_name(obj)) == ("ConfigMap", "besu-genesis"))
+        config_map = next(
+            obj for obj in map(KubeObject, objects) if (obj.kind, obj.name) == ("ConfigMap", "besu-genesis")
+        )
         genesis = json.loads(config_map["data"]["genesis.json"])
         config = genesis["config"]
         consensus = next(name for name in ("qbft", "ibft2", "clique") if name in config)
@@ -102,7 +104,7 @@ def with_gas_limit(besu: Besu, limit: int) -> Besu:
     return besu.model_copy(update={"gas_limit": None if limit == HIGHEST_GAS_LIMIT else limit})
 
 
-def _find_last_fork(config: Object, time: int) -> str | None:
+def _find_last_fork(config: Mapping[str, object], time: int) -> str | None:
     return next((fork for fork in reversed(FORKS) if config.get(f"{fork}Time") == time), None)
 
 
@@ -112,7 +114,7 @@ def rebuild_changes(founded: Besu, node: NodeRules, confirmed: Collection[int], 
     The latest one is only proposed, because the confirmations decide whether it counts.
     """
     try:
-        config = json.loads("{" + node.latest.removesuffix(",") + "}")
+        config = JsonView(json.loads("{" + node.latest.removesuffix(",") + "}"))
         *earlier, latest = _list_changes(founded, config, sorted(confirmed), room)
     except _MALFORMED:
         return ()
@@ -121,9 +123,9 @@ def rebuild_changes(founded: Besu, node: NodeRules, confirmed: Collection[int], 
     return changes if (values["former"], values["latest"]) == (node.former, node.latest) else ()
 
 
-def _list_changes(founded: Besu, config: Object, confirmed: list[int], room: int) -> list[RuleChange]:
+def _list_changes(founded: Besu, config: JsonView, confirmed: list[int], room: int) -> list[RuleChange]:
     """A chain uses block numbers only before its first fork, so they sort before the times."""
-    transitions = {int(one["block"]): one for one in config.get("transitions", {}).get(founded.consensus, ())}
+    transitions = {int(entry["block"]): entry.json for entry in config.parts("transitions", founded.consensus)}
     points = sorted({*transitions, *(int(config[key]) for key in config if key.endswith("Time"))})
     times_of_blocks = (time for time in confirmed if time not in points)
     changes, settings = [], {name: getattr(founded, name) for name in (*_PERIODS.values(), "evm_version")}

@@ -5,7 +5,7 @@ Bevel's chart was written for 23.10.2. A version that it starts by itself gets n
 
 from __future__ import annotations
 
-from typing import Any, cast
+from typing import cast
 
 from bevel_tui.platforms.common.versions import version_facts
 from bevel_tui.platforms.common.versions.supported_node_versions import Version, format_version, parse_version
@@ -63,7 +63,7 @@ def list_working_forks(version: Version | None, consensus: str) -> list[str]:
     return [fork for fork in list_forks(version, consensus) if find_fork_correction(version, fork) is None]
 
 
-def choose_new_settings(network: Network) -> dict[str, Any]:
+def choose_new_settings(network: Network) -> dict[str, object]:
     """The newest version that has the network's features, and the newest fork that its version has."""
     besu = read_settings(network)
     choices = (besu.consensus, besu.transaction_manager)

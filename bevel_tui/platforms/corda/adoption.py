@@ -7,14 +7,19 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from urllib.parse import urlsplit
 
+from bevel_tui.platforms.common.adopted_nodes import (
+    choose_version,
+    list_installed,
+    name_numbered,
+    name_single,
+    put_first,
+)
 from bevel_tui.platforms.common.adoption_records import (
     AdoptedMember,
     AdoptedNamespace,
     Description,
     InstalledRelease,
     as_planned,
-    given_names,
-    natural_key,
 )
 
 DECIDED = {"corda-node": ("image.corda.tag",)}
@@ -63,20 +68,13 @@ class CordaCharts:
             raise ValueError(
                 f"the doorman for {place_names} is in another cluster; add the context of the organization that runs it"
             )
-        nodes = [node for place in places for node in place.of(self.node)]
-        tags = sorted({tag for node in nodes if (tag := node.text(self.tag))}, key=natural_key)
+        nodes = list_installed(places, self.node)
+        settings, unknown = choose_version(nodes, self.tag, "nodes are running versions")
         notaries = [node for node in nodes if _is_notary(node)]
-        several = f"nodes are running versions {', '.join(tags)}; the preset uses the latest of these"
-        return Description(
-            platform={
-                **({"version": tags[-1]} if tags else {}),
-                **(
-                    {"validating": False} if notaries and not notaries[0].on("nodeConf.notary.validating", True) else {}
-                ),
-            },
-            members=[self._member(place) for place in sorted(places, key=lambda place: place is not founder)],
-            unknown=[("platform.version", several)] if len(tags) > 1 else [],
-        )
+        if notaries and not notaries[0].on("nodeConf.notary.validating", True):
+            settings["validating"] = False
+        members = [self._member(place) for place in put_first(founder, places)]
+        return Description(platform=settings, members=members, unknown=unknown)
 
     def _member(self, place: AdoptedNamespace) -> AdoptedMember:
         name = place.organization
@@ -85,34 +83,27 @@ class CordaCharts:
         subject = next((text for node in (*nodes, *notaries) if (text := node.text("nodeConf.legalName"))), "")
         names: dict[str, str] = {}
         for chart, planned in self.planned.items():
-            names |= given_names([planned.format(name)], [release.name for release in place.of(chart)][:1])
+            names |= name_single(planned.format(name), place.of(chart))
         return AdoptedMember(
             place=place,
             name=name,
             nodes={"notaries": len(notaries), "nodes": len(nodes)},
-            names={
-                **names,
-                **given_names(_list_numbered_names("notary", name, notaries), [node.name for node in notaries]),
-                **given_names(_list_numbered_names("node", name, nodes), [node.name for node in nodes]),
-            },
-            ports={
-                node.name: port
-                for node in (*notaries, *nodes)
-                if node.text("global.proxy.provider") == "ambassador"
-                and (port := self.port or int(node.value("global.proxy.p2p", 0)))
-            },
+            names=names | name_numbered(f"notary-{name}", notaries) | name_numbered(f"node-{name}", nodes),
+            ports={node.name: port for node in (*notaries, *nodes) if (port := self._read_port(node))},
             more={"subject": subject} if _SUBJECT.fullmatch(subject) else {},
         )
+
+    def _read_port(self, node: InstalledRelease) -> int:
+        """The port that a node publishes at its gateway. 0 without one."""
+        if node.text("global.proxy.provider") != "ambassador":
+            return 0
+        return self.port or int(node.value("global.proxy.p2p", 0))
 
 
 def _is_notary(node: InstalledRelease) -> bool:
     """Whether a node is a notary. Enterprise has notary values only for notaries; open source has a switch."""
     settings = node.value("nodeConf.notary")
     return bool(settings) and bool(settings.get("enabled", True))
-
-
-def _list_numbered_names(role: str, organization: str, nodes: Sequence[InstalledRelease]) -> list[str]:
-    return [f"{role}-{organization}-{index + 1}" for index in range(len(nodes))]
 
 
 _CHARTS = CordaCharts(

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any, cast
-
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     IMAGES,
@@ -18,7 +16,6 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_reasons import CHART, DERIVED, HANDED_OVER, PORTS
 from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.corda import names
-from bevel_tui.platforms.corda.enterprise_settings import CordaEnterprise
 from bevel_tui.platforms.corda.settings import Corda
 
 #: types of organizations with the network's services
@@ -39,30 +36,35 @@ def read(reading: YamlReading) -> ImportedPlatform:
             "Bevel's playbooks ignore this field and install the images specified in Bevel's charts; the preset uses the same images "
             "(platform.version, platform.cenm_version)",
         )
-    validating: list[tuple[bool, YamlValue]] = []
-    for organization in reading.organizations:
-        _read_organization(reading, part, organization, validating)
-    if validating:
-        part.platform["validating"] = validating[0][0]
-        for value, node in validating[1:]:
-            if value != validating[0][0]:
-                node.note("changed", "all notaries in a preset use the first notary's settings")
-    apps = [_read_cordapps(reading, part, organization) for organization in reading.organizations]
-    cordapps = [settings for settings in apps if settings is not None]
-    if cordapps:
-        part.platform["cordapps"] = cordapps[0]
-        if any(settings != cordapps[0] for settings in cordapps):
-            reading.network.get("organizations").note("changed", "all nodes get the first organization's CorDapps")
-        elif None in apps:
-            reading.network.get("organizations").note(
-                "changed", "all nodes get the same CorDapps, even if the file lists none for their organization"
-            )
+    notaries = [notary for node in reading.organizations for notary in _read_organization(reading, part, node)]
+    _read_validating(part, notaries)
+    _choose_cordapps(reading, part)
     return part
 
 
-def _read_organization(
-    reading: YamlReading, part: ImportedPlatform, organization: YamlValue, validating: list[tuple[bool, YamlValue]]
-) -> None:
+def _read_validating(part: ImportedPlatform, notaries: list[YamlValue]) -> None:
+    for notary in notaries:
+        stated = notary.get("validating")
+        if stated and part.platform.setdefault("validating", notary.on("validating")) != notary.on("validating"):
+            stated.note("changed", "all notaries in a preset use the first notary's settings")
+
+
+def _choose_cordapps(reading: YamlReading, part: ImportedPlatform) -> None:
+    apps = [_read_cordapps(reading, part, organization) for organization in reading.organizations]
+    cordapps = [settings for settings in apps if settings is not None]
+    if not cordapps:
+        return
+    part.platform["cordapps"], organizations = cordapps[0], reading.network.get("organizations")
+    if any(settings != cordapps[0] for settings in cordapps):
+        organizations.note("changed", "all nodes get the first organization's CorDapps")
+    elif None in apps:
+        organizations.note(
+            "changed", "all nodes get the same CorDapps, even if the file lists none for their organization"
+        )
+
+
+def _read_organization(reading: YamlReading, part: ImportedPlatform, organization: YamlValue) -> list[YamlValue]:
+    """Read an organization's nodes, subject and passwords, and return its notaries."""
     name = organization.text("name")
     services = organization.get("services")
     notaries = services.items("notaries")
@@ -74,9 +76,6 @@ def _read_organization(
         for i, node in enumerate(role_nodes):
             part.names[name, role, i] = node.get("name")
             part.ports[name, role, i] = node.get("p2p").get("ambassador")
-    for notary in notaries:
-        if notary.get("validating"):
-            validating.append((notary.on("validating"), notary.get("validating")))
     subject = _legal_name(reading, name, organization, notaries, nodes)
     if subject:
         part.subjects[name] = subject
@@ -87,8 +86,9 @@ def _read_organization(
             password = reading.secret(password_node, "CORDA_PASSWORD")
             if password and part.platform["type"] == "corda-enterprise":
                 part.platform["password"] = password
-    for path in (("auth", "credentials", "userpwd"), ("auth", "credentials", "username")):
-        services.get(*path)
+    services.get("auth", "credentials", "userpwd")
+    services.get("auth", "credentials", "username")
+    return notaries
 
 
 def _legal_name(
@@ -125,7 +125,7 @@ def _note_notary_names(subject: str, notaries: list[YamlValue]) -> None:
                 notary.get(key).note("changed", text)
 
 
-def _read_cordapps(reading: YamlReading, part: ImportedPlatform, organization: YamlValue) -> dict[str, Any] | None:
+def _read_cordapps(reading: YamlReading, part: ImportedPlatform, organization: YamlValue) -> dict[str, object] | None:
     """The CorDapps of an organization. The charts require a login even if the server does not."""
     node = organization.get("cordapps")
     urls = [item.get("jar").get("url") for item in node.items("jars")]
@@ -145,12 +145,10 @@ def _read_cordapps(reading: YamlReading, part: ImportedPlatform, organization: Y
 VERSIONS = ("4.4", "4.7", "4.9")
 
 
-def write_network(writing: YamlWriting) -> dict[str, Any]:
+def write_network(writing: YamlWriting) -> dict[str, object]:
     """Write `version` and `network_services`."""
     network = writing.network
-    platform = network.platform
-    if not isinstance(platform, Corda | CordaEnterprise):
-        raise TypeError(platform.type)
+    platform = names.read_settings(network)
     notaries = any(names.roles(o).notaries for o in network.organizations)
     if not platform.validating and not notaries:
         writing.lose(("platform", "validating"), "requires a notary, but the network has none")
@@ -187,40 +185,23 @@ def _add_dot(url: str) -> str:
     return f"{scheme}://{host if '.' in host else host + '.svc'}{colon}{port}"
 
 
-def write_organization(writing: YamlWriting, index: int) -> dict[str, Any]:
+def write_organization(writing: YamlWriting, index: int) -> dict[str, object]:
     """Write the founder's services, notaries, nodes and CorDapps."""
     network = writing.network
     organization = network.organizations[index]
-    platform = network.platform
-    if not isinstance(platform, Corda | CordaEnterprise):
-        raise TypeError(platform.type)
+    platform = names.read_settings(network)
     first, enterprise = organization.name == founder(network).name, names.is_enterprise(network)
-    notaries, nodes = writing.named(organization, "notary"), writing.named(organization, "node")
-    subject = writing.subject(organization)
-    written = [_write_notary(writing, index, release) for release in notaries]
-    services: dict[str, Any] = _write_founder_services(enterprise=enterprise) if first else {}
-    if enterprise and written:
-        services["notaries"] = written
-    elif written:
-        services["notary"] = written[0]
-        if len(written) > 1:
-            writing.lose(
-                ("organizations", index, "corda", "notaries"),
-                "Bevel's file format supports only one notary per organization",
-            )
-    if nodes:
-        services["peers"] = [
-            {"peer": None, "name": r.name, "subject": subject, "type": "node", **_write_ports(writing, index, r)}
-            for r in nodes
-        ]
-    elif (
-        organization.subject
-        and notaries
-        and any(p.strip().upper().startswith("OU=") for p in organization.subject.split(","))
-    ):
-        writing.lose(("organizations", index, "subject"), "a notary has its own organizational unit")
-    kind = ("cenm" if enterprise else "network-service") if first else "node" if nodes else "notary"
-    description: dict[str, Any] = {"type": kind, **writing.place(organization), "subject": subject}
+    services = _write_founder_services(enterprise=enterprise) if first else {}
+    services |= _write_notaries(writing, index) | _write_nodes(writing, index)
+    if first:
+        kind = "cenm" if enterprise else "network-service"
+    else:
+        kind = "node" if "peers" in services else "notary"
+    description: dict[str, object] = {
+        "type": kind,
+        **writing.place(organization),
+        "subject": writing.subject(organization),
+    }
     if enterprise:
         description["version"] = 1.5 if first else 4.7
         if platform.password is not None:
@@ -236,7 +217,35 @@ def write_organization(writing: YamlWriting, index: int) -> dict[str, Any]:
     return {**description, "services": services}
 
 
-def _write_founder_services(*, enterprise: bool) -> dict[str, Any]:
+def _write_notaries(writing: YamlWriting, index: int) -> dict[str, object]:
+    notaries = writing.named(writing.network.organizations[index], "notary")
+    written = [_write_notary(writing, index, release) for release in notaries]
+    if not written:
+        return {}
+    if names.is_enterprise(writing.network):
+        return {"notaries": written}
+    if len(written) > 1:
+        reason = "Bevel's file format supports only one notary per organization"
+        writing.lose(("organizations", index, "corda", "notaries"), reason)
+    return {"notary": written[0]}
+
+
+def _write_nodes(writing: YamlWriting, index: int) -> dict[str, object]:
+    organization = writing.network.organizations[index]
+    subject = writing.subject(organization)
+    peers = [
+        {"peer": None, "name": node.name, "subject": subject, "type": "node", **_write_ports(writing, index, node)}
+        for node in writing.named(organization, "node")
+    ]
+    if peers:
+        return {"peers": peers}
+    has_unit = any(part.strip().upper().startswith("OU=") for part in subject.split(","))
+    if has_unit and names.roles(organization).notaries:
+        writing.lose(("organizations", index, "subject"), "a notary has its own organizational unit")
+    return {}
+
+
+def _write_founder_services(*, enterprise: bool) -> dict[str, object]:
     ports = {"servicePort": 8080, "targetPort": 8080}
     if not enterprise:
         return {
@@ -253,20 +262,20 @@ def _write_founder_services(*, enterprise: bool) -> dict[str, Any]:
     }
 
 
-def _write_notary(writing: YamlWriting, index: int, release: NamedRelease) -> dict[str, Any]:
+def _write_notary(writing: YamlWriting, index: int, release: NamedRelease) -> dict[str, object]:
     organization = writing.network.organizations[index]
     return {
         "notary": None,
         "name": release.name,
         "subject": names.legal_name(organization, release),
         "serviceName": names.service_name_of_notary(organization, release),
-        "validating": cast("Corda | CordaEnterprise", writing.network.platform).validating,
+        "validating": names.read_settings(writing.network).validating,
         "type": "notary",
         **_write_ports(writing, index, release),
     }
 
 
-def _write_ports(writing: YamlWriting, index: int, release: NamedRelease) -> dict[str, Any]:
+def _write_ports(writing: YamlWriting, index: int, release: NamedRelease) -> dict[str, object]:
     port = writing.port(writing.network.organizations[index], release)
     return {
         "p2p": {"port": 10002, "targetPort": 10002, "ambassador": port},

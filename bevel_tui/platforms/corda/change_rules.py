@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import cast
 
 from bevel_tui.platforms.common.membership import list_nodes
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
-from bevel_tui.platforms.corda.enterprise_settings import CordaEnterprise
+from bevel_tui.platforms.corda.names import read_settings
 from bevel_tui.platforms.corda.settings import Corda
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.network import Network
@@ -38,8 +37,7 @@ def _list_notary_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effe
 def _list_password_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """A password that is added or removed."""
     before, after = (
-        "not set" if cast("Corda | CordaEnterprise", network.platform).password is None else "set"
-        for network in (past.applied, wanted)
+        "not set" if read_settings(network).password is None else "set" for network in (past.applied, wanted)
     )
     if before != after:
         reason = "key stores and databases can only be read with the passwords with which they were created, so the nodes would not start"

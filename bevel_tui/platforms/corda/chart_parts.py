@@ -5,7 +5,15 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from bevel_tui.platforms.common import manifest_builders, shared_charts
-from bevel_tui.platforms.common.chart_values import Chart
+from bevel_tui.platforms.common.chart_values import Chart, value
+from bevel_tui.platforms.common.ledger_manifests import (
+    VAULT_MOUNT,
+    HookPhase,
+    build_certificate_job,
+    build_job,
+    list_vault_variables,
+)
+from bevel_tui.platforms.common.shared_names import whole_name
 from bevel_tui.records.objects import MutableObject
 
 HOOKS_IMAGE = "ghcr.io/hyperledger/bevel-build:jdk8-stable"
@@ -32,22 +40,12 @@ OPENSSL = "openssl-conf"
 def fullname(chart: Chart) -> str:
     """The name of a release's objects: it starts with the chart's name unless the release's name contains that
     (_helpers.tpl)."""
-    return part_name(chart.step.chart, chart.release)
-
-
-def part_name(part: str, release: str) -> str:
-    """The name of a subchart's objects. `alias` is the subchart's alias."""
-    return release if part in release else f"{part}-{release}"
+    return whole_name(chart.step.chart, chart.release)
 
 
 def has_tls(chart: Chart) -> bool:
     """tls.enabled: certificates are created, and nodes connect to doorman and network map with TLS."""
     return chart.on("tls.enabled")
-
-
-def vault_env(chart: Chart) -> list[MutableObject]:
-    """The environment variables for scripts that use Vault. None without Vault."""
-    return manifest_builders.env(chart.vault_env) if chart.hashicorp else []
 
 
 def service_certificates(chart: Chart) -> tuple[list[MutableObject], dict[str, str]]:
@@ -67,6 +65,19 @@ def maven(chart: Chart) -> list[MutableObject]:
     return [manifest_builders.from_secret("maven-secrets", name)] if name else []
 
 
+def list_downloads(chart: Chart, url_path: str) -> list[str]:
+    """The commands that download the CorDapps. `url_path` leads to the URL in an entry of ``cordApps.jars``."""
+    jars = chart.value("cordApps.jars", ()) if chart.on("cordApps.getCordApps") else ()
+    return [f"curl -u $REPO_USER:$REPO_USER_PASS -O -L {value(jar, url_path)}" for jar in jars]
+
+
+def make_helper(
+    name: str, script: Sequence[str], mounts: Mapping[str, str], env: Sequence[MutableObject] = ()
+) -> MutableObject:
+    """A container that runs a script beside a node, or before it, in Bevel's Alpine image."""
+    return manifest_builders.container(name, shared_charts.ALPINE, script=script, env=env, mounts=mounts)
+
+
 def hook_job(
     chart: Chart,
     what: str,
@@ -77,24 +88,21 @@ def hook_job(
     volumes: tuple[MutableObject, ...] = (),
 ) -> MutableObject:
     """A pre-install or pre-delete Job."""
-    name, phase = fullname(chart), "pre-install" if what == "certgen" else "pre-delete"
+    name = fullname(chart)
+    phase: HookPhase = "pre-install" if what == "certgen" else "pre-delete"
     labels = manifest_builders.labels(
         chart.release, chart.namespace, name=f"{phase}-hook", component=what, part_of=name, app=app
     )
-    job = manifest_builders.job(
+    secret = chart.pull_secret if HOOK_PULL_SECRET in chart.step.patches else None
+    return build_job(
+        chart,
         f"{name}-{phase}-hook",
-        chart.namespace,
-        manifest_builders.pod(
-            labels,
-            chart.account,
-            [container],
-            volumes=volumes,
-            pull_secret=chart.pull_secret if HOOK_PULL_SECRET in chart.step.patches else None,
-        ),
+        labels,
+        container,
         backoff=backoff,
-    )
-    return manifest_builders.hook(
-        job, phase, delete="before-hook-creation" if phase == "pre-install" else "hook-succeeded"
+        hook=phase,
+        volumes=volumes,
+        pull_secret=secret,
     )
 
 
@@ -109,13 +117,15 @@ def key_job(
     app: str | None = None,
 ) -> MutableObject:
     """The pre-install Job that creates the keys in a Secret. `openssl`: it reads the namespace's configuration."""
-    mounts = {"generated-config": "/home", "scripts-volume": "/scripts/bevel-vault.sh#bevel-vault.sh"}
+    mounts = {"generated-config": "/home", **VAULT_MOUNT}
     volumes = [{"name": "generated-config", "emptyDir": {}}, shared_charts.scripts_volume()]
     if openssl:
         mounts["openssl-conf"] = "/home/openssl.conf#openssl.conf"
         volumes.append(manifest_builders.from_config_map("openssl-conf", OPENSSL))
     vault = [f"vaultBevelFunc 'readJson' {secret}"] if chart.hashicorp else []
-    container = manifest_builders.container(name, image, script=[*vault, *script], env=vault_env(chart), mounts=mounts)
+    container = manifest_builders.container(
+        name, image, script=[*vault, *script], env=list_vault_variables(chart), mounts=mounts
+    )
     return hook_job(chart, "certgen", container, backoff=1, app=app, volumes=tuple(volumes))
 
 
@@ -172,8 +182,7 @@ def tls(chart: Chart) -> list[MutableObject]:
         return []
     release, namespace = chart.release, chart.namespace
     name = chart.text("tls.nameOverride", "tls")
-    labels = {"app": name, "app.kubernetes.io/name": name, "app.kubernetes.io/instance": release}
-    mounts = {"certificates": "/certificates", "scripts-volume": "/scripts/bevel-vault.sh#bevel-vault.sh"}
+    mounts = {"certificates": "/certificates", **VAULT_MOUNT}
     certificates = {f"{release}-tls-certs": ("ambassador", f"{release}.{chart.suffix}")}
     if chart.on("tls.settings.networkServices"):
         certificates[DOORMAN_TLS] = ("doorman", f"{release}-doorman.{chart.suffix}")
@@ -189,89 +198,33 @@ def tls(chart: Chart) -> list[MutableObject]:
         f"kubectl create secret tls --namespace {namespace} {secret} --cert={file}.crt"
         for secret, (file, _) in certificates.items()
     ]
-    image, pull = shared_charts.ALPINE, chart.value("tls.image.pullSecret")
+    image, vault = shared_charts.ALPINE, list_vault_variables(chart)
     check = manifest_builders.container(
-        "init-check-certificates",
-        image,
-        script=["# looks for certificates in Vault"],
-        env=vault_env(chart),
-        mounts=mounts,
+        "init-check-certificates", image, script=["# looks for certificates in Vault"], env=vault, mounts=mounts
     )
-    generate = manifest_builders.job(
-        name,
-        namespace,
-        manifest_builders.pod(
-            labels,
-            chart.account,
-            [
-                manifest_builders.container(
-                    "generate-certs",
-                    image,
-                    script=script,
-                    env=[*vault_env(chart), *manifest_builders.env({"EXTERNAL_URL": f"{release}.{chart.suffix}"})],
-                    mounts=mounts,
-                )
-            ],
-            init=[check] if chart.hashicorp else (),
-            volumes=[manifest_builders.empty("certificates"), shared_charts.scripts_volume()],
-            pull_secret=pull,
-        ),
-        backoff=6,
-    )
+    environment = [*vault, *manifest_builders.env({"EXTERNAL_URL": f"{release}.{chart.suffix}"})]
+    generate = manifest_builders.container("generate-certs", image, script=script, env=environment, mounts=mounts)
     delete = [f"kubectl delete secret --namespace {namespace} {secret}" for secret in certificates]
-    cleanup = manifest_builders.job(
+    cleanup = build_job(
+        chart,
         f"{name}-cleanup",
-        namespace,
-        manifest_builders.pod(
-            {"app.kubernetes.io/name": "corda-certs-gen-job-cleanup"},
-            chart.account,
-            [manifest_builders.container("delete-certs", image, script=delete)],
-            restart="Never",
-            pull_secret=pull,
-        ),
-        backoff=3,
+        {"app.kubernetes.io/name": "corda-certs-gen-job-cleanup"},
+        manifest_builders.container("delete-certs", image, script=delete),
+        hook="pre-delete",
+        restart="Never",
+        pull_secret=chart.value("tls.image.pullSecret"),
     )
-    return [generate, manifest_builders.hook(cleanup, "pre-delete", delete="hook-succeeded")]
+    return [build_certificate_job(chart, name, generate, [check] if chart.hashicorp else []), cleanup]
 
 
 # ---------------------------------------------------------------- routes
 
 
-def host(name: str, namespace: str, hostname: str, secret: str, *, insecure: str) -> MutableObject:
-    """A Host with its own certificate. `insecure` is the action for plain HTTP."""
-    return manifest_builders.ambassador(
-        "Host",
-        name,
-        namespace,
-        {
-            "hostname": hostname,
-            "acmeProvider": {"authority": "none"},
-            "requestPolicy": {"insecure": {"action": insecure}},
-            "tlsSecret": {"name": secret, "namespace": namespace},
-        },
-    )
-
-
 def mapping(
-    name: str, namespace: str, hostname: str, service: str, *, context: str | None = None, path: str = "/"
+    chart: Chart, name: str, hostname: str, service: str, *, context: str | None = None, path: str = "/"
 ) -> MutableObject:
     """A Mapping for the paths of a host that begin with `path`. With `context`, the connection to the backend uses TLS."""
     spec = {"host": hostname, "prefix": path, "service": service, **({"tls": context} if context else {})}
     if path != "/":
         spec["rewrite"] = path
-    return manifest_builders.ambassador("Mapping", name, namespace, spec)
-
-
-def tls_context(name: str, namespace: str, hostname: str, secret: str) -> MutableObject:
-    """The client certificate for a Mapping's backend."""
-    return manifest_builders.ambassador(
-        "TLSContext",
-        name,
-        namespace,
-        {
-            "hosts": [hostname],
-            "secret": f"{secret}.{namespace}",
-            "secret_namespacing": True,
-            "min_tls_version": "v1.2",
-        },
-    )
+    return manifest_builders.ambassador("Mapping", name, chart.namespace, spec)

@@ -6,9 +6,8 @@ from collections.abc import Iterable, Iterator
 
 from bevel_tui.platforms.common.checks import Checks
 from bevel_tui.platforms.corda.exposure import find_exposures
-from bevel_tui.platforms.corda.names import NODE_CHARTS, legal_name
+from bevel_tui.platforms.corda.names import legal_name, list_parties
 from bevel_tui.platforms.corda.probes import check_listed_nodes, doorman, network_map, probe_administration
-from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.reachability.ledger_questions import NodeQuestions, ProtocolProbe
 from bevel_tui.reachability.probe_pod.services import AnswerVerdict, PodProbe, unhealthy_component
 from bevel_tui.reachability.protocols.streams import ProbeResult, Target
@@ -21,51 +20,25 @@ from bevel_tui.records.steps import Endpoint
 _START = 300.0
 
 
-async def _probe_network_map(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
-    return await network_map(target, trust, over_tls=endpoint.over_tls)
-
-
-async def _probe_doorman(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
-    return await doorman(target, trust, over_tls=endpoint.over_tls)
-
-
-async def _probe_administration(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
-    return await probe_administration(target, trust, over_tls=endpoint.over_tls)
-
-
 def _judge_status(where: str, answer: str) -> AnswerVerdict | None:
     """Judge an HTTP status."""
     return unhealthy_component(where, answer, [f"HTTP {answer}"] if answer.startswith("5") else [])
 
 
-def _list_nodes(network: Network) -> list[tuple[bool, str, bool, str]]:
-    """Every node as (is a notary, legal name, is ours, cluster)."""
-    return [
-        (release.role == "notary", legal_name(organization, release), organization.managed, organization.cluster)
-        for organization in network.organizations
-        for release in releases(network, organization)
-        if release.chart in NODE_CHARTS
-    ]
-
-
 def _has_several_clusters(network: Network) -> bool:
-    return len({cluster for *_, cluster in _list_nodes(network)}) > 1
+    return len({organization.cluster for organization, _ in list_parties(network)}) > 1
 
 
 def _choose_questions(network: Network, together: bool, ours: bool) -> NodeQuestions:
     """Whether the network map has all nodes: asked when those of all clusters should run."""
     if _has_several_clusters(network) and not together:
         return NodeQuestions()
-    expected_nodes = [(notary, name) for notary, name, managed, _ in _list_nodes(network) if managed or not ours]
+    expected_nodes = [(owner, release) for owner, release in list_parties(network) if owner.managed or not ours]
+    nodes = [legal_name(owner, release) for owner, release in expected_nodes]
+    notaries = [legal_name(owner, release) for owner, release in expected_nodes if release.role == "notary"]
 
     async def has_all(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
-        return await check_listed_nodes(
-            target,
-            trust,
-            over_tls=endpoint.over_tls,
-            nodes=[name for _, name in expected_nodes],
-            notaries=[name for notary, name in expected_nodes if notary],
-        )
+        return await check_listed_nodes(target, trust, over_tls=endpoint.over_tls, nodes=nodes, notaries=notaries)
 
     return NodeQuestions("network-map", {"ledger-members": has_all} if expected_nodes else {})
 
@@ -80,8 +53,8 @@ CHECKS = Checks(
     common=_describe_ledger,
     start=_START,
     no_transaction="only CorDapps create transactions in a Corda network, and bevel-tui does not start their flows",
-    probes={"network-map": ProtocolProbe(_probe_network_map), "doorman": ProtocolProbe(_probe_doorman)},
-    exposure_probes={"network-map": _probe_administration, "doorman": _probe_administration},
+    probes={"network-map": ProtocolProbe(network_map), "doorman": ProtocolProbe(doorman)},
+    exposure_probes={"network-map": probe_administration, "doorman": probe_administration},
     find_exposures=find_exposures,
     pod_probes=lambda network: {
         "network-map": PodProbe("http", _judge_status),

@@ -4,6 +4,13 @@ from __future__ import annotations
 
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
+from bevel_tui.platforms.common.ledger_manifests import (
+    VAULT_MOUNT,
+    build_host,
+    build_selector,
+    build_tls_context,
+    list_vault_variables,
+)
 from bevel_tui.platforms.corda import chart_parts
 from bevel_tui.records.objects import MutableObject
 
@@ -24,12 +31,7 @@ def node(chart: Chart) -> list[MutableObject]:
     name = chart_parts.fullname(chart)
 
     def selector(component: str) -> dict[str, str]:
-        return {
-            "app.kubernetes.io/component": component,
-            "app.kubernetes.io/part-of": name,
-            "app.kubernetes.io/namespace": namespace,
-            "app.kubernetes.io/release": release,
-        }
+        return {"app.kubernetes.io/component": component, **build_selector(chart, name)}
 
     database = manifest_builders.service(
         f"{release}-db", namespace, selector=selector("database"), ports=[("tcp", 9101), ("web", 8080)]
@@ -82,75 +84,38 @@ def _make_node(chart: Chart, name: str) -> MutableObject:
     trust, trust_mounts = chart_parts.service_certificates(chart)
     work = {"node-volume": "/base/corda", "certificates": "/base/corda/certificates"}
     conf = {"nodeconf": "/base/corda/node.conf#node.conf"}
-    scripts = {"scripts-volume": "/scripts/bevel-vault.sh#bevel-vault.sh"}
+    base, vault = manifest_builders.env({"BASE_DIR": "/base/corda"}), list_vault_variables(chart)
     corda = manifest_builders.container(
         NODE_CONTAINER,
         image,
         script=["java -jar ${CORDA_HOME}/corda.jar --base-directory=${BASE_DIR}"],
-        env=manifest_builders.env({"BASE_DIR": "/base/corda"}),
+        env=base,
         mounts={**work, **conf, **trust_mounts},
         ports={"p2p": 10002, "rpc": 10003, "rpcadmin": 10005},
     )
     containers = [
         {**corda, "livenessProbe": {"tcpSocket": {"port": 10002}, "initialDelaySeconds": 65, "periodSeconds": 30}},
-        manifest_builders.container(
-            "corda-logs",
-            shared_charts.ALPINE,
-            script=_after_start(chart),
-            env=[*manifest_builders.env({"BASE_DIR": "/base/corda"}), *chart_parts.vault_env(chart)],
-            mounts={**work, **scripts},
-        ),
+        chart_parts.make_helper("corda-logs", _after_start(chart), {**work, **VAULT_MOUNT}, [*base, *vault]),
     ]
+    registration_mounts = {**work, "node-certs": "/opt/corda/certificates", **conf, **trust_mounts}
+    conf_mounts = {"nodeconf": "/base/corda", "certificates": "/base/corda/certificates", **VAULT_MOUNT}
     init = [
+        chart_parts.make_helper("db-healthcheck", [f"DB_NODE={release}-db:9101", "nc -vz $DB_NODE"], {}),
+        chart_parts.make_helper("init-nodeconf", _node_conf(chart), conf_mounts, [*base, *vault]),
         manifest_builders.container(
-            "db-healthcheck", shared_charts.ALPINE, script=[f"DB_NODE={release}-db:9101", "nc -vz $DB_NODE"]
-        ),
-        manifest_builders.container(
-            "init-nodeconf",
-            shared_charts.ALPINE,
-            script=_node_conf(chart),
-            env=[*manifest_builders.env({"BASE_DIR": "/base/corda"}), *chart_parts.vault_env(chart)],
-            mounts={"nodeconf": "/base/corda", "certificates": "/base/corda/certificates", **scripts},
-        ),
-        manifest_builders.container(
-            "init-registration",
-            image,
-            script=[
-                "java -jar ${CORDA_HOME}/corda.jar initial-registration"
-                " --network-root-truststore ${BASE_DIR}/certificates/network-map-truststore.jks",
-                *(
-                    ["[ -s ${BASE_DIR}/certificates/sslkeystore.jks ] || exit 1"]
-                    if REGISTRATION_CHECKED in chart.step.patches
-                    else []
-                ),
-                'echo "Initial Registration Complete"',
-            ],
-            env=manifest_builders.env({"BASE_DIR": "/base/corda"}),
-            mounts={**work, "node-certs": "/opt/corda/certificates", **conf, **trust_mounts},
-        ),
-        manifest_builders.container(
-            "init-cordapps",
-            shared_charts.ALPINE,
-            script=["mkdir -p /base/corda/cordapps", *_list_download_commands(chart)],
-            mounts={"node-volume": "/base/corda", "maven-secrets": "/secret"},
+            "init-registration", image, script=_register(chart), env=base, mounts=registration_mounts
         ),
     ]
     if TOKENLESS_LOGS in chart.step.patches:
-        store = [f"kubectl patch secret {release}-certs"]
-        environment = chart_parts.vault_env(chart)
-        init.insert(
-            -1,
-            manifest_builders.container(
-                STORE_KEYS_CONTAINER, shared_charts.ALPINE, script=store, env=environment, mounts={**work, **scripts}
-            ),
-        )
+        script = [f"kubectl patch secret {release}-certs"]
+        init.append(chart_parts.make_helper(STORE_KEYS_CONTAINER, script, {**work, **VAULT_MOUNT}, vault))
         if chart.on("nodeConf.notary.enabled", True) and not chart.value("nodeConf.notary.adminURL"):
             script = ['echo "nodeInfo: $(base64 -w0 nodeInfo-*)"']
-            containers.append(
-                manifest_builders.container(
-                    NODE_INFO_CONTAINER, shared_charts.ALPINE, script=script, mounts={"node-volume": "/base/corda"}
-                )
-            )
+            containers.append(chart_parts.make_helper(NODE_INFO_CONTAINER, script, {"node-volume": "/base/corda"}))
+    script = ["mkdir -p /base/corda/cordapps", *chart_parts.list_downloads(chart, "jar.url")]
+    init.append(
+        chart_parts.make_helper("init-cordapps", script, {"node-volume": "/base/corda", "maven-secrets": "/secret"})
+    )
     volumes = [
         shared_charts.scripts_volume(),
         manifest_builders.empty("nodeconf"),
@@ -161,6 +126,16 @@ def _make_node(chart: Chart, name: str) -> MutableObject:
     ]
     claims = {"node-volume": chart.text("storage.size", "1Gi")}
     return chart_parts.stateful_set(chart, name, "node", "corda", containers, claims, init=init, volumes=volumes)
+
+
+def _register(chart: Chart) -> list[str]:
+    script = [
+        "java -jar ${CORDA_HOME}/corda.jar initial-registration"
+        " --network-root-truststore ${BASE_DIR}/certificates/network-map-truststore.jks"
+    ]
+    if REGISTRATION_CHECKED in chart.step.patches:
+        script.append("[ -s ${BASE_DIR}/certificates/sslkeystore.jks ] || exit 1")
+    return [*script, 'echo "Initial Registration Complete"']
 
 
 def _node_conf(chart: Chart) -> list[str]:
@@ -184,32 +159,21 @@ def _after_start(chart: Chart) -> list[str]:
         url, password, last_line = chart.text("nodeConf.notary.adminURL"), "${NMS_PASSWORD}", "tail -f logs/node.log"
     else:
         url = chart.text("nodeConf.networkMapURL") if chart.on("nodeConf.notary.enabled", True) else ""
-        password, last_line = (
-            chart.text("nodeConf.dataSourcePassword", "admin"),
-            f"kubectl patch secret {chart.release}-certs",
-        )
+        password = chart.text("nodeConf.dataSourcePassword", "admin")
+        last_line = f"kubectl patch secret {chart.release}-certs"
     if not url:
         return [last_line]
     kind = "validating" if chart.on("nodeConf.notary.validating", True) else "nonValidating"
     user = chart.text("nodeConf.dataSourceUser", "sa")
-    return [
+    script = [
         f"NMS_USER_ID={user}",
         f"NMS_USER_PASSWORD={password}",
         f"url={url}",
         f"section=/admin/api/notaries/{kind}",
-        *(
-            ["[ -e ${BASE_DIR}/notaryregistered ] || { sleep 10; continue; }"]
-            if NOTARY_RETRY in chart.step.patches
-            else []
-        ),
-        last_line,
     ]
-
-
-def _list_download_commands(chart: Chart) -> list[str]:
-    if not chart.on("cordApps.getCordApps"):
-        return []
-    return [f"curl -u $REPO_USER:$REPO_USER_PASS -O -L {jar['jar']['url']}" for jar in chart.value("cordApps.jars", ())]
+    if NOTARY_RETRY in chart.step.patches:
+        script.append("[ -e ${BASE_DIR}/notaryregistered ] || { sleep 10; continue; }")
+    return [*script, last_line]
 
 
 def _make_routes(chart: Chart) -> list[MutableObject]:
@@ -219,9 +183,9 @@ def _make_routes(chart: Chart) -> list[MutableObject]:
     hostname, secret, context = f"{release}.{chart.suffix}", f"{release}-tls-certs", f"{release}-tlscontext"
     service = f"{release}.{namespace}:10002"
     if not chart_parts.has_tls(chart):
-        return [chart_parts.mapping(f"{release}-p2p-mapping", namespace, hostname, service)]
+        return [chart_parts.mapping(chart, f"{release}-p2p-mapping", hostname, service)]
     return [
-        chart_parts.host(f"{release}-host", namespace, hostname, secret, insecure="Route"),
-        chart_parts.mapping(f"{release}-p2p-mapping", namespace, hostname, service, context=context),
-        chart_parts.tls_context(context, namespace, hostname, secret),
+        build_host(chart, f"{release}-host", hostname, secret, insecure="Route"),
+        chart_parts.mapping(chart, f"{release}-p2p-mapping", hostname, service, context=context),
+        build_tls_context(chart, context, hostname, secret),
     ]

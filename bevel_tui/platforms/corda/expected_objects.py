@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-
 from bevel_tui.platforms.common import manifest_builders, p2p_route_chart, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
+from bevel_tui.platforms.common.ledger_manifests import build_host, build_tls_context
 from bevel_tui.platforms.corda import chart_parts, notary_registration
 from bevel_tui.platforms.corda.expected_node_objects import node
 from bevel_tui.platforms.corda.names import P2P_ROUTE
@@ -22,7 +21,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """The objects of a chart, reduced. Raises KeyError for a chart that open-source Corda does not have."""
     if step.chart == P2P_ROUTE:
         return p2p_route_chart.manifests(step)
-    renderers: dict[str, Callable[[Chart], list[MutableObject]]] = {
+    renderers = {
         "corda-init": init,
         "corda-network-service": network_service,
         "corda-node": node,
@@ -55,27 +54,14 @@ def init(chart: Chart) -> list[MutableObject]:
 def network_service(chart: Chart) -> list[MutableObject]:
     """The doorman and the network map with their database."""
     release, namespace = chart.release, chart.namespace
-    name = chart_parts.fullname(chart)
     return [
         shared_charts.storage_class(chart),
         chart_parts.cleanup_job(chart, f"{release}-certs", "settings.removeKeysOnDelete"),
         _make_certificate_job(chart),
         *(_make_service(chart, *entry) for entry in _SERVICES),
-        _make_stateful_set(
-            chart, f"{name}-db", "mongodb", "database", _make_database(chart), "data-mongodb", ["network-certs"]
-        ),
-        _make_stateful_set(
-            chart,
-            f"{name}-doorman",
-            "doorman",
-            "doorman",
-            _make_doorman(chart),
-            "data",
-            ["network-certs", "doorman-certs"],
-        ),
-        _make_stateful_set(
-            chart, f"{name}-nms", "nms", "nms", _network_map(chart), "data", ["network-certs", "nms-certs"]
-        ),
+        _make_database(chart),
+        _make_doorman(chart),
+        _make_network_map(chart),
         *_make_routes(chart, release, namespace),
         *chart_parts.tls(chart),
     ]
@@ -117,92 +103,73 @@ _MONGO = "C=US,ST=New York,L=New York,O=Lite,OU=DBA,CN=mongoDB"
 
 
 def _make_stateful_set(
-    chart: Chart, name: str, label: str, component: str, container: MutableObject, claim: str, secrets: list[str]
+    chart: Chart, suffix: str, component: str, container: MutableObject, claims: dict[str, str], app: str
 ) -> MutableObject:
-    """One of the three StatefulSets. Without TLS, only the database mounts no keys."""
-    secret_volumes = {
-        "network-certs": manifest_builders.from_secret("network-certs", f"{chart.release}-certs"),
-        "doorman-certs": manifest_builders.from_secret("doorman-certs", chart_parts.DOORMAN_TLS),
-        "nms-certs": manifest_builders.from_secret("nms-certs", chart_parts.NMS_TLS),
+    """One of the three StatefulSets, with the Secrets that its container mounts."""
+    secrets = {
+        "network-certs": f"{chart.release}-certs",
+        "doorman-certs": chart_parts.DOORMAN_TLS,
+        "nms-certs": chart_parts.NMS_TLS,
     }
-    database = label == "mongodb"
-    used = [s for s in secrets if chart_parts.has_tls(chart) or (s == "network-certs" and not database)]
-    fullname = chart_parts.fullname(chart)
-    size = chart.text("storage.dbSize" if database else "storage.size", "1Gi")
-    volumes = [shared_charts.scripts_volume(), *(secret_volumes[secret] for secret in used)]
+    mounted = [mount["name"] for mount in container["volumeMounts"] if mount["name"] in secrets]
+    volumes = [
+        shared_charts.scripts_volume(),
+        *(manifest_builders.from_secret(name, secrets[name]) for name in mounted),
+    ]
+    fullname, label = chart_parts.fullname(chart), container["name"]
     return chart_parts.stateful_set(
-        chart,
-        name,
-        label,
-        component,
-        [container],
-        {claim: size},
-        app=name if database else fullname,
-        part_of=fullname,
-        volumes=volumes,
+        chart, f"{fullname}-{suffix}", label, component, [container], claims, app=app, part_of=fullname, volumes=volumes
     )
 
 
 def _make_database(chart: Chart) -> MutableObject:
     tls = chart_parts.has_tls(chart)
-    return manifest_builders.container(
+    login = {
+        "MONGO_INITDB_ROOT_USERNAME": chart.text("doorman.username", "doorman"),
+        "MONGO_INITDB_ROOT_PASSWORD": chart.text("doorman.dbPassword", "newdbnm"),
+    }
+    container = manifest_builders.container(
         "mongodb",
         "mongo:3.6.6",
         script=["mongod --sslMode requireSSL --auth"] if tls else (),
-        env=manifest_builders.env(
-            {
-                "MONGO_INITDB_ROOT_USERNAME": chart.text("doorman.username", "doorman"),
-                "MONGO_INITDB_ROOT_PASSWORD": chart.text("doorman.dbPassword", "newdbnm"),
-            }
-        ),
+        env=manifest_builders.env(login),
         mounts={"data-mongodb": "/data/db", **({"network-certs": "/certs"} if tls else {})},
         ports={"mongo": DB_PORT},
     )
+    claims = {"data-mongodb": chart.text("storage.dbSize", "1Gi")}
+    return _make_stateful_set(chart, "db", "database", container, claims, f"{chart_parts.fullname(chart)}-db")
 
 
 def _make_doorman(chart: Chart) -> MutableObject:
-    return _make_java_container(
-        chart,
-        "doorman",
-        "ghcr.io/hyperledger/bevel-doorman-linuxkit:latest",
-        "/opt/doorman/db",
-        "doorman-certs",
-        {"DOORMAN_TLS": chart.text("tls.enabled", "false"), "DB_USERNAME": chart.text("doorman.username", "doorman")},
-        [f"export DB_PASSWORD={chart.text('doorman.dbPassword', 'newdbnm')}", "cp /certs/doormankeystore keys.jks"],
+    script = [f"export DB_PASSWORD={chart.text('doorman.dbPassword', 'newdbnm')}", "cp /certs/doormankeystore keys.jks"]
+    return _make_java_service(chart, "doorman", "doorman", script)
+
+
+def _make_network_map(chart: Chart) -> MutableObject:
+    script = [
+        f"export DB_PASSWORD={chart.text('nms.dbPassword', 'newdbnm')}",
+        f"export NETWORKMAP_AUTH_PASSWORD={chart.text('nms.authPassword', 'admin')}",
+        "cp /certs/nmskeystore keys.jks",
+    ]
+    return _make_java_service(chart, "nms", "networkmap", script)
+
+
+def _make_java_service(chart: Chart, name: str, program: str, script: list[str]) -> MutableObject:
+    environment = {
+        f"{program.upper()}_TLS": chart.text("tls.enabled", "false"),
+        "DB_USERNAME": chart.text(f"{name}.username", program),
+        "DB_URL": f"{chart.release}-mongodb",
+        "DB_PORT": str(DB_PORT),
+    }
+    mounts = {"data": f"/opt/{program}/db", "network-certs": "/certs"}
+    if chart_parts.has_tls(chart):
+        mounts[f"{name}-certs"] = "/secret"
+    image = f"ghcr.io/hyperledger/bevel-{program}-linuxkit:latest"
+    container = manifest_builders.container(
+        name, image, script=script, env=manifest_builders.env(environment), mounts=mounts, ports={name: 8080}
     )
-
-
-def _network_map(chart: Chart) -> MutableObject:
-    return _make_java_container(
-        chart,
-        "nms",
-        "ghcr.io/hyperledger/bevel-networkmap-linuxkit:latest",
-        "/opt/networkmap/db",
-        "nms-certs",
-        {"NETWORKMAP_TLS": chart.text("tls.enabled", "false"), "DB_USERNAME": chart.text("nms.username", "networkmap")},
-        [
-            f"export DB_PASSWORD={chart.text('nms.dbPassword', 'newdbnm')}",
-            f"export NETWORKMAP_AUTH_PASSWORD={chart.text('nms.authPassword', 'admin')}",
-            "cp /certs/nmskeystore keys.jks",
-        ],
-    )
-
-
-def _make_java_container(
-    chart: Chart, name: str, image: str, data: str, certificate: str, env: dict[str, str], script: list[str]
-) -> MutableObject:
-    return manifest_builders.container(
-        name,
-        image,
-        script=script,
-        env=manifest_builders.env({**env, "DB_URL": f"{chart.release}-mongodb", "DB_PORT": str(DB_PORT)}),
-        mounts={
-            "data": data,
-            "network-certs": "/certs",
-            **({certificate: "/secret"} if chart_parts.has_tls(chart) else {}),
-        },
-        ports={name: 8080},
-    )
+    claims = {"data": chart.text("storage.size", "1Gi")}
+    return _make_stateful_set(chart, name, name, container, claims, chart_parts.fullname(chart))
 
 
 def _make_routes(chart: Chart, release: str, namespace: str) -> list[MutableObject]:
@@ -218,11 +185,11 @@ def _make_routes(chart: Chart, release: str, namespace: str) -> list[MutableObje
         service = f"{release}-{service_name}.{namespace}:8080"
         if tls:
             routes += [
-                chart_parts.host(f"{release}-{service_name}", namespace, hostname, secret, insecure="Reject"),
-                chart_parts.tls_context(context, namespace, hostname, secret),
+                build_host(chart, f"{release}-{service_name}", hostname, secret),
+                build_tls_context(chart, context, hostname, secret),
             ]
         path = chart_parts.PUBLIC_PATHS[service_name] if chart_parts.NO_ADMIN_ROUTES in chart.step.patches else "/"
         routes.append(
-            chart_parts.mapping(mapping_name, namespace, hostname, service, context=context if tls else None, path=path)
+            chart_parts.mapping(chart, mapping_name, hostname, service, context=context if tls else None, path=path)
         )
     return routes

@@ -14,7 +14,7 @@ from bevel_tui.platforms.common.exposure import NamespaceObjects, find_secret_re
 from bevel_tui.platforms.corda import names
 from bevel_tui.platforms.corda.passwords import GENERATED, SAMPLES
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.objects import get_name, get_pod_spec
+from bevel_tui.records.objects import KubeObject, Workload
 from bevel_tui.records.problem import Problem
 
 _NODE_PORTS = {10003: "a node's RPC", 10005: "a node's RPC administration", 2222: "a node's shell"}
@@ -44,20 +44,18 @@ _KEPT = (
 
 def find_exposures(network: Network, organization: Organization, objects: NamespaceObjects) -> Iterator[Problem]:
     """See `Checks.find_exposures`."""
-    passwords = list(_list_plain_passwords(objects))
-    known = tuple(
-        dict.fromkeys(f"{place} has a sample password" for place, password in passwords if password in SAMPLES)
-    )
-    plain = tuple(
-        dict.fromkeys(f"{place} contains a password" for place, password in passwords if password not in SAMPLES)
-    )
-    data_keys = (objects.find("Secret", GENERATED) or {}).get("data") or {}
-    kept = tuple(
-        f"{key.removesuffix('.former')} in Secret {GENERATED}" for key in sorted(data_keys) if key.endswith(".former")
-    )
+    yield from _judge_passwords(objects)
+    yield from find_admin_ports(objects, _ENTERPRISE_PORTS if names.is_enterprise(network) else _OPEN_SOURCE_PORTS)
+    yield from find_secret_readers(objects)
+
+
+def _judge_passwords(objects: NamespaceObjects) -> Iterator[Problem]:
+    places = dict.fromkeys((place, password in SAMPLES) for place, password in _list_plain_passwords(objects))
+    known = tuple(f"{place} has a sample password" for place, is_sample in places if is_sample)
+    plain = tuple(f"{place} contains a password" for place, is_sample in places if not is_sample)
     if known:
         yield Problem("it uses the sample passwords of Bevel's charts", code="exposure-known-password", evidence=known)
-    elif kept:
+    elif kept := _list_former_passwords(objects):
         yield Problem(
             "key stores and databases from before the closing keep sample passwords",
             _KEPT,
@@ -68,20 +66,23 @@ def find_exposures(network: Network, organization: Organization, objects: Namesp
         yield Problem(
             "its password can be read without access to Secrets", code="exposure-plain-password", evidence=plain
         )
-    yield from find_admin_ports(objects, _ENTERPRISE_PORTS if names.is_enterprise(network) else _OPEN_SOURCE_PORTS)
-    yield from find_secret_readers(objects)
+
+
+def _list_former_passwords(objects: NamespaceObjects) -> tuple[str, ...]:
+    keys = sorted(KubeObject(objects.find("Secret", GENERATED)).data)
+    return tuple(f"{key.removesuffix('.former')} in Secret {GENERATED}" for key in keys if key.endswith(".former"))
 
 
 def _list_plain_passwords(objects: NamespaceObjects) -> Iterator[tuple[str, str]]:
     """Pairs of an object's description and a password in it. A reference to a variable is no password."""
-    for workload in objects.workloads:
-        pod, place = get_pod_spec(workload), f"workload {get_name(workload)}"
-        for container in (*(pod.get("initContainers") or ()), *pod["containers"]):
-            for variable in container.get("env") or ():
-                if variable["name"] in _VARIABLES and variable.get("value"):
-                    yield place, variable["value"]
-            for password in _IN_SCRIPT.findall("\n".join(container.get("args") or ())):
+    for workload in map(Workload, objects.workloads):
+        place = f"workload {workload.name}"
+        for container in workload.pod_spec.all_containers:
+            for variable in container.env:
+                if variable.text("name") in _VARIABLES and variable.flag("value"):
+                    yield place, variable.text("value")
+            for password in _IN_SCRIPT.findall("\n".join(container.texts("args"))):
                 yield place, password
-    for config_map in objects.of("ConfigMap"):
-        for password in _IN_CONFIGURATION.findall((config_map.get("data") or {}).get("node.conf", "")):
-            yield f"ConfigMap {get_name(config_map)}", password
+    for config_map in map(KubeObject, objects.of("ConfigMap")):
+        for password in _IN_CONFIGURATION.findall(config_map.text("data", "node.conf")):
+            yield f"ConfigMap {config_map.name}", password

@@ -7,24 +7,22 @@ from collections.abc import AsyncGenerator, Mapping
 from contextlib import aclosing
 
 from bevel_tui.platforms.common.access.ledger_access import LedgerAccess, NodeAccess, PodUnavailable
-from bevel_tui.platforms.corda.names import NODE_CHARTS, legal_name, list_notary_names
+from bevel_tui.platforms.common.naming import NamedRelease
+from bevel_tui.platforms.corda.names import legal_name, list_notary_names, list_parties
 from bevel_tui.platforms.corda.network_map_documents import (
     find_documents,
     is_named_in,
     read_hashes,
     read_publication_time,
 )
-from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.reachability.joined_streams import join_streams
 from bevel_tui.reachability.protocols.http import http
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
-from bevel_tui.records.network import Network
+from bevel_tui.records.network import Network, Organization
 
 #: seconds between two readings of the map; nodes read it once a minute
 _PAUSE = 10.0
-#: the most documents that are read of a large map
-_MOST = 500
 
 
 async def follow(
@@ -55,30 +53,22 @@ async def read_network_map(network: Network, access: LedgerAccess) -> list[NodeH
     if not maps:
         raise PodUnavailable("no network map is reachable from this machine")
     try:
-        hashes = read_hashes(await _read_document(maps[0], ""))[:_MOST]
+        hashes = read_hashes(await _read_document(maps[0], ""))
         documents = await _read_documents(maps[0], hashes, "node-info")
         parameters = b"".join((await _read_documents(maps[0], hashes, "network-parameters")).values())
     except ProbeError as error:
         raise PodUnavailable(f"the network map is not responding: {error.words}") from None
-    nodes = [
-        (organization, release)
-        for organization in network.organizations
-        for release in releases(network, organization)
-        if release.chart in NODE_CHARTS
-    ]
+    nodes = list_parties(network)
     names = [legal_name(organization, release) for organization, release in nodes]
     listed = find_documents(names, list(documents.values()))
     heights = []
     for (organization, release), name in zip(nodes, names, strict=True):
-        problem = ""
         if not documents:
             problem = "the network map lists no nodes"
         elif name not in listed and listed:  # without any name, the map has a form that is unknown here
             problem = "the network map does not list this node"
-        elif release.role == "notary" and not any(
-            is_named_in(notary_name, parameters) for notary_name in list_notary_names(organization, release)
-        ):
-            problem = "the network parameters do not list this node as a notary"
+        else:
+            problem = _judge_notary(organization, release, parameters)
         height = NodeHeight(
             node=release.name,
             organization=organization.name,
@@ -91,14 +81,22 @@ async def read_network_map(network: Network, access: LedgerAccess) -> list[NodeH
     return heights
 
 
+def _judge_notary(organization: Organization, release: NamedRelease, parameters: bytes) -> str:
+    if release.role != "notary" or any(
+        is_named_in(name, parameters) for name in list_notary_names(organization, release)
+    ):
+        return ""
+    return "the network parameters do not list this node as a notary"
+
+
 async def _read_documents(node: NodeAccess, hashes: list[str], kind: str) -> Mapping[str, bytes]:
     """The documents of a kind by their hash."""
 
-    async def read_one(each: str) -> AsyncGenerator[tuple[str, bytes]]:
-        yield each, await _read_document(node, f"/{kind}/{each}")
+    async def read_one(digest: str) -> AsyncGenerator[tuple[str, bytes]]:
+        yield digest, await _read_document(node, f"/{kind}/{digest}")
 
-    async with aclosing(join_streams([read_one(each) for each in hashes])) as documents:
-        return {each: document async for each, document in documents if document}
+    async with aclosing(join_streams([read_one(digest) for digest in hashes])) as documents:
+        return {digest: document async for digest, document in documents if document}
 
 
 async def _read_document(node: NodeAccess, path: str) -> bytes:

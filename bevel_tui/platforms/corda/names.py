@@ -39,6 +39,13 @@ def roles(organization: Organization) -> CordaRoles:
     return organization.nodes("corda", CordaRoles)
 
 
+def read_settings(network: Network) -> Corda | CordaEnterprise:
+    """The platform's settings. Raises TypeError for a network of another platform."""
+    if not isinstance(network.platform, Corda | CordaEnterprise):
+        raise TypeError(network.platform.type)
+    return network.platform
+
+
 def is_enterprise(network: Network) -> bool:
     """Whether it is Corda Enterprise."""
     return network.platform.type == "corda-enterprise"
@@ -66,6 +73,16 @@ def releases(network: Network, organization: Organization) -> tuple[NamedRelease
         named_releases.append(NamedRelease(NETWORK_MAP, "network-map", "cenm-networkmap", 0, True))
     named_releases += _name_nodes(network, organization, "node", roles(organization).nodes)
     return with_preserved_names(organization, named_releases)
+
+
+def list_parties(network: Network) -> list[tuple[Organization, NamedRelease]]:
+    """All nodes and notaries, with their organizations."""
+    return [
+        (organization, release)
+        for organization in network.organizations
+        for release in releases(network, organization)
+        if release.chart in NODE_CHARTS
+    ]
 
 
 def _name_nodes(network: Network, organization: Organization, role: ReleaseRole, count: int) -> Iterator[NamedRelease]:

@@ -13,11 +13,13 @@ from collections.abc import Iterable, Mapping, Sequence
 _HASH = re.compile(rb"\xa0\x20(.{32})", re.DOTALL)
 #: a whole number of 64 bits
 _LONG = re.compile(rb"(?=\x81(.{8}))", re.DOTALL)
+#: the most documents that are read of a large map
+_MOST = 500
 
 
 def read_hashes(network_map: bytes) -> list[str]:
-    """The hashes with which the documents of a map are requested."""
-    return [found.hex().upper() for found in dict.fromkeys(_HASH.findall(network_map))]
+    """The hashes with which the documents of a map are requested, up to a limit."""
+    return [digest.hex().upper() for digest in dict.fromkeys(_HASH.findall(network_map))][:_MOST]
 
 
 def read_publication_time(document: bytes, now: float) -> float | None:
@@ -25,7 +27,7 @@ def read_publication_time(document: bytes, now: float) -> float | None:
 
     The serial number of a node's document is the time in milliseconds [corda: NodeInfo.serial]. `now` excludes other numbers.
     """
-    numbers = (int.from_bytes(found, "big") / 1000 for found in _LONG.findall(document))
+    numbers = (int.from_bytes(digits, "big") / 1000 for digits in _LONG.findall(document))
     # Corda 1.0 is from October 2017
     return max((number for number in numbers if 1.5e9 < number < now + 86400), default=None)
 

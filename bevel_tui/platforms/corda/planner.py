@@ -9,14 +9,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
-from typing import Any
 
-from bevel_tui.platforms.common import release_steps, shared_chart_values
+from bevel_tui.platforms.common import release_steps
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import founder, is_joining, namespace_of
+from bevel_tui.platforms.common.shared_names import whole_name
 from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id
+from bevel_tui.platforms.common.step_places import Ports, place_handoff, place_release
 from bevel_tui.platforms.corda import expected_objects, names, notary_registration
-from bevel_tui.platforms.corda.chart_parts import AUTHORITY_DAYS, DOORMAN_TLS, NMS_TLS, part_name
+from bevel_tui.platforms.corda.chart_parts import AUTHORITY_DAYS, DOORMAN_TLS, NMS_TLS
 from bevel_tui.platforms.corda.corrections import correct_node
 from bevel_tui.platforms.corda.expected_node_objects import (
     NODE_INFO_CONTAINER,
@@ -26,13 +27,12 @@ from bevel_tui.platforms.corda.expected_node_objects import (
 from bevel_tui.platforms.corda.expected_objects import HANDED
 from bevel_tui.platforms.corda.expected_pods import BEHAVIOURS
 from bevel_tui.platforms.corda.passwords import ADMIN, RPC
-from bevel_tui.platforms.corda.release_builder import Ports
-from bevel_tui.platforms.corda.shared_planner import MAVEN, CordaPlanner
+from bevel_tui.platforms.corda.shared_planner import MAVEN, CordaPlanner, PodNeeds
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ContainerLog, EarlierForm, HandoffStep, ObjectRef, Produced, ReleaseStep, Step
 
-behaviours = BEHAVIOURS
+behaviours, manifests = BEHAVIOURS, expected_objects.manifests
 
 #: the user that the chart creates in the database; its default for the network map is a user that does not exist
 DB_USER = "doorman"
@@ -52,11 +52,6 @@ SERVICE_KEYS = (
 PRIVATE_SERVICE_KEYS = ("nmskeystore", "doormankeystore", "rootcakeystore", "rootcakey", "mongodb.pem")
 NODE_KEYS = ("network-map-truststore.jks", "nodekeystore.jks", "node.crt", "node.key")
 PRIVATE_NODE_KEYS = ("nodekeystore.jks", "node.key", "sslkeystore.jks")
-
-
-def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """The reduced manifests for a release step. Raises KeyError for a chart of another platform."""
-    return expected_objects.manifests(step)
 
 
 def steps(network: Network, ports: Ports | None = None) -> tuple[Step, ...]:
@@ -86,16 +81,12 @@ class _OpenSourcePlanner(CordaPlanner):
         return tuple(
             HandoffStep(
                 id=handoff_id(name.removesuffix("-tls-certs"), first.name, organization.name),
-                cluster=first.cluster,
-                namespace=source,
-                organization=first.name,
-                managed=first.managed and organization.managed,
+                **place_handoff(self.network, first, organization),
                 needs=self.founders("network-service"),
                 estimate=0.2,
                 source=ObjectRef("v1", "Secret", name, source),
                 key="tls.crt",
                 keep_base64=True,
-                target_cluster=organization.cluster,
                 target_step=self.init(organization),
                 target_file=file,
             )
@@ -112,16 +103,12 @@ class _OpenSourcePlanner(CordaPlanner):
             "MONGO_INITDB_ROOT_PASSWORD", f"{release.name}-database", "mongodb", "doorman", "nms"
         )
         admin = self.passwords(organization).make_variable("ADMIN_PASSWORD", ADMIN, "doorman", "nms")
-        secret: dict[str, Any] = {} if password is None else {"authPassword": password, "dbPassword": password}
+        secret: dict[str, object] = {} if password is None else {"authPassword": password, "dbPassword": password}
         if organization.is_closed:
             secret = {"authPassword": admin.reference, "dbPassword": database.reference}
-        values: dict[str, Any] = {
+        values: dict[str, object] = {
             "global": self.global_values(organization, proxy=self.proxy(organization)),
-            "storage": {
-                "size": "1Gi",
-                "dbSize": "1Gi",
-                **shared_chart_values.storage_values(network.cluster(organization.cluster)),
-            },
+            "storage": self.storage(organization),
             # identities and signed data belong together, so both are deleted only with --purge-data
             "settings": {"removeKeysOnDelete": False},
             "doorman": {"username": DB_USER, **secret},
@@ -134,7 +121,7 @@ class _OpenSourcePlanner(CordaPlanner):
             release,
             values,
             *(("tls",) if self.exposed else ()),
-            policy={"passwords": (database, admin)},
+            policy=PodNeeds(passwords=(database, admin)),
             needs=(self.init(organization), *release_steps.gateway_needs(network, organization.cluster)),
             produces=(
                 Produced(keys, SERVICE_KEYS, PRIVATE_SERVICE_KEYS, keep=True),
@@ -156,7 +143,7 @@ class _OpenSourcePlanner(CordaPlanner):
         notaries = (*self.notaries, *self.registration_ids) if release.role == "node" else ()
         return (*self.founders("network-service"), *self.reachable, *notaries)
 
-    def node_policy(self, organization: Organization, release: NamedRelease) -> dict[str, Any]:
+    def node_policy(self, organization: Organization, release: NamedRelease) -> PodNeeds:
         make_variable, name = self.passwords(organization).make_variable, release.name
         passwords = [
             # the registration creates the stores with Corda's default passwords, and then changes them to these
@@ -170,7 +157,7 @@ class _OpenSourcePlanner(CordaPlanner):
         if self.is_own_notary(organization, release):
             passwords.append(make_variable("NMS_PASSWORD", ADMIN, "corda-logs"))
         vault_login = () if self.network.vault is None else ("init-nodeconf",)
-        return {"token_for": (*vault_login, STORE_KEYS_CONTAINER), "passwords": passwords}
+        return PodNeeds((*vault_login, STORE_KEYS_CONTAINER), passwords)
 
     def node(self, organization: Organization, release: NamedRelease) -> ReleaseStep:
         # a running node of version 0.1.0 is registered already
@@ -178,13 +165,13 @@ class _OpenSourcePlanner(CordaPlanner):
         is_handed = release in self.list_handed_notaries(organization)
         return correct_node(step, is_notary=release.role == "notary", is_registered_by_founder=is_handed)
 
-    def node_values(self, organization: Organization, release: NamedRelease) -> dict[str, Any]:
+    def node_values(self, organization: Organization, release: NamedRelease) -> dict[str, object]:
         network, password, apps = self.network, self.password, self.platform.cordapps
-        notary: dict[str, Any] = {"enabled": release.role == "notary"}
+        notary: dict[str, object] = {"enabled": release.role == "notary"}
         if notary["enabled"]:
             notary["validating"] = self.platform.validating
             notary["serviceLegalName"] = names.service_name_of_notary(organization, release)
-        conf: dict[str, Any] = {
+        conf: dict[str, object] = {
             "removeKeysOnDelete": False,
             "legalName": names.legal_name(organization, release),
             "notary": notary,
@@ -256,36 +243,24 @@ class _OpenSourcePlanner(CordaPlanner):
         source, target = namespace_of(network, organization), namespace_of(network, first)
         handoff = HandoffStep(
             id=handoff_id("node-info", notary.name, first.name),
-            cluster=organization.cluster,
-            namespace=source,
-            organization=organization.name,
-            managed=organization.managed and first.managed,
+            **place_handoff(network, organization, first),
             needs=(self.id(organization, notary.name), namespace_id(first.cluster, target)),
             estimate=0.2,
-            source=ObjectRef("v1", "Pod", f"{part_name(notary.chart, notary.name)}-0", source),
+            source=ObjectRef("v1", "Pod", f"{whole_name(notary.chart, notary.name)}-0", source),
             key=notary_registration.NODE_INFO,
             log=ContainerLog(NODE_INFO_CONTAINER, r"nodeInfo: ([A-Za-z0-9+/]+=*)"),
-            target_cluster=first.cluster,
             target_object=ObjectRef("v1", "ConfigMap", name, target),
             policy="frozen",
         )
+        tree = self.global_values(first)
         step = ReleaseStep(
-            id=self.id(first, name),
-            cluster=first.cluster,
-            namespace=target,
-            organization=first.name,
-            managed=first.managed,
+            **place_release(self.network, first, name),
             needs=(handoff.id, *self.founders("network-service")),
-            release=name,
             chart=notary_registration.CHART,
             chart_version=notary_registration.BEHAVIOUR.version,
             origin="own",
             values={
-                "global": {
-                    key: value
-                    for key, value in self.global_values(first).items()
-                    if key in ("serviceAccountName", "placement")
-                },
+                "global": {key: tree[key] for key in ("placement", "serviceAccountName") if key in tree},
                 "networkMap": {"url": names.network_map_url(network), "service": self.network_map_service},
                 "validating": self.platform.validating,
             },
@@ -293,7 +268,7 @@ class _OpenSourcePlanner(CordaPlanner):
         )
         if self.has_password_secret(first):
             password = self.passwords(first).make_variable("NMS_PASSWORD", ADMIN, notary_registration.CONTAINER)
-            step = self.apply_policy(step, passwords=(password,))
+            step = self.apply_policy(step, PodNeeds(passwords=(password,)))
         return handoff, release_steps.finish_step(step, self.manifests(step), notary_registration.BEHAVIOUR)
 
 

@@ -9,12 +9,13 @@ from bevel_tui.platforms.corda.network_map_documents import find_documents, is_n
 from bevel_tui.reachability.protocols.http import http, must_be_served, quote_response
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
+from bevel_tui.records.steps import Endpoint
 
 
-async def network_map(target: Target, trust: Trust | None, *, over_tls: bool) -> ProbeResult:
+async def network_map(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
     """Request GET /network-map from a Corda network map. It answers everybody, or only members."""
     phases: dict[str, float] = {}
-    response = await http(target, trust, over_tls, phases, path="/network-map")
+    response = await http(target, trust, endpoint.over_tls, phases, path="/network-map")
     must_be_served(response, target, phases)
     if response.status not in (200, 401):
         message = f"the response at /network-map is not from a network map: HTTP {response.status}"
@@ -24,10 +25,10 @@ async def network_map(target: Target, trust: Trust | None, *, over_tls: bool) ->
     )
 
 
-async def doorman(target: Target, trust: Trust | None, *, over_tls: bool) -> ProbeResult:
+async def doorman(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
     """Accept any answer of a Corda doorman or identity manager, because its only public path expects a request to sign."""
     phases: dict[str, float] = {}
-    response = await http(target, trust, over_tls, phases, path="/certificate")
+    response = await http(target, trust, endpoint.over_tls, phases, path="/certificate")
     must_be_served(response, target, phases)
     if response.status >= 500:
         message = f"the doorman returned an error: HTTP {response.status}"
@@ -35,19 +36,15 @@ async def doorman(target: Target, trust: Trust | None, *, over_tls: bool) -> Pro
     return ProbeResult("the doorman is responding", (*target.route, f"/certificate: HTTP {response.status}"), phases)
 
 
-async def probe_administration(target: Target, trust: Trust | None, *, over_tls: bool) -> ProbeResult:
+async def probe_administration(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
     """Ask an open-source doorman or network map for its notaries, the part of its administration that needs no login."""
     phases: dict[str, float] = {}
-    response = await http(target, trust, over_tls, phases, path="/admin/api/notaries")
+    response = await http(target, trust, endpoint.over_tls, phases, path="/admin/api/notaries")
     evidence = (*target.route, f"/admin/api/notaries: HTTP {response.status}")
     if response.status == 200:
         words = "the gateway publishes its administration, where one password lets anyone add notaries and remove nodes"
         return ProbeResult(words, evidence, phases, warning=True, code="exposure-admin-route")
     return ProbeResult("the gateway does not publish its administration", evidence, phases)
-
-
-#: the most documents that are read of a large network's map
-_MOST = 500
 
 
 async def check_listed_nodes(
@@ -63,8 +60,8 @@ async def check_listed_nodes(
         response = await http(target, trust, over_tls, phases, path=f"/network-map{path}")
         return response.body if response.status == 200 else b""
 
-    hashes = read_hashes(await read(""))[:_MOST]
-    infos = [info for info in await asyncio.gather(*(read(f"/node-info/{each}") for each in hashes)) if info]
+    hashes = read_hashes(await read(""))
+    infos = [info for info in await asyncio.gather(*(read(f"/node-info/{digest}") for digest in hashes)) if info]
     listed = find_documents(nodes, infos)
     missing = [name for name in nodes if name not in listed]
     evidence = (*target.route, f"/network-map: {len(infos)} nodes; expected: {len(nodes)}")
@@ -73,7 +70,7 @@ async def check_listed_nodes(
     if missing:
         message = f"the network map is missing {'; '.join(missing)}"
         raise ProbeError("unlisted", message, evidence=evidence, phases=phases)
-    parameters = b"".join(await asyncio.gather(*(read(f"/network-parameters/{each}") for each in hashes)))
+    parameters = b"".join(await asyncio.gather(*(read(f"/network-parameters/{digest}") for digest in hashes)))
     if parameters and notaries and not any(is_named_in(notary, parameters) for notary in notaries):
         message = f"the network parameters list none of these notaries: {'; '.join(notaries)}"
         raise ProbeError("unlisted", message, evidence=evidence, phases=phases)

@@ -3,21 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
-from typing import Any, ClassVar, Literal
+from dataclasses import dataclass, replace
+from typing import ClassVar, Literal
 
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
-from bevel_tui.platforms.common.step_ids import dns_step_id, release_id
+from bevel_tui.platforms.common.step_ids import dns_step_id
+from bevel_tui.platforms.common.step_places import Ports, identify_release, name_account
 from bevel_tui.platforms.corda import names as corda
 from bevel_tui.platforms.corda.chart_parts import DOORMAN_TLS, NMS_TLS
 from bevel_tui.platforms.corda.enterprise_settings import CordaEnterprise
 from bevel_tui.platforms.corda.settings import Corda
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import Endpoint, ObjectRef, Produced, SecretValue
-
-Ports = Mapping[tuple[str, str, str], int]
 
 P2P_PORT = 10002
 
@@ -40,9 +39,7 @@ class CordaView:
     @property
     def platform(self) -> Corda | CordaEnterprise:
         """The platform's settings."""
-        if not isinstance(self.network.platform, Corda | CordaEnterprise):
-            raise TypeError(self.network.platform.type)
-        return self.network.platform
+        return corda.read_settings(self.network)
 
     @property
     def exposed(self) -> bool:
@@ -56,7 +53,7 @@ class CordaView:
 
     def id(self, organization: Organization, release: str) -> str:
         """The id of a release's step."""
-        return release_id(organization.cluster, namespace_of(self.network, organization), release)
+        return identify_release(self.network, organization, release)
 
     def init(self, organization: Organization) -> str:
         """The id of the first release's step in an organization's namespace."""
@@ -70,12 +67,8 @@ class CordaView:
     @property
     def notaries(self) -> tuple[str, ...]:
         """The steps of all notaries."""
-        return tuple(
-            self.id(o, r.name)
-            for o in self.network.organizations
-            for r in corda.releases(self.network, o)
-            if r.role == "notary"
-        )
+        parties = corda.list_parties(self.network)
+        return tuple(self.id(owner, release.name) for owner, release in parties if release.role == "notary")
 
     @property
     def reachable(self) -> tuple[str, ...]:
@@ -89,18 +82,24 @@ class CordaView:
             return domain
         return f"{namespace_of(self.network, organization)}.svc.cluster.local"
 
-    def global_values(self, organization: Organization, **more: Any) -> dict[str, Any]:
+    def global_values(
+        self, organization: Organization, proxy: Mapping[str, object] | None = None, *, first: bool = False
+    ) -> dict[str, object]:
         """The `global` tree."""
-        account = "bevel-auth" if self.network.vault is None else "vault-auth"
         return shared_chart_values.global_values(
-            self.network, organization, platform=self.name, account=account, **more
+            self.network, organization, platform=self.name, account=name_account(self.network), proxy=proxy, first=first
         )
 
-    def proxy(self, organization: Organization) -> dict[str, Any]:
+    def storage(self, organization: Organization) -> dict[str, object]:
+        """The `storage` tree of a chart with a database."""
+        cluster = self.network.cluster(organization.cluster)
+        return {"size": "1Gi", "dbSize": "1Gi", **shared_chart_values.storage_values(cluster)}
+
+    def proxy(self, organization: Organization) -> dict[str, object]:
         """The `global.proxy` tree."""
         return {"provider": self.network.gateway.type, "externalUrlSuffix": self.suffix(organization)}
 
-    def tls(self, release: NamedRelease, *, services: bool = False) -> dict[str, Any]:
+    def tls(self, release: NamedRelease, *, services: bool = False) -> dict[str, object]:
         """The `tls` tree. Without a given name, the Job has one fixed name per namespace."""
         if not self.exposed:
             return {"enabled": False}
@@ -121,49 +120,34 @@ class CordaView:
 
     def node_endpoint(self, organization: Organization, release: NamedRelease) -> Endpoint:
         """The endpoint of a node: HTTPS with its certificate, or p2p inside a cluster."""
+        endpoint = self.endpoint(organization, release, "https" if self.exposed else "p2p", release.name, P2P_PORT)
         if not self.exposed:
-            return self.endpoint(organization, release, "p2p", release.name, P2P_PORT, protocol="tcp", probe="tcp")
-        return self.endpoint(
-            organization,
-            release,
-            "https",
-            release.name,
-            P2P_PORT,
-            host=f"{release.name}.{self.suffix(organization)}",
-            protocol="https",
-            probe="tls",
-            secret=f"{release.name}-tls-certs",
-        )
+            return endpoint
+        return replace(self.publish(organization, endpoint, release.name, f"{release.name}-tls-certs"), probe="tls")
 
     def endpoint(
-        self,
-        organization: Organization,
-        release: NamedRelease,
-        what: str,
-        service: str,
-        backend: int,
-        *,
-        protocol: Literal["https", "http", "tcp"],
-        probe: Literal["tls", "tcp", "network-map", "doorman"],
-        host: str | None = None,
-        port: int = 443,
-        secret: str | None = None,
+        self, organization: Organization, release: NamedRelease, what: str, service: str, port: int
     ) -> Endpoint:
-        """An endpoint: `host` and `port` at the gateway, or the Service and `backend` without one."""
+        """An endpoint for raw TCP inside the cluster."""
         namespace = namespace_of(self.network, organization)
         return Endpoint(
             id=f"{self.id(organization, release.name)}/{what}",
             cluster=organization.cluster,
             organization=organization.name,
             release=release.name,
-            host=host if host is not None else f"{service}.{namespace}.svc.cluster.local",
-            port=port if host is not None else backend,
-            protocol=protocol,
-            probe=probe,
-            service=f"{service}.{namespace}:{backend}",
-            trust=None if secret is None else (ObjectRef("v1", "Secret", secret, namespace), "tls.crt"),
-            exposed=host is not None,
+            host=f"{service}.{namespace}.svc.cluster.local",
+            port=port,
+            protocol="tcp",
+            probe="tcp",
+            service=f"{service}.{namespace}:{port}",
+            exposed=False,
         )
+
+    def publish(self, organization: Organization, endpoint: Endpoint, label: str, secret: str) -> Endpoint:
+        """The endpoint at the gateway's host that begins with `label`, with the certificate in `secret`."""
+        trust = (ObjectRef("v1", "Secret", secret, namespace_of(self.network, organization)), "tls.crt")
+        host = f"{label}.{self.suffix(organization)}"
+        return replace(endpoint, host=host, port=corda.HTTPS_PORT, protocol="https", trust=trust, exposed=True)
 
     def service_endpoint(
         self,
@@ -174,17 +158,8 @@ class CordaView:
         port: int,
     ) -> Endpoint:
         """The endpoint of the doorman (identity manager) or network map."""
-        short, secret = ("doorman", DOORMAN_TLS) if what == "doorman" else ("nms", NMS_TLS)
+        endpoint = replace(self.endpoint(organization, release, what, service, port), protocol="http", probe=what)
         if not self.exposed:
-            return self.endpoint(organization, release, what, service, port, protocol="http", probe=what)
-        return self.endpoint(
-            organization,
-            release,
-            what,
-            service,
-            port,
-            host=f"{corda.service_name(self.network)}-{short}.{self.suffix(organization)}",
-            protocol="https",
-            probe=what,
-            secret=secret,
-        )
+            return endpoint
+        short, secret = ("doorman", DOORMAN_TLS) if what == "doorman" else ("nms", NMS_TLS)
+        return self.publish(organization, endpoint, f"{corda.service_name(self.network)}-{short}", secret)

@@ -110,26 +110,34 @@ def find_name_problem(subject: str) -> str | None:
             return f"a legal name cannot contain {key}"
         if keys.count(key) > 1:
             return f"a legal name can contain {key} only once"
-    for key, value in zip(keys, (value for _, value in parts), strict=True):
-        if value != value.strip() or "  " in value:
-            return f"{key} has leading, trailing or repeated spaces"
-        if FORBIDDEN.search(value):
-            return f"{key} contains a character that is not allowed in legal names"
-        if value.startswith("#"):  # X.500 reads hexadecimal digits after it
-            return f"{key} starts with #"
-        if key == "O" and value != unicodedata.normalize("NFKC", value):
-            return (
-                "O contains a character that Corda does not accept, because its Unicode normal form (NFKC) is different"
-            )
-        if len(value) > LENGTHS[key]:
-            return f"{key} has more than {LENGTHS[key]} characters"
-        if key == "C" and not re.fullmatch("[A-Z]{2}", value):
-            return "C must be a two-letter uppercase country code"
-        if key == "C" and value not in COUNTRIES.split():
-            more = "; use GB for the United Kingdom" if value == "UK" else ""
-            return f"C is {value}, which is not an ISO 3166-1 country code{more}"
-        if key == "O" and not re.match(r"[A-Z].*[A-Za-z]", value):
-            return "O must start with a capital letter and have at least two letters"
+    for key, (_, value) in zip(keys, parts, strict=True):
+        if problem := _find_value_problem(key, value):
+            return problem
+    return None
+
+
+def _find_value_problem(key: str, value: str) -> str | None:
+    if value != value.strip() or "  " in value:
+        return f"{key} has leading, trailing or repeated spaces"
+    if FORBIDDEN.search(value):
+        return f"{key} contains a character that is not allowed in legal names"
+    if value.startswith("#"):  # X.500 reads hexadecimal digits after it
+        return f"{key} starts with #"
+    if key == "O" and value != unicodedata.normalize("NFKC", value):
+        return "O contains a character that Corda does not accept, because its Unicode normal form (NFKC) is different"
+    if len(value) > LENGTHS[key]:
+        return f"{key} has more than {LENGTHS[key]} characters"
+    if key == "O" and not re.match(r"[A-Z].*[A-Za-z]", value):
+        return "O must start with a capital letter and have at least two letters"
+    return _find_country_problem(value) if key == "C" else None
+
+
+def _find_country_problem(code: str) -> str | None:
+    if not re.fullmatch("[A-Z]{2}", code):
+        return "C must be a two-letter uppercase country code"
+    if code not in COUNTRIES.split():
+        more = "; use GB for the United Kingdom" if code == "UK" else ""
+        return f"C is {code}, which is not an ISO 3166-1 country code{more}"
     return None
 
 

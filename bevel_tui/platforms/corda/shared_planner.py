@@ -10,18 +10,19 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import Any, ClassVar
+from typing import Any, ClassVar, NamedTuple
 
 from bevel_tui.platforms.common import p2p_route_chart, release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.pod_policy import PasswordVariable, apply_pod_policy
 from bevel_tui.platforms.common.step_ids import secret_id
+from bevel_tui.platforms.common.step_places import Ports, place_release
 from bevel_tui.platforms.corda import names
 from bevel_tui.platforms.corda.names import P2P_ROUTE
 from bevel_tui.platforms.corda.passwords import Passwords
 from bevel_tui.platforms.corda.patches import table
-from bevel_tui.platforms.corda.release_builder import P2P_PORT, CordaView, Ports
+from bevel_tui.platforms.corda.release_builder import P2P_PORT, CordaView
 from bevel_tui.platforms.names_and_ports import p2p_ports
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
@@ -37,6 +38,13 @@ from bevel_tui.records.steps import (
 
 #: the login for the CorDapps' server; corda-node mounts it even without CorDapps
 MAVEN = "maven-secrets"
+
+
+class PodNeeds(NamedTuple):
+    """The arguments of `apply_pod_policy`: the containers that get a token, and the variables with passwords."""
+
+    token_for: Sequence[str] = ()
+    passwords: Sequence[PasswordVariable] = ()
 
 
 @dataclass(frozen=True)
@@ -68,7 +76,7 @@ class CordaPlanner(CordaView, ABC):
         """The network's services. `release` has the role network-service or network-map."""
 
     @abstractmethod
-    def node_values(self, organization: Organization, release: NamedRelease) -> dict[str, Any]:
+    def node_values(self, organization: Organization, release: NamedRelease) -> dict[str, object]:
         """A node's values except `global`, `storage` and `tls`."""
 
     @abstractmethod
@@ -80,8 +88,8 @@ class CordaPlanner(CordaView, ABC):
         """The releases and handoffs that a notary or node needs, except the namespace's first release."""
 
     @abstractmethod
-    def node_policy(self, organization: Organization, release: NamedRelease) -> dict[str, Any]:
-        """The arguments of `apply_pod_policy` for a node of a closed organization."""
+    def node_policy(self, organization: Organization, release: NamedRelease) -> PodNeeds:
+        """What the pod of a closed organization's node needs."""
 
     def node_lane(self, organization: Organization, release: NamedRelease) -> str | None:
         """The lane for objects that only one node at a time may write."""
@@ -123,13 +131,12 @@ class CordaPlanner(CordaView, ABC):
         self,
         organization: Organization,
         release: NamedRelease,
-        values: dict[str, Any],
+        values: dict[str, object],
         *sub_charts: str,
-        policy: Mapping[str, Any] | None = None,
+        policy: PodNeeds | None = None,
         **more: Any,
     ) -> ReleaseStep:
-        """A release of a chart of Bevel. `sub_charts` also get the pull secret. `policy` has the arguments of
-        `apply_pod_policy`, which is applied if the organization is closed."""
+        """A release of a chart of Bevel. `sub_charts` also get the pull secret. `policy` applies to a closed organization."""
         traits = {
             table.CLOSED: organization.is_closed,
             table.EXPOSED: self.exposed,
@@ -138,12 +145,7 @@ class CordaPlanner(CordaView, ABC):
         patches = select_patches(table.BY_CHART.get(release.chart, ()), traits)
         chart = self.behaviours[release.chart]
         step = ReleaseStep(
-            id=self.id(organization, release.name),
-            cluster=organization.cluster,
-            namespace=namespace_of(self.network, organization),
-            organization=organization.name,
-            managed=organization.managed,
-            release=release.name,
+            **place_release(self.network, organization, release.name),
             chart=release.chart,
             chart_version=chart.version,
             values=shared_chart_values.with_images(self.network, values, *sub_charts),
@@ -151,36 +153,28 @@ class CordaPlanner(CordaView, ABC):
             **more,
         )
         if policy is not None and organization.is_closed:
-            step = self.apply_policy(step, **policy)
+            step = self.apply_policy(step, policy)
         return release_steps.finish_step(step, self.manifests(step), chart)
 
-    def apply_policy(
-        self, step: ReleaseStep, *, token_for: Sequence[str] = (), passwords: Sequence[PasswordVariable] = ()
-    ) -> ReleaseStep:
+    def apply_policy(self, step: ReleaseStep, policy: PodNeeds) -> ReleaseStep:
         """The step with the pod policy, and with the need for the Secret of its passwords."""
-        secret_steps = {secret_id(step.cluster, str(step.namespace), password.secret) for password in passwords}
-        return apply_pod_policy(
-            replace(step, needs=(*step.needs, *secret_steps)), token_for=token_for, passwords=passwords
-        )
+        secret_steps = {secret_id(step.cluster, str(step.namespace), password.secret) for password in policy.passwords}
+        step = replace(step, needs=(*step.needs, *secret_steps))
+        return apply_pod_policy(step, token_for=policy.token_for, passwords=policy.passwords)
 
     def first(
         self, organization: Organization, release: NamedRelease, handoffs: tuple[HandoffStep, ...]
     ) -> ReleaseStep:
         """The first release of a namespace: ServiceAccount, roles, scripts."""
-        into = [handoff for handoff in handoffs if handoff.target_file is not None]
-        values: dict[str, Any] = {"global": self.global_values(organization, first=True)}
-        if into:
+        files = {handoff.id: handoff.target_file for handoff in handoffs if handoff.target_file}
+        values: dict[str, object] = {"global": self.global_values(organization, first=True)}
+        if files:
             values["settings"] = {"secondaryInit": True}
         images = shared_chart_values.image_values(self.network)
         if images and self.network.vault is not None:
             values["bevel-vault-mgmt"] = {"image": images}
-        step = self.release(
-            organization,
-            release,
-            values,
-            needs=(*release_steps.first_needs(self.network, organization), *(handoff.id for handoff in into)),
-            files=tuple(handoff.target_file for handoff in into if handoff.target_file),
-        )
+        needs = (*release_steps.first_needs(self.network, organization), *files)
+        step = self.release(organization, release, values, needs=needs, files=tuple(files.values()))
         # the chart itself has no pods, so it needs no pull secret
         return replace(step, values={key: value for key, value in step.values.items() if key != "image"})
 
@@ -208,11 +202,7 @@ class CordaPlanner(CordaView, ABC):
         proxy = {**self.proxy(organization), "p2p": self.p2p_port(organization, release)}
         values = {
             "global": self.global_values(organization, proxy=proxy),
-            "storage": {
-                "size": "1Gi",
-                "dbSize": "1Gi",
-                **shared_chart_values.storage_values(network.cluster(organization.cluster)),
-            },
+            "storage": self.storage(organization),
             "tls": self.tls(release),
             **self.node_values(organization, release),
         }
@@ -239,17 +229,12 @@ class CordaPlanner(CordaView, ABC):
         network = self.network
         node = replace(release, name=release.name.removesuffix("-p2p"))
         host, port = f"{node.name}.{self.suffix(organization)}", self.p2p_port(organization, node)
-        endpoint = self.endpoint(
-            organization, node, "p2p", node.name, P2P_PORT, host=host, port=port, protocol="tcp", probe="tcp"
+        endpoint = replace(
+            self.endpoint(organization, node, "p2p", node.name, P2P_PORT), host=host, port=port, exposed=True
         )
         step = ReleaseStep(
-            id=self.id(organization, release.name),
-            cluster=organization.cluster,
-            namespace=namespace_of(network, organization),
-            organization=organization.name,
-            managed=organization.managed,
+            **place_release(self.network, organization, release.name),
             needs=(self.init(organization), *release_steps.gateway_needs(network, organization.cluster)),
-            release=release.name,
             chart=P2P_ROUTE,
             chart_version=p2p_route_chart.VERSION,
             origin="own",

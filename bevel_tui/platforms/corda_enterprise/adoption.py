@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from bevel_tui.platforms.common.adopted_nodes import list_installed
 from bevel_tui.platforms.common.adoption_records import AdoptedNamespace, Description, as_planned
 from bevel_tui.platforms.corda.adoption import CordaCharts
 from bevel_tui.platforms.corda.names import HTTPS_PORT
@@ -28,9 +29,9 @@ shared = _CHARTS.shared
 def describe(places: Sequence[AdoptedNamespace]) -> Description:
     """See `Adoption.describe`."""
     description = _CHARTS.describe(places)
-    services = next(release for place in places for release in place.of("cenm"))
-    images = {node.text("image.node.repository") for place in places for node in place.of("enterprise-node")} - {""}
-    registry, _, _ = next(iter(sorted(images)), "").rpartition("/")
+    services = list_installed(places, "cenm")[0]
+    images = {node.text("image.node.repository") for node in list_installed(places, "enterprise-node")} - {""}
+    registry, _, _ = min(images, default="").rpartition("/")
     tag = services.text("image.pki.tag")
     return description.with_settings(
         **({"cenm_version": tag} if tag else {}), **({"images": registry} if registry else {})

@@ -6,12 +6,15 @@ from collections.abc import Mapping, Sequence
 
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
+from bevel_tui.platforms.common.ledger_manifests import build_host
+from bevel_tui.platforms.common.shared_names import whole_name
 from bevel_tui.platforms.corda import chart_parts
 from bevel_tui.records.objects import MutableObject
 
 CERTS = "cenm-certs"
 NOTARY_INFO = "notary-info"
 TAG = "1.5.9-zulu-openjdk8u382"
+FOLLOW_LOGS = ("while true; do tail -f logs/*.log; sleep 5; done",)
 
 #: ports of each service's Service, by their names in the chart
 PORTS = {
@@ -86,14 +89,11 @@ def _make_service(
     """The ConfigMap with a service's files, its Service, and its StatefulSet. `beside` are further containers."""
     own_chart = part == "networkmap"
     name, path = (f"cenm-{part}", "image") if own_chart else (part, f"{part}.image")
-    fullname = chart_parts.part_name(name, chart.release)
+    fullname = whole_name(name, chart.release)
     image = _read_image(chart, f"{path}.{part}", "identitymanager" if part == "idman" else part)
     server = manifest_builders.container(part, image, script=script, mounts={"cenm-certs": "/certs", **mounts})
     log_reader = manifest_builders.container(
-        "logs-zone" if part == "zone" else "logs",
-        image,
-        script=["while true; do tail -f logs/*.log; sleep 5; done"],
-        mounts={f"{part}-logs": "/opt/cenm/logs"},
+        "logs-zone" if part == "zone" else "logs", image, script=FOLLOW_LOGS, mounts={f"{part}-logs": "/opt/cenm/logs"}
     )
     volumes = [
         manifest_builders.from_secret("cenm-certs", CERTS),
@@ -156,10 +156,8 @@ def _make_route(chart: Chart, name: str, hostname: str, secret: str, service: st
     if chart.proxy != "ambassador":
         return []
     return [
-        chart_parts.host(name, chart.namespace, hostname, secret, insecure="Reject"),
-        chart_parts.mapping(
-            f"{chart.release}-mapping", chart.namespace, hostname, f"{service}.{chart.namespace}:10000"
-        ),
+        build_host(chart, name, hostname, secret),
+        chart_parts.mapping(chart, f"{chart.release}-mapping", hostname, f"{service}.{chart.namespace}:10000"),
     ]
 
 
@@ -178,19 +176,14 @@ def _make_auth(chart: Chart) -> Sequence[MutableObject]:
 
 
 def _make_gateway(chart: Chart) -> Sequence[MutableObject]:
-    fullname = chart_parts.part_name("gateway", chart.release)
+    fullname = whole_name("gateway", chart.release)
     image = _read_image(chart, "gateway.image.gateway", "gateway")
+    script = [f"./setupAuth.sh gateway.{chart.namespace} {PORTS['gateway']['gateway']}"]
+    mounts = {"gateway-conf": "/opt/cenm/CM-FILES/setupAuth.sh#setupAuth.sh"}
     setup = manifest_builders.pod(
         {"job-of": fullname},
         "",
-        [
-            manifest_builders.container(
-                "main",
-                image,
-                script=[f"./setupAuth.sh gateway.{chart.namespace} {PORTS['gateway']['gateway']}"],
-                mounts={"gateway-conf": "/opt/cenm/CM-FILES/setupAuth.sh#setupAuth.sh"},
-            )
-        ],
+        [manifest_builders.container("main", image, script=script, mounts=mounts)],
         init=[_make_port_check(chart, "gateway", image), _make_port_check(chart, "auth", image)],
         volumes=[manifest_builders.from_config_map("gateway-conf", f"{fullname}-conf")],
         pull_secret=chart.value("gateway.image.pullSecret"),

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-
 from bevel_tui.platforms.common import manifest_builders, p2p_route_chart, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
+from bevel_tui.platforms.common.ledger_manifests import VAULT_MOUNT, build_host, list_vault_variables
 from bevel_tui.platforms.corda import chart_parts
 from bevel_tui.platforms.corda.expected_objects import init
 from bevel_tui.platforms.corda.names import P2P_ROUTE
-from bevel_tui.platforms.corda_enterprise.expected_cenm_objects import CERTS, cenm, network_map
+from bevel_tui.platforms.corda_enterprise.expected_cenm_objects import CERTS, FOLLOW_LOGS, cenm, network_map
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.steps import ReleaseStep
 
@@ -18,7 +17,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """The objects of a chart, reduced. Raises KeyError for a chart that Corda Enterprise does not have."""
     if step.chart == P2P_ROUTE:
         return p2p_route_chart.manifests(step)
-    renderers: dict[str, Callable[[Chart], list[MutableObject]]] = {
+    renderers = {
         "enterprise-init": init,
         "cenm": cenm,
         "cenm-networkmap": network_map,
@@ -33,17 +32,14 @@ def node(chart: Chart) -> list[MutableObject]:
     release, namespace = chart.release, chart.namespace
     name = chart_parts.fullname(chart)
     labels = manifest_builders.labels(release, namespace, name="node-statefulset", component="node", part_of=name)
+    files = {
+        "node.conf": _node_conf(chart),
+        "node-initial-registration.sh": "# registers, again and again\n",
+        "run.sh": "# runs the node\n",
+    }
     objects = [
         shared_charts.storage_class(chart),
-        manifest_builders.config_map(
-            f"{name}-conf",
-            namespace,
-            {
-                "node.conf": _node_conf(chart),
-                "node-initial-registration.sh": "# registers, again and again\n",
-                "run.sh": "# runs the node\n",
-            },
-        ),
+        manifest_builders.config_map(f"{name}-conf", namespace, files),
         manifest_builders.service(
             release, namespace, selector=labels, ports=[("p2p", 10002), ("rpc", 10003), ("ssh", 2222)]
         ),
@@ -52,8 +48,8 @@ def node(chart: Chart) -> list[MutableObject]:
     if chart.proxy == "ambassador":
         hostname = f"{release}.{chart.suffix}"
         objects += [
-            chart_parts.host(f"{release}-node", namespace, hostname, f"{release}-tls-certs", insecure="Reject"),
-            chart_parts.mapping(f"{release}-mapping", namespace, hostname, f"{release}.{namespace}:10002"),
+            build_host(chart, f"{release}-node", hostname, f"{release}-tls-certs"),
+            chart_parts.mapping(chart, f"{release}-mapping", hostname, f"{release}.{namespace}:10002"),
         ]
     return [*objects, *chart_parts.tls(chart)]
 
@@ -77,58 +73,28 @@ def _make_stateful_set(chart: Chart, name: str) -> MutableObject:
     notary = bool(chart.value("nodeConf.notary"))
     trust, trust_mounts = chart_parts.service_certificates(chart)
     info = {"notary-nodeinfo": "/opt/corda/additional-node-infos"} if notary else {}
-    scripts = {"scripts-volume": "/scripts/bevel-vault.sh#bevel-vault.sh"}
     keys = {"node-certificates": "/opt/corda/certificates"}
     work = {"node-logs": "/opt/corda/logs", "node-h2": "/opt/corda/h2", "node-cordapps": "/opt/corda/cordapps"}
-    network = {"cenm-certs": "/certs", **trust_mounts}
-    maven = chart_parts.maven(chart)
+    mounts = {
+        "node-conf": "/opt/corda/etc/node.conf#node.conf",
+        **keys,
+        "cenm-certs": "/certs",
+        **trust_mounts,
+        **info,
+        **work,
+    }
+    maven, vault = chart_parts.maven(chart), list_vault_variables(chart)
+    apps = {"node-cordapps": "/opt/corda/cordapps", **({"maven-secrets": "/secret"} if maven else {})}
+    restore, store = ["# takes the stores of an earlier registration"], _list_store_commands(chart, notary)
     init = [
-        manifest_builders.container(
-            "init-certs",
-            shared_charts.ALPINE,
-            script=["# takes the stores of an earlier registration"],
-            env=chart_parts.vault_env(chart),
-            mounts={**scripts, **keys},
-        ),
-        _with_conf(
-            manifest_builders.container(
-                "init-registration",
-                image,
-                script=["bin/node-initial-registration.sh"],
-                mounts={"node-conf": "/opt/corda/etc/node.conf#node.conf", **keys, **network, **info, **work},
-            ),
-            "bin/node-initial-registration.sh",
-        ),
-        manifest_builders.container(
-            "store-certs",
-            shared_charts.ALPINE,
-            script=_list_store_commands(chart, notary),
-            env=chart_parts.vault_env(chart),
-            mounts={**scripts, **info, **keys},
-        ),
-        manifest_builders.container(
-            "init-cordapps",
-            shared_charts.ALPINE,
-            script=_list_download_commands(chart) or ["true"],
-            mounts={"node-cordapps": "/opt/corda/cordapps", **({"maven-secrets": "/secret"} if maven else {})},
-        ),
+        chart_parts.make_helper("init-certs", restore, {**VAULT_MOUNT, **keys}, vault),
+        _make_runner("init-registration", image, "node-initial-registration.sh", mounts),
+        chart_parts.make_helper("store-certs", store, {**VAULT_MOUNT, **info, **keys}, vault),
+        chart_parts.make_helper("init-cordapps", chart_parts.list_downloads(chart, "url") or ["true"], apps),
     ]
     containers = [
-        _with_conf(
-            manifest_builders.container(
-                "node",
-                image,
-                script=["bin/run.sh"],
-                mounts={"node-conf": "/opt/corda/etc/node.conf#node.conf", **keys, **network, **info, **work},
-            ),
-            "bin/run.sh",
-        ),
-        manifest_builders.container(
-            "logs",
-            image,
-            script=["while true; do tail -f logs/*.log; sleep 5; done"],
-            mounts={"node-logs": "/opt/corda/logs"},
-        ),
+        _make_runner("node", image, "run.sh", mounts),
+        manifest_builders.container("logs", image, script=FOLLOW_LOGS, mounts={"node-logs": "/opt/corda/logs"}),
     ]
     volumes = [
         manifest_builders.from_config_map("node-conf", f"{name}-conf"),
@@ -148,10 +114,10 @@ def _make_stateful_set(chart: Chart, name: str) -> MutableObject:
     return chart_parts.stateful_set(chart, name, "node", "node", containers, claims, init=init, volumes=volumes)
 
 
-def _with_conf(container: MutableObject, file: str) -> MutableObject:
-    """The container with a second file from the node's ConfigMap."""
-    mount = {"name": "node-conf", "mountPath": f"/opt/corda/{file}", "subPath": file.rpartition("/")[2]}
-    container["volumeMounts"].append(mount)
+def _make_runner(name: str, image: str, script: str, mounts: dict[str, str]) -> MutableObject:
+    """A container that runs a script from the node's ConfigMap, of which it also mounts node.conf."""
+    container = manifest_builders.container(name, image, script=[f"bin/{script}"], mounts=mounts)
+    container["volumeMounts"].append({"name": "node-conf", "mountPath": f"/opt/corda/bin/{script}", "subPath": script})
     return container
 
 
@@ -163,9 +129,3 @@ def _list_store_commands(chart: Chart, notary: bool) -> list[str]:
             "safeWriteNotaryNodeInfo notary /opt/corda/additional-node-infos",
         ]
     return lines
-
-
-def _list_download_commands(chart: Chart) -> list[str]:
-    if not chart.on("cordApps.getCordApps"):
-        return []
-    return [f"curl -u $REPO_USER:$REPO_USER_PASS -O -L {jar['url']}" for jar in chart.value("cordApps.jars", ())]

@@ -9,21 +9,21 @@ them from files.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any
 from urllib.parse import urlsplit
 
 from bevel_tui.platforms.common import release_steps, shared_chart_values
+from bevel_tui.platforms.common.chart_values import value
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import founder, is_joining, namespace_of
 from bevel_tui.platforms.common.pod_policy import PasswordVariable
 from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id
+from bevel_tui.platforms.common.step_places import Ports, place_handoff
 from bevel_tui.platforms.corda import names as corda
 from bevel_tui.platforms.corda.chart_parts import DOORMAN_TLS, NMS_TLS
 from bevel_tui.platforms.corda.enterprise_settings import CordaEnterprise
 from bevel_tui.platforms.corda.names import CENM_PORT
 from bevel_tui.platforms.corda.passwords import RPC, STORED_SAMPLES
-from bevel_tui.platforms.corda.release_builder import Ports
-from bevel_tui.platforms.corda.shared_planner import MAVEN, CordaPlanner
+from bevel_tui.platforms.corda.shared_planner import MAVEN, CordaPlanner, PodNeeds
 from bevel_tui.platforms.corda_enterprise import expected_objects
 from bevel_tui.platforms.corda_enterprise.expected_cenm_objects import CERTS, NOTARY_INFO
 from bevel_tui.platforms.corda_enterprise.expected_pods import BEHAVIOURS
@@ -31,7 +31,7 @@ from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseStep, Step
 
-behaviours = BEHAVIOURS
+behaviours, manifests = BEHAVIOURS, expected_objects.manifests
 
 ROOT_TRUST = "network-root-truststore.jks"
 PUBLIC_KEYS = (ROOT_TRUST, "corda-ssl-trust-store.jks", "tls.crl", "root.crl", "subordinate.crl")
@@ -50,11 +50,6 @@ SERVICE_IMAGES = {
     "signer": {"enterpriseCli": "cli", "signer": "signer"},
     "idman": {"enterpriseCli": "cli", "idman": "identitymanager"},
 }
-
-
-def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """The reduced manifests for a release step. Raises KeyError for a chart of another platform."""
-    return expected_objects.manifests(step)
 
 
 def steps(network: Network, ports: Ports | None = None) -> tuple[Step, ...]:
@@ -76,7 +71,7 @@ class _EnterprisePlanner(CordaPlanner):
             raise TypeError(self.network.platform.type)
         return self.network.platform
 
-    def images(self, names: dict[str, str]) -> dict[str, Any]:
+    def images(self, names: dict[str, str]) -> dict[str, object]:
         """The `image` tree of a service."""
         registry, tag = self.settings.images, self.settings.cenm_version
         return {key: {"repository": f"{registry}/enterprise-{name}", "tag": tag} for key, name in names.items()}
@@ -98,15 +93,11 @@ class _EnterprisePlanner(CordaPlanner):
         for name, key in keys_by_secret.items():
             yield HandoffStep(
                 id=handoff_id(name.removesuffix("-certs").removesuffix("-tls"), first.name, organization.name),
-                cluster=first.cluster,
-                namespace=source,
-                organization=first.name,
-                managed=first.managed and organization.managed,
+                **place_handoff(self.network, first, organization),
                 needs=(*self.founders("network-service"), namespace_id(organization.cluster, target)),
                 estimate=0.2,
                 source=ObjectRef("v1", "Secret", name, source),
                 keep=(key,),
-                target_cluster=organization.cluster,
                 target_object=ObjectRef("v1", "Secret", name, target),
             )
 
@@ -116,13 +107,14 @@ class _EnterprisePlanner(CordaPlanner):
         network = self.network
         first = (self.init(organization), *release_steps.gateway_needs(network, organization.cluster))
         namespace = namespace_of(network, organization)
-        values: dict[str, Any] = {
-            "global": self.global_values(organization, proxy=self.proxy(organization)),
+        tree = self.global_values(organization, proxy=self.proxy(organization))
+        values: dict[str, object] = {
+            "global": tree,
             "storage": shared_chart_values.storage_values(network.cluster(organization.cluster)),
         }
         if release.role == "network-map":
             # the certificate's name starts with that of CENM, so the host must start with it, too
-            values["global"]["vault"] = {"type": values["global"]["vault"]["type"]}  # it has no keys of its own
+            tree["vault"] = {"type": value(tree, "vault.type")}  # it has no keys of its own
             values |= {
                 "prefix": corda.service_name(network),
                 "image": self.images({"enterpriseCli": "cli", "networkmap": "networkmap"}),
@@ -131,7 +123,7 @@ class _EnterprisePlanner(CordaPlanner):
                 organization,
                 release,
                 values,
-                policy={},
+                policy=PodNeeds(),
                 needs=(*first, *self.founders("network-service"), *self.notaries),
                 endpoints=(self.service_endpoint(organization, release, "network-map", "cenm-networkmap", CENM_PORT),),
             )
@@ -145,7 +137,7 @@ class _EnterprisePlanner(CordaPlanner):
             values,
             *SERVICE_IMAGES,
             *(("tls",) if self.exposed else ()),
-            policy={},
+            policy=PodNeeds(),
             needs=first,
             produces=(
                 Produced(certs, (*PUBLIC_KEYS, *PRIVATE_KEYS), PRIVATE_KEYS, keep=True),
@@ -161,11 +153,8 @@ class _EnterprisePlanner(CordaPlanner):
         role = "network-service" if release.role == "notary" else "network-map"
         return (*self.founders(role), *self.reachable, *(handoff.id for handoff in self.handoffs(organization)))
 
-    def node_policy(self, organization: Organization, release: NamedRelease) -> dict[str, Any]:
-        return {
-            "token_for": ("init-certs", "store-certs"),
-            "passwords": tuple(self.make_variables(organization, release).values()),
-        }
+    def node_policy(self, organization: Organization, release: NamedRelease) -> PodNeeds:
+        return PodNeeds(("init-certs", "store-certs"), tuple(self.make_variables(organization, release).values()))
 
     def make_variables(self, organization: Organization, release: NamedRelease) -> dict[str, PasswordVariable]:
         """The variables with the passwords of a closed organization's node, by purpose."""
@@ -182,14 +171,14 @@ class _EnterprisePlanner(CordaPlanner):
             return None
         return f"{organization.cluster}/{namespace_of(self.network, organization)}/{NOTARY_INFO}"
 
-    def node_values(self, organization: Organization, release: NamedRelease) -> dict[str, Any]:
+    def node_values(self, organization: Organization, release: NamedRelease) -> dict[str, object]:
         network, apps = self.network, self.platform.cordapps
         variables = self.make_variables(organization, release)
-        passwords: dict[str, Any] = {} if self.password is None else dict.fromkeys(variables, self.password)
+        passwords: dict[str, object] = {} if self.password is None else dict.fromkeys(variables, self.password)
         if organization.is_closed:
             passwords = {purpose: variable.reference for purpose, variable in variables.items()}
         doorman, network_map = corda.doorman_url(network), corda.network_map_url(network)
-        conf: dict[str, Any] = {
+        conf: dict[str, object] = {
             "legalName": corda.legal_name(organization, release),
             "networkMapURL": network_map,
             "doormanURL": doorman,
@@ -205,7 +194,7 @@ class _EnterprisePlanner(CordaPlanner):
         if passwords:
             conf["creds"] = {"truststore": passwords["truststore"], "keystore": passwords["keystore"]}
             conf["rpc"] = {"users": [{"name": "node", "password": passwords[RPC], "permissions": "ALL"}]}
-        values: dict[str, Any] = {
+        values: dict[str, object] = {
             "image": {"node": {"repository": f"{self.settings.images}/corda-enterprise", "tag": self.settings.version}},
             "nodeConf": conf,
         }

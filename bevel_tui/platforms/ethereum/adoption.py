@@ -7,18 +7,24 @@ import json
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
 
+from bevel_tui.platforms.common.adopted_nodes import (
+    choose_version,
+    find_founder,
+    list_installed,
+    name_numbered,
+    name_single,
+    put_first,
+)
 from bevel_tui.platforms.common.adoption_records import (
     AdoptedMember,
     AdoptedNamespace,
     Description,
     InstalledRelease,
-    given_names,
-    natural_key,
 )
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum.consensus_limits import quorum
+from bevel_tui.records.objects import JsonView
 
 #: keys in a genesis' `config` -> the consensus in a preset
 _CONSENSUS = {"qbft": "qbft", "ibft2": "ibft2", "istanbul": "ibft", "ibft": "ibft", "clique": "clique"}
@@ -37,81 +43,69 @@ class EthereumPlatform:
         """The ConfigMap with the genesis, which the namespace of every organization contains."""
         return f"{self.name}-genesis"
 
+    def read_genesis(self, place: AdoptedNamespace) -> JsonView:
+        """The genesis in a namespace. Empty if it is missing or no JSON object."""
+        try:
+            document = json.loads(place.data(self.genesis_map, "genesis.json"))
+        except ValueError:
+            return JsonView()
+        return JsonView(document if isinstance(document, dict) else None)
+
     def shared(self, place: AdoptedNamespace) -> frozenset[str]:
         """The digest of the genesis, independent of white space."""
-        genesis = _parse_object(place.data(self.genesis_map, "genesis.json"))
+        genesis = self.read_genesis(place)
         if not genesis:
             return frozenset()
-        return frozenset({hashlib.sha256(json.dumps(genesis, sort_keys=True).encode()).hexdigest()})
+        return frozenset({hashlib.sha256(json.dumps(genesis.json, sort_keys=True).encode()).hexdigest()})
 
     def describe(self, places: Sequence[AdoptedNamespace]) -> Description:
         """See `Adoption.describe`."""
-        founder = self.founder(places)
-        genesis = _parse_object(founder.data(self.genesis_map, "genesis.json"))
-        config: Mapping[str, Any] = genesis.get("config") or {}
+        founder = find_founder(places, f"{self.name}-genesis")
+        if founder is None:
+            place_names = ", ".join(map(str, places))
+            raise ValueError(
+                f"the genesis in {place_names} is a copy; also specify the context of the organization that created it"
+            )
+        genesis = self.read_genesis(founder)
+        config = genesis.part("config")
         name = next((key for key in _CONSENSUS if isinstance(config.get(key), Mapping)), None)
         if name is None:
             raise ValueError(
                 f"ConfigMap {self.genesis_map} in {founder} contains no genesis with a consensus protocol that the charts support"
             )
-        members = tuple(self.member(place, founder, genesis) for place in places_first(founder, places))
-        nodes = [release for place in places for release in place.of(f"{self.name}-node")]
-        tags = sorted({node.text(f"image.{self.name}.tag") for node in nodes} - {""}, key=natural_key)
-        unknown = [*self.mixed(nodes), *self.missing_validators(genesis, _CONSENSUS[name], members[0])]
-        if len(tags) > 1:
-            unknown.append(
-                ("platform.version", f"nodes are running {', '.join(tags)}; the preset uses the latest of these")
-            )
-        period = config[name].get("blockperiodseconds", config[name].get("period"))
-        return Description(
-            platform={
-                "consensus": _CONSENSUS[name],
-                "chain_id": config.get("chainId", 1337),
-                **({"version": tags[-1]} if tags else {}),
-                **({"block_period": period} if period else {}),
-                **({"transaction_manager": "tessera"} if any(n.on("tessera.enabled") for n in nodes) else {}),
-                **self.more(nodes, genesis),
-            },
-            members=members,
-            unknown=unknown,
-        )
+        members = tuple(self.member(place, founder, genesis) for place in put_first(founder, places))
+        nodes = list_installed(places, f"{self.name}-node")
+        version, other_versions = choose_version(nodes, f"image.{self.name}.tag")
+        settings = {"consensus": _CONSENSUS[name], "chain_id": config.get("chainId", 1337), **version}
+        if period := config[name].get("blockperiodseconds", config[name].get("period")):
+            settings["block_period"] = period
+        unknown = [*self.mixed(nodes), *self.missing_validators(genesis, _CONSENSUS[name], members[0]), *other_versions]
+        return Description(platform=settings | self.read_switches(nodes), members=members, unknown=unknown)
 
-    def more(self, nodes: Sequence[InstalledRelease], genesis: Mapping[str, Any]) -> dict[str, Any]:
-        """The settings that only one of the platforms has."""
-        if self.name == "besu" and any(n.on("node.usesBootnodes") or n.on("node.isBootnode") for n in nodes):
-            return {"bootnodes": True}
-        return {}
+    def read_switches(self, nodes: Sequence[InstalledRelease]) -> dict[str, object]:
+        """The settings that a network has if one of its nodes has them."""
+        settings: dict[str, object] = {}
+        if any(node.on("tessera.enabled") for node in nodes):
+            settings["transaction_manager"] = "tessera"
+        if self.name == "besu" and any(node.on("node.usesBootnodes") or node.on("node.isBootnode") for node in nodes):
+            settings["bootnodes"] = True
+        return settings
 
-    def founder(self, places: Sequence[AdoptedNamespace]) -> AdoptedNamespace:
-        """The place where the genesis was created and not copied. Raises ValueError."""
-        founder_places = [
-            p for p in places if any(not r.on("settings.secondaryGenesis") for r in p.of(f"{self.name}-genesis"))
-        ]
-        if not founder_places:
-            place_names = ", ".join(map(str, places))
-            raise ValueError(
-                f"the genesis in {place_names} is a copy; also specify the context of the organization that created it"
-            )
-        return founder_places[0]
-
-    def member(self, place: AdoptedNamespace, founder: AdoptedNamespace, genesis: Mapping[str, Any]) -> AdoptedMember:
+    def member(self, place: AdoptedNamespace, founder: AdoptedNamespace, genesis: JsonView) -> AdoptedMember:
         """Describe an organization. The genesis determines its validators, and all other nodes are members."""
         validators: list[InstalledRelease] = []
         members: list[InstalledRelease] = []
         for node in place.of(f"{self.name}-node"):
             (validators if place is founder and self.validates(place, node, genesis) else members).append(node)
         name = place.organization
-        validator_names = [f"validator-{i + self.first}" for i in range(len(validators))]
-        member_names = [f"member-{name}-{i + self.first}" for i in range(len(members))]
-        release = next((release.name for release in place.of(f"{self.name}-genesis")), "genesis")
         return AdoptedMember(
             place=place,
             name=name,
             nodes={"validators": len(validators), "members": len(members)},
             names={
-                **({"genesis": release} if release != "genesis" else {}),
-                **given_names(validator_names, [node.name for node in validators]),
-                **given_names(member_names, [node.name for node in members]),
+                **name_single("genesis", place.of(f"{self.name}-genesis")),
+                **name_numbered("validator", validators, self.first),
+                **name_numbered(f"member-{name}", members, self.first),
             },
             ports={
                 node.name: int(node.value("global.proxy.p2p", 15010))
@@ -120,7 +114,7 @@ class EthereumPlatform:
             },
         )
 
-    def validates(self, place: AdoptedNamespace, node: InstalledRelease, genesis: Mapping[str, Any]) -> bool:
+    def validates(self, place: AdoptedNamespace, node: InstalledRelease, genesis: JsonView) -> bool:
         """Whether a node is a validator in the genesis.
 
         Besu's hook writes the node's address into a ConfigMap, and the genesis lists the validators' addresses in
@@ -130,7 +124,7 @@ class EthereumPlatform:
         full = full_name(f"{self.name}-node", node.name)
         address = place.data(f"{full}-address", "address").removeprefix("0x").lower()
         if address:
-            return address in str(genesis.get("extraData", "")).lower()
+            return address in genesis.text("extraData").lower()
         return re.fullmatch(r"validator-\d+", node.name) is not None
 
     def mixed(self, nodes: Sequence[InstalledRelease]) -> list[tuple[str, str]]:
@@ -142,7 +136,7 @@ class EthereumPlatform:
         return []
 
     def missing_validators(
-        self, genesis: Mapping[str, Any], consensus: str, founder: AdoptedMember
+        self, genesis: JsonView, consensus: str, founder: AdoptedMember
     ) -> Iterator[tuple[str, str]]:
         """Report that fewer validators are installed than the genesis names, as after an interrupted deployment."""
         first, installed = validators_in(genesis), int(founder.nodes["validators"])
@@ -153,13 +147,13 @@ class EthereumPlatform:
             yield f"organizations[0].{self.name}.validators", sentence
 
 
-def validators_in(genesis: Mapping[str, Any]) -> int:
+def validators_in(genesis: Mapping[str, object]) -> int:
     """The number of validators in the `extraData` of a genesis; 0 if it names none.
 
     It is an RLP list of 32 bytes and the addresses, of 21 bytes each. IBFT has the 32 bytes before the list. Clique has no
     list, and 65 bytes at the end.
     """
-    config = genesis.get("config") or {}
+    config = JsonView(genesis).part("config")
     try:
         data = bytes.fromhex(str(genesis.get("extraData", "")).removeprefix("0x"))
         if "clique" in config:
@@ -180,16 +174,3 @@ def _rlp_list(data: bytes) -> tuple[int, int]:
         return 1, data[0] - 0xC0
     start = data[0] - 0xF7 + 1
     return start, int.from_bytes(data[1:start], "big")
-
-
-def places_first(founder: AdoptedNamespace, places: Sequence[AdoptedNamespace]) -> list[AdoptedNamespace]:
-    """The founder's place, then the others."""
-    return [founder, *(place for place in places if place is not founder)]
-
-
-def _parse_object(text: str) -> dict[str, Any]:
-    try:
-        document = json.loads(text or "{}")
-    except ValueError:
-        return {}
-    return document if isinstance(document, dict) else {}

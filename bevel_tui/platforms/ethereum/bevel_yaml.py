@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from typing import Any
+from collections.abc import Iterator
 
+from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     BevelYaml,
     ImportedPlatform,
@@ -17,9 +18,9 @@ from bevel_tui.platforms.common.versions.supported_node_versions import find_obs
 from bevel_tui.platforms.common.versions.version_facts import read_limits
 from bevel_tui.platforms.ethereum import node_versions
 from bevel_tui.platforms.ethereum.besu_settings import Besu
-from bevel_tui.platforms.ethereum.names import ethereum_roles
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.settings import read_settings
+from bevel_tui.records.network import Organization
 from bevel_tui.records.preset_problem import printable
 from bevel_tui.records.text import spelling_suggestions
 
@@ -37,7 +38,7 @@ def read(reading: YamlReading) -> ImportedPlatform:
     config = reading.network.get("config")
     part = ImportedPlatform({"type": kind}, kind, {}, founds=lambda node: bool(node.get("services", "validators").data))
     part.origins["platform", "consensus"] = config.get("consensus")
-    raft = _read_consensus(reading, part, kind, config)
+    raft = _read_consensus(part, kind, config)
     manager = config.text("transaction_manager", "none")
     if manager not in ("none", "tessera"):
         config.get("transaction_manager").note(
@@ -55,12 +56,10 @@ def read(reading: YamlReading) -> ImportedPlatform:
         config.get("accounts").note("changed", "the genesis has no balances for your own accounts")
     if reading.network.get("permissioning").on("enabled"):
         reading.network.get("permissioning").note("refused", "on-chain permissioning is not supported")
-    if config.get("bootnode"):
-        config.get("bootnode").whole()
-        config.get("bootnode").note("refused", _JOINS)
-    if config.get("besu_nodes"):
-        config.get("besu_nodes").whole()
-        config.get("besu_nodes").note("refused", _JOINS)
+    for running_nodes in (config.get("bootnode"), config.get("besu_nodes")):
+        if running_nodes:
+            running_nodes.whole()
+            running_nodes.note("refused", _JOINS)
     for organization in reading.organizations:
         _read_organization(reading, part, organization)
     if raft:
@@ -105,7 +104,7 @@ def _chain_id(node: YamlValue) -> int:
     return chain_id or CHAIN_ID
 
 
-def _read_consensus(reading: YamlReading, part: ImportedPlatform, kind: str, config: YamlValue) -> bool:
+def _read_consensus(part: ImportedPlatform, kind: str, config: YamlValue) -> bool:
     consensus = config.text("consensus")
     if consensus in CONSENSUS[kind]:
         part.platform["consensus"] = CONSENSUS[kind][consensus]
@@ -159,18 +158,18 @@ def _without_raft(reading: YamlReading, part: ImportedPlatform, config: YamlValu
     )
 
 
-def config_of(kind: str, platform: dict[str, Any]) -> dict[str, Any]:
-    """Write network.config for a preset's platform settings."""
-    back = {ours: theirs for theirs, ours in CONSENSUS[kind].items() if theirs != "qbft" or kind == "besu"}
+def _write_config(platform: Besu | Quorum) -> dict[str, object]:
+    is_besu = isinstance(platform, Besu)
+    bevel_names = {ours: theirs for theirs, ours in CONSENSUS["besu"].items()}
     config = {
-        "consensus": back.get(platform["consensus"], "ibft"),
+        "consensus": bevel_names[platform.consensus] if is_besu else "ibft",
         "subject": "CN=DLT Root CA,OU=DLT,O=DLT,L=London,C=GB",
-        "transaction_manager": platform["transaction_manager"],
-        "tm_version": "21.7.3" if kind == "besu" else "23.4.0",
+        "transaction_manager": platform.transaction_manager,
+        "tm_version": "21.7.3" if is_besu else "23.4.0",
         "tm_trust": "tofu",
     }
-    if kind == "besu":
-        return {**config, "tm_tls": True, "chain_id": platform["chain_id"]}
+    if is_besu:
+        return {**config, "tm_tls": True, "chain_id": platform.chain_id}
     paths = {"tm_nodes": [], "staticnodes": "/tmp/quorum_staticnodes", "genesis": "/tmp/quorum_genesis"}  # noqa: S108
     return {**config, "tm_tls": "strict", **paths}
 
@@ -179,60 +178,61 @@ def config_of(kind: str, platform: dict[str, Any]) -> dict[str, Any]:
 VERSIONS = {"besu": ("21.1.0", "21.1.1", "21.10.6", "22.10.2"), "quorum": ("21.4.2", "23.4.0", "24.4.1")}
 
 
-def write_network(writing: YamlWriting) -> dict[str, Any]:
+#: the settings for which a network.yaml has no field, with the reasons
+_UNWRITTEN = {
+    "network_id": "Bevel's playbooks use the chart default",
+    "bootnodes": "Bevel's playbooks do not use bootnodes",
+    "node_allowlist": "Bevel's playbooks admit every node",
+    **dict.fromkeys(
+        ("empty_block_period", "evm_version", "gas_limit", "accounts"), "Bevel's playbooks use the chart's genesis"
+    ),
+    "block_period": "Bevel's playbooks use the chart default",
+}
+
+
+def write_network(writing: YamlWriting) -> dict[str, object]:
     """Write `version` and `config`."""
-    platform = writing.network.platform
-    if not isinstance(platform, Besu | Quorum):
-        raise TypeError(platform.type)
-    kind, path = platform.type, ("platform",)
-    version = platform.version
-    if version not in VERSIONS[kind]:
-        writing.lose(
-            (*path, "version"), f"Bevel's schema only supports {', '.join(VERSIONS[kind])}; add the version manually"
-        )
-        version = VERSIONS[kind][-1]
-    elif (obstacle := node_versions.find_obstacle_of(writing.network)) is not None:
-        writing.lose(
-            (*path, "version"),
-            f"nodes do not start with this version, so an import uses a different version: {obstacle.reason}",
-        )
-    if isinstance(platform, Quorum):
-        if platform.consensus != "ibft":
-            writing.lose((*path, "consensus"), "Bevel's schema only supports ibft and raft")
-        if platform.chain_id != CHAIN_ID:
-            writing.lose(
-                (*path, "chain_id"),
-                f"Bevel's schema has no field for the chain ID, and its playbooks use {CHAIN_ID}; add chain_id "
-                "manually under network.config, where the playbooks read it",
-            )
-        if platform.network_id != type(platform).model_fields["network_id"].default:
-            writing.lose((*path, "network_id"), "Bevel's playbooks use the chart default")
-    else:
-        if platform.bootnodes:
-            writing.lose((*path, "bootnodes"), "Bevel's playbooks do not use bootnodes")
-        if platform.node_allowlist:
-            writing.lose((*path, "node_allowlist"), "Bevel's playbooks admit every node")
-        for field in ("empty_block_period", "evm_version", "gas_limit", "accounts"):
-            if getattr(platform, field) != Besu.model_fields[field].default:
-                writing.lose((*path, field), "Bevel's playbooks use the chart's genesis")
-    if platform.block_period != type(platform).model_fields["block_period"].default:
-        writing.lose((*path, "block_period"), "Bevel's playbooks use the chart default")
-    if platform.account_password is not None and not any(
-        ethereum_roles(writing.network, o).members for o in writing.network.organizations
-    ):
-        writing.lose((*path, "account_password"), "requires a member node, but the network has none")
-    config = config_of(kind, platform.model_dump())
-    nodes = [
-        f"https://{release.name}.{writing.host(o)}" + ("" if writing.network.gateway.type != "none" else ":443")
-        for o in writing.network.organizations
-        for release in writing.named(o, "member")
-    ]
-    if platform.transaction_manager == "tessera" and nodes:
-        config["tm_nodes"] = nodes
+    network, platform = writing.network, read_settings(writing.network)
+    version = _write_version(writing)
+    for setting, reason in _list_lost_settings(platform):
+        writing.lose(("platform", setting), reason)
+    members = [(owner, release) for owner in network.organizations for release in writing.named(owner, "member")]
+    if platform.account_password is not None and not members:
+        writing.lose(("platform", "account_password"), "requires a member node, but the network has none")
+    config = _write_config(platform)
+    if platform.transaction_manager == "tessera" and members:
+        port = ":443" if network.gateway.type == "none" else ""
+        config["tm_nodes"] = [f"https://{release.name}.{writing.host(owner)}{port}" for owner, release in members]
     return {"version": version, "config": config}
 
 
-def write_organization(writing: YamlWriting, index: int) -> dict[str, Any]:
+def _write_version(writing: YamlWriting) -> str:
+    platform, path = read_settings(writing.network), ("platform", "version")
+    versions = VERSIONS[platform.type]
+    if platform.version not in versions:
+        writing.lose(path, f"Bevel's schema only supports {', '.join(versions)}; add the version manually")
+        return versions[-1]
+    if (obstacle := node_versions.find_obstacle_of(writing.network)) is not None:
+        writing.lose(
+            path, f"nodes do not start with this version, so an import uses a different version: {obstacle.reason}"
+        )
+    return platform.version
+
+
+def _list_lost_settings(platform: Besu | Quorum) -> Iterator[tuple[str, str]]:
+    if isinstance(platform, Quorum):
+        if platform.consensus != "ibft":
+            yield "consensus", "Bevel's schema only supports ibft and raft"
+        if platform.chain_id != CHAIN_ID:
+            reason = f"Bevel's schema has no field for the chain ID, and its playbooks use {CHAIN_ID}"
+            yield "chain_id", f"{reason}; add chain_id manually under network.config, where the playbooks read it"
+    fields = type(platform).model_fields
+    for setting, reason in _UNWRITTEN.items():
+        if setting in fields and getattr(platform, setting) != fields[setting].default:
+            yield setting, reason
+
+
+def write_organization(writing: YamlWriting, index: int) -> dict[str, object]:
     """Write an organization's `type` and `services`."""
     network = writing.network
     organization = network.organizations[index]
@@ -242,41 +242,41 @@ def write_organization(writing: YamlWriting, index: int) -> dict[str, Any]:
         writing.lose(("organizations", index, "subject"), "requires a member node, but the network has none")
     if validators and index:
         writing.lose(("organizations", index, kind, "validators"), "Bevel's playbooks do not vote for these validators")
-    password = read_settings(writing.network).account_password
-    p2p = 30303 if kind == "besu" else 21000
-    services: dict[str, Any] = {}
+    services = {}
     if validators:
         services["validators"] = [
-            {
-                "validator": None,
-                "name": release.name,
-                "bootnode": False,
-                "p2p": {"port": p2p, "ambassador": writing.port(organization, release)},
-                "rpc": {"port": 8545, "ambassador": 80},
-                "ws": {"port": 8546},
-            }
-            for release in validators
+            {"validator": None, "name": node.name, "bootnode": False, **_write_ports(writing, organization, node)}
+            for node in validators
         ]
     if members:
-        services["peers"] = [
-            {
-                "peer": None,
-                "name": release.name,
-                "subject": writing.subject(organization),
-                **({"type": "member"} if kind == "quorum" else {}),
-                "geth_passphrase": format_lookup(writing.ref(password)) if password else "",
-                "p2p": {"port": p2p, "ambassador": writing.port(organization, release)},
-                "rpc": {"port": 8545, "ambassador": 80},
-                "ws": {"port": 8546},
-                "db": {"port": 3306},
-                "tm_nodeport": {"port": 443, "ambassador": 443},
-                "tm_clientport": {"port": 8888},
-            }
-            for release in members
-        ]
+        services["peers"] = [_write_member(writing, organization, node) for node in members]
     if kind == "quorum":
         return {"services": services}
     return {"type": "validator" if validators else "member", "services": services}
+
+
+def _write_member(writing: YamlWriting, organization: Organization, release: NamedRelease) -> dict[str, object]:
+    platform = read_settings(writing.network)
+    return {
+        "peer": None,
+        "name": release.name,
+        "subject": writing.subject(organization),
+        **({"type": "member"} if platform.type == "quorum" else {}),
+        "geth_passphrase": format_lookup(writing.ref(platform.account_password)) if platform.account_password else "",
+        **_write_ports(writing, organization, release),
+        "db": {"port": 3306},
+        "tm_nodeport": {"port": 443, "ambassador": 443},
+        "tm_clientport": {"port": 8888},
+    }
+
+
+def _write_ports(writing: YamlWriting, organization: Organization, release: NamedRelease) -> dict[str, object]:
+    p2p = 30303 if writing.network.platform.type == "besu" else 21000
+    return {
+        "p2p": {"port": p2p, "ambassador": writing.port(organization, release)},
+        "rpc": {"port": 8545, "ambassador": 80},
+        "ws": {"port": 8546},
+    }
 
 
 def _list_url_nodes(reading: YamlReading) -> list[YamlValue]:

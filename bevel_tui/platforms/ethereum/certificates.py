@@ -7,9 +7,8 @@ from dataclasses import replace
 
 from bevel_tui.platforms.common.organizations import domain_of
 from bevel_tui.platforms.common.renewal.certificates import SelfSignedSecret
-from bevel_tui.platforms.ethereum.names import has_tessera
+from bevel_tui.platforms.ethereum.names import list_managers
 from bevel_tui.platforms.ethereum.rpc_interfaces import TLS_SECRET
-from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.records.network import Network, Organization
 
 UNUSED = ()
@@ -39,7 +38,7 @@ def self_signed(network: Network, organization: Organization, secret: str) -> Se
     domain = domain_of(network, organization)
     if network.gateway.type == "none" or domain is None:
         return _TLS
-    managers = [release for release in releases(network, organization) if has_tessera(network, release)]
+    managers = list_managers(network, organization)
     return replace(_TLS, names=tuple(f"{release.name}.{domain}" for release in managers))
 
 

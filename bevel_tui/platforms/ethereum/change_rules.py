@@ -17,10 +17,7 @@ def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     starts with a version that lacks the options of its chart."""
     applied = past.applied
     old_manager, new_manager = (read_settings(network).transaction_manager for network in (applied, wanted))
-    names_with_members = {o.name for o in applied.organizations if ethereum_roles(applied, o).members}
-    if old_manager != new_manager and any(
-        o.name in names_with_members for o in wanted.organizations if ethereum_roles(wanted, o).members
-    ):
+    if old_manager != new_manager and _list_member_owners(applied) & _list_member_owners(wanted):
         yield Effect(
             "platform.transaction_manager",
             str(old_manager),
@@ -34,6 +31,10 @@ def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     obstacle = find_refusal(wanted)
     if obstacle is not None and (old_tag != new_tag or find_refusal(applied) is None):
         yield Effect("platform.version", old_tag, new_tag, "never", "", str(obstacle))
+
+
+def _list_member_owners(network: Network) -> set[str]:
+    return {owner.name for owner in network.organizations if ethereum_roles(network, owner).members}
 
 
 def bound(past: PermanentFacts, organization: str) -> str | None:

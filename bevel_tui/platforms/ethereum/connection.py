@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Any
 
 from bevel_tui.platforms.common.module_protocols import PublicText
-from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
+from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Cluster, Network
 from bevel_tui.records.steps import Endpoint
 
@@ -50,16 +49,16 @@ def _build_port_forward(endpoint: Endpoint, cluster: Cluster) -> list[str]:
     ]
 
 
-def documents(network: Network, endpoints: Sequence[Endpoint], texts: Mapping[PublicText, str]) -> dict[str, Any]:
+def documents(network: Network, endpoints: Sequence[Endpoint], texts: Mapping[PublicText, str]) -> dict[str, object]:
     """One document for the whole network, the files that it names, and the client program."""
-    platform = network.platform
-    if not isinstance(platform, Besu | Quorum):
-        raise TypeError(platform.type)
-    nodes: dict[tuple[str, str], dict[str, Any]] = {}
+    platform = read_settings(network)
+    nodes: dict[tuple[str, str], dict[str, object]] = {}
     files = {name: (_TEMPLATES / f"{name}.tpl").read_text("utf-8") for name in ("client.py", "connection.py")}
     files["requirements.txt"] = "web3>=7,<9\n"
     files[".gitignore"] = "*.key\n*.token\n.venv/\n"
-    for endpoint in (endpoint for endpoint in endpoints if endpoint.probe in ("json-rpc", "ws")):
+    for endpoint in endpoints:
+        if endpoint.probe not in ("json-rpc", "ws"):
+            continue
         node = nodes.setdefault(
             (endpoint.organization, endpoint.release),
             {"organization": endpoint.organization, "node": endpoint.release, "cluster": endpoint.cluster},
@@ -71,7 +70,7 @@ def documents(network: Network, endpoints: Sequence[Endpoint], texts: Mapping[Pu
         for field, file_name, place in _list_credentials(endpoint):
             if place in texts:
                 node[field], files[file_name] = file_name, texts[place]
-    document: dict[str, Any] = {"network": network.name, "platform": platform.type, "chainId": platform.chain_id}
+    document: dict[str, object] = {"network": network.name, "platform": platform.type, "chainId": platform.chain_id}
     if isinstance(platform, Quorum):
         document["networkId"] = platform.network_id
     return {"ethereum": {**document, "consensus": platform.consensus, "nodes": list(nodes.values())}, **files}

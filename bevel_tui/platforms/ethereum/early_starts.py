@@ -26,16 +26,20 @@ def _find_condition(
         return passed_on
     if earlier.chart.endswith("-genesis") and (step.cluster, step.namespace) == (earlier.cluster, earlier.namespace):
         return _genesis_condition(earlier)
-    if earlier.chart.endswith("-node"):
-        if isinstance(step, HandoffStep):
-            return StepNeed(earlier.id, "applied")
-        if step.chart == earlier.chart and step.namespace == earlier.namespace:
-            # the entry of a bootnode is read once; Tessera's hooks replace their ConfigMap whatever its version is
-            one_by_one = earlier.values["node"].get("isBootnode") or (
-                step.lane is not None and earlier.lane is not None
-            )
-            return StepNeed(earlier.id, "applied" if one_by_one else "begun")
+    if earlier.chart.endswith("-node") and (condition := _find_node_condition(step, earlier)):
+        return condition
     return passed_on if isinstance(step, ReleaseStep) and step.origin == "ledger" else None
+
+
+def _find_node_condition(step: ReleaseStep | HandoffStep, node: ReleaseStep) -> StepNeed | None:
+    """The condition of handoffs on an earlier node, and of the nodes in its namespace."""
+    if isinstance(step, HandoffStep):
+        return StepNeed(node.id, "applied")
+    if (step.chart, step.namespace) != (node.chart, node.namespace):
+        return None
+    # the entry of a bootnode is read once; Tessera's hooks replace their ConfigMap whatever its version is
+    one_by_one = node.values["node"].get("isBootnode") or (step.lane is not None and node.lane is not None)
+    return StepNeed(node.id, "applied" if one_by_one else "begun")
 
 
 def _genesis_condition(release: ReleaseStep) -> StepNeed | None:

@@ -21,7 +21,7 @@ from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Ta
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.gateways.routes import Route
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.objects import Object, get_name, get_pod_spec, get_spec
+from bevel_tui.records.objects import KubeObject, KubeService, Workload
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
 
@@ -81,46 +81,52 @@ def find_exposures(network: Network, organization: Organization, objects: Namesp
 def _describe_route(route: Route, objects: NamespaceObjects) -> Iterator[str]:
     """One line for each operation beyond reading and sending that a route leads to."""
     backend = route.backend
-    if backend is None or (workload := objects.find("StatefulSet", backend.service)) is None:
+    if backend is None or not (workload := Workload(objects.find("StatefulSet", backend.service))):
         return
-    service_ports = get_spec(objects.find("Service", backend.service) or {}).get("ports") or ()
-    numbers = {entry.get("name"): int(entry["port"]) for entry in service_ports}
+    service = KubeService(objects.find("Service", backend.service))
+    numbers = {entry.text("name"): entry.number("port") for entry in service.ports}
     port = backend.port if isinstance(backend.port, int) else numbers.get(backend.port, 0)
-    start = f"{get_name(route.object)} leads to"
+    for operation in _list_operations(port, _read_settings(workload, objects)):
+        yield f"{KubeObject(route.object).name} leads to {operation}"
+
+
+def _list_operations(port: int, settings: str) -> Iterator[str]:
     if port in _TESSERA_PORTS:
-        yield f"{start} {_TESSERA_PORTS[port]}"
+        yield _TESSERA_PORTS[port]
     elif port == ADMINISTRATION_PORT:
-        yield f"{start} the port for administration"
+        yield "the port for administration"
     elif port in (HTTP_PORT, WS_PORT, TOKEN_PORT):
-        settings = _read_settings(workload, objects)
-        ports = (HTTP_PORT, WS_PORT) if port == TOKEN_PORT else (port,)
-        if apis := {api for one in ports for api in read_apis(settings, one) or ()} & ADMINISTRATION_APIS:
-            yield f"{start} the APIs {', '.join(sorted(apis))}"
+        node_ports = (HTTP_PORT, WS_PORT) if port == TOKEN_PORT else (port,)
+        if (
+            apis := {api for node_port in node_ports for api in read_apis(settings, node_port) or ()}
+            & ADMINISTRATION_APIS
+        ):
+            yield f"the APIs {', '.join(sorted(apis))}"
         if "--unlock " in settings:
-            yield f"{start} an unlocked account"
+            yield "an unlocked account"
 
 
-def _read_settings(workload: Object, objects: NamespaceObjects) -> str:
+def _read_settings(workload: Workload, objects: NamespaceObjects) -> str:
     """The arguments of a node's containers, and Besu's config.toml."""
-    texts = [argument for one in get_pod_spec(workload)["containers"] for argument in one.get("args") or ()]
-    config_map = objects.find("ConfigMap", f"{get_name(workload)}-besu-config") or {}
-    return "\n".join([*texts, (config_map.get("data") or {}).get("config.toml", "")])
+    texts = [argument for container in workload.pod_spec.containers for argument in container.texts("args")]
+    config_map = KubeObject(objects.find("ConfigMap", f"{workload.name}-besu-config"))
+    return "\n".join([*texts, config_map.text("data", "config.toml")])
 
 
 def _list_databases(objects: NamespaceObjects) -> tuple[str, ...]:
     """The databases that other pods can reach."""
     return tuple(
-        f"{get_name(workload)} listens on port 3306"
-        for workload in objects.workloads
-        for container in get_pod_spec(workload)["containers"]
-        if container["name"] == "mysql-db" and "--bind-address=127.0.0.1" not in (container.get("args") or ())
+        f"{workload.name} listens on port 3306"
+        for workload in map(Workload, objects.workloads)
+        for container in workload.pod_spec.containers
+        if container.name == "mysql-db" and "--bind-address=127.0.0.1" not in container.texts("args")
     )
 
 
 def _list_plain_passwords(objects: NamespaceObjects) -> tuple[str, ...]:
     names = []
-    for config_map in objects.of("ConfigMap"):
-        match = re.search(r'"password": "([^"]+)"', (config_map.get("data") or {}).get("tessera-config.json.tmpl", ""))
+    for config_map in map(KubeObject, objects.of("ConfigMap")):
+        match = re.search(r'"password": "([^"]+)"', config_map.text("data", "tessera-config.json.tmpl"))
         if match is not None and match[1] != _SAMPLE_PASSWORD:
-            names.append(f"ConfigMap {get_name(config_map)}")
+            names.append(f"ConfigMap {config_map.name}")
     return tuple(names)

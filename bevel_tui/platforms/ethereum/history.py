@@ -6,9 +6,9 @@ import json
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
-from bevel_tui.platforms.common.organizations import founder, namespace_of
+from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
-from bevel_tui.platforms.common.step_ids import release_id
+from bevel_tui.platforms.common.step_places import identify_release
 from bevel_tui.platforms.ethereum.consensus_limits import count_validators
 from bevel_tui.platforms.ethereum.names import ethereum_roles
 from bevel_tui.records.network import Network
@@ -50,10 +50,10 @@ def list_voters(past: PermanentFacts | None, network: Network) -> dict[str, int]
     """
     recorded, first = _read(past).voters, founder(network)
     founded = validators_of(network if past is None else past.founding)
-    has_changed = validators_of(network) != founded or most_validators(past) > founded
-    is_spread = count_validators(network) > validators_of(network)
     if network.platform.type != "besu" or first.state == "existing":
         return {}
+    has_changed = validators_of(network) != founded or most_validators(past) > founded
+    is_spread = count_validators(network) > validators_of(network)
     if not (recorded or is_spread or (has_changed and network.has_current_defaults)):
         return {}
     earlier = {**recorded, first.name: max(founded, most_validators(past))}
@@ -90,7 +90,7 @@ def settle(past: PermanentFacts, releases: Mapping[str, Installed]) -> MostValid
         return replace(ledger, voting=None)
     voting = dict(ledger.voting)
     for organization in past.applied.organizations:
-        step = release_id(organization.cluster, namespace_of(past.applied, organization), ANNOUNCEMENT)
+        step = identify_release(past.applied, organization, ANNOUNCEMENT)
         is_unannounced = organization.managed and step in releases and releases[step].progress != "done"
         if organization.name in wanted and not is_unannounced:
             voting[organization.name] = max(wanted[organization.name], voting.get(organization.name, 0))

@@ -9,20 +9,18 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
 
 from bevel_tui.platforms.common.monitoring import alert_rules, grafana_dashboard, monitoring_chart
 from bevel_tui.platforms.common.monitoring.alert_rules import build_alert, select_network
 from bevel_tui.platforms.common.monitoring.grafana_dashboard import CLUSTERS, Panel
 from bevel_tui.platforms.common.monitoring.monitoring_chart import MetricsPort
 from bevel_tui.platforms.common.organizations import founder, is_joining
-from bevel_tui.platforms.ethereum.besu_settings import Besu
-from bevel_tui.platforms.ethereum.consensus_limits import longest_pause, quorum
+from bevel_tui.platforms.ethereum.consensus_limits import count_validators, longest_pause, quorum
 from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import THIRD_PARTY_PORT
 from bevel_tui.platforms.ethereum.names import ethereum_roles
-from bevel_tui.platforms.ethereum.quorum_settings import Quorum
+from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.objects import MutableObject, Object
+from bevel_tui.records.objects import JsonView, MutableObject, Object
 from bevel_tui.records.steps import ReleaseStep
 
 #: the shortest time without a block that counts: several scrapes at Prometheus' default interval of a minute
@@ -79,38 +77,45 @@ def build_step(
 ) -> ReleaseStep | None:
     """The release with an organization's monitoring. None if the preset has none."""
     program = BESU if network.platform.type == "besu" else QUORUM
-    if network.monitoring is None or not isinstance(network.platform, Besu | Quorum):
-        return None
-    roles = [ethereum_roles(network, o) for o in network.organizations]
-    # no operator of a consortium sees the metrics of all validators
-    has_all_validators = not is_joining(network, organization) and not any(role.validators for role in roles[1:])
-    validators = roles[0].validators if has_all_validators else 0
-    ledger = {
-        "pause": max(SHORTEST_PAUSE, math.ceil(2 * longest_pause(network))),
-        "nodes": sum(role.validators + role.members for role in roles),
-        "validators": validators,
-        "quorum": quorum(validators, network.platform.consensus),
-        # another program chose how long an adopted ledger waits for transactions
-        "idleBlocks": founder(network).state == "new",
-    }
     targets = monitoring_chart.find_targets(network, organization, planned, program.ports, manifests)
+    ledger = _describe_ledger(network, organization)
     step = monitoring_chart.build_step(network, organization, program.chart, planned, targets, ledger)
     if step is None:
         return None
-    homes = {o.cluster for o, role in zip(network.organizations, roles, strict=True) if role.validators + role.members}
-    if len(homes) > 1:
+    if len({owner.cluster for owner in network.organizations if _count_nodes(network, owner)}) > 1:
         step = monitoring_chart.add_verdict_facts(step, partitionPause=max(60, math.ceil(longest_pause(network))))
     return monitoring_chart.finish_step(step, build_manifests(step))
 
 
+def _describe_ledger(network: Network, organization: Organization) -> dict[str, object]:
+    """The numbers on which an organization's alert rules depend."""
+    total = count_validators(network)
+    # no operator of a consortium sees the metrics of all validators
+    has_all = not is_joining(network, organization) and ethereum_roles(network, organization).validators == total
+    validators = total if has_all else 0
+    return {
+        "pause": max(SHORTEST_PAUSE, math.ceil(2 * longest_pause(network))),
+        "nodes": sum(_count_nodes(network, owner) for owner in network.organizations),
+        "validators": validators,
+        "quorum": quorum(validators, read_settings(network).consensus),
+        # another program chose how long an adopted ledger waits for transactions
+        "idleBlocks": founder(network).state == "new",
+    }
+
+
+def _count_nodes(network: Network, organization: Organization) -> int:
+    roles = ethereum_roles(network, organization)
+    return roles.validators + roles.members
+
+
 def build_manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """All objects of the chart."""
-    program = PROGRAMS[step.chart]
-    rules = alert_rules.build_groups(str(step.namespace), step.values, build_rules(program, step.values))
-    return monitoring_chart.build_manifests(step, rules, build_dashboard(program, step.values))
+    program, values = PROGRAMS[step.chart], JsonView(step.values)
+    rules = alert_rules.build_groups(str(step.namespace), step.values, build_rules(program, values))
+    return monitoring_chart.build_manifests(step, rules, build_dashboard(program, values))
 
 
-def build_rules(program: ProgramMetrics, values: Mapping[str, Any]) -> list[MutableObject]:
+def build_rules(program: ProgramMetrics, values: JsonView) -> list[MutableObject]:
     """The rules about the whole ledger. They are equal for all organizations, so Alertmanager sends each alert once."""
     ledger, nodes = values["ledger"], select_network(values)
     height, pause = f"{program.height}{nodes}", ledger["pause"]
@@ -141,7 +146,7 @@ def build_rules(program: ProgramMetrics, values: Mapping[str, Any]) -> list[Muta
     return rules
 
 
-def build_dashboard(program: ProgramMetrics, values: Mapping[str, Any]) -> MutableObject:
+def build_dashboard(program: ProgramMetrics, values: JsonView) -> MutableObject:
     """The dashboard of the network."""
     network = values["network"]
     nodes = f'{{bevel_network="{network}",{CLUSTERS}}}'

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Literal
 
+from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.common.naming import NamedHost, NamedRelease, PortMap
 from bevel_tui.platforms.common.organizations import domain_of, is_joining, namespace_of
 from bevel_tui.platforms.common.shared_names import LABEL, STATEFUL_SET, full_name, whole_name, with_preserved_names
@@ -12,6 +13,7 @@ from bevel_tui.platforms.ethereum.besu_settings import BesuRoles
 from bevel_tui.platforms.ethereum.quorum_settings import QuorumRoles
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.steps import Endpoint
 
 #: charts of Ethereum nodes, which have their own p2p port and host
 NODE_CHARTS = frozenset({"besu-node", "quorum-node"})
@@ -78,6 +80,16 @@ def has_tessera(network: Network, release: NamedRelease) -> bool:
     """Whether a Besu or GoQuorum node has a transaction manager. All members have one if the platform's settings
     contain it."""
     return release.role == "member" and read_settings(network).transaction_manager == "tessera"
+
+
+def list_managers(network: Network, organization: Organization) -> list[NamedRelease]:
+    """The nodes of an organization that have a transaction manager."""
+    return [release for release in names_and_ports.releases(network, organization) if has_tessera(network, release)]
+
+
+def name_node(endpoint: Endpoint) -> tuple[str, str, str]:
+    """What all endpoints of one node have in common: cluster, organization and release."""
+    return endpoint.cluster, endpoint.organization, endpoint.release
 
 
 def enode_addresses(

@@ -19,7 +19,8 @@ from bevel_tui.platforms.common.passwords import plan_passwords
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.pod_policy import apply_pod_policy
 from bevel_tui.platforms.common.shared_names import full_name
-from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id, release_id
+from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id
+from bevel_tui.platforms.common.step_places import Ports, identify_release, place_handoff, place_release
 from bevel_tui.platforms.ethereum import monitoring, passwords
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.expected.expected_objects import PEERS_AT_ONCE, ROUTE_TIMEOUT
@@ -28,7 +29,7 @@ from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import (
     TESSERA_TABLES,
     THIRD_PARTY_PORT,
 )
-from bevel_tui.platforms.ethereum.names import choose_rpc_access, ethereum_roles, has_tessera
+from bevel_tui.platforms.ethereum.names import choose_rpc_access, ethereum_roles, has_tessera, list_managers
 from bevel_tui.platforms.ethereum.patch_names import CERTIFICATE_NAMES, KEYS_ONCE, STOP_SIGNAL
 from bevel_tui.platforms.ethereum.patches import table
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
@@ -41,14 +42,13 @@ from bevel_tui.platforms.ethereum.rpc_interfaces import (
     TOKEN_SECRET,
     WS_PORT,
 )
+from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.platforms.names_and_ports import p2p_ports, releases
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
 from bevel_tui.records.patches import Row, select_patches
 from bevel_tui.records.pod_behaviour import ChartBehaviour
 from bevel_tui.records.steps import EarlierForm, Endpoint, HandoffStep, ObjectRef, Produced, ReleaseStep, Step, StepNeed
-
-Ports = Mapping[tuple[str, str, str], int]
 
 #: patches of the hook that prepares a node
 _HOOK_PATCHES = frozenset({PEERS_AT_ONCE, KEYS_ONCE})
@@ -101,30 +101,40 @@ class EthereumPlanner(ABC):
     def manifests(self, step: ReleaseStep) -> tuple[Object, ...]:
         """The reduced manifests for a release step."""
 
-    @property
-    @abstractmethod
-    def handed(self) -> tuple[FounderFile, ...]:
-        """The files that the other organizations get from the founder."""
-
     @abstractmethod
     def account(self) -> str:
         """The ServiceAccount for all releases of a namespace, with the name in Bevel's sample files."""
-
-    @abstractmethod
-    def raw_genesis(self) -> dict[str, Any]:
-        """``rawGenesisConfig.genesis`` of the founder's genesis."""
 
     @abstractmethod
     def genesis_products(self, namespace: str, validators: int) -> tuple[Produced, ...]:
         """The objects that the genesis Job writes."""
 
     @abstractmethod
-    def own_values(self, organization: Organization, release: NamedRelease) -> dict[str, Any]:
+    def own_values(self, organization: Organization, release: NamedRelease) -> dict[str, object]:
         """A node's values `image` and `node`, which differ between the platforms' charts."""
 
     @abstractmethod
     def node_products(self, organization: Organization, release: NamedRelease) -> tuple[Produced, ...]:
         """The objects that a node's hook writes, without those of the Jobs for Tessera and TLS."""
+
+    @property
+    def handed(self) -> tuple[FounderFile, ...]:
+        """The files that the other organizations get from the founder."""
+        return (
+            FounderFile("genesis", f"{self.name}-genesis", "genesis.json", "files/genesis.json"),
+            FounderFile("static-nodes", f"{self.name}-peers", "static-nodes.json", "files/static-nodes.json"),
+        )
+
+    @property
+    def in_genesis(self) -> Besu | Quorum:
+        """The settings with the rules that the chain began with."""
+        return read_settings(self.network)
+
+    def raw_genesis(self) -> dict[str, object]:
+        """``rawGenesisConfig.genesis`` of the founder's genesis."""
+        settings = self.in_genesis
+        algorithm = {"consensus": settings.consensus, "blockperiodseconds": settings.block_period}
+        return {"config": {"chainId": settings.chain_id, "algorithm": algorithm}}
 
     def before(self, organization: Organization, release: NamedRelease) -> tuple[Step, ...]:
         """Steps that must end before a node's release, in addition to the previous release."""
@@ -161,13 +171,6 @@ class EthereumPlanner(ABC):
     # ------------------------------------------------------------ common values
 
     @property
-    def platform(self) -> Besu | Quorum:
-        """The platform's settings."""
-        if not isinstance(self.network.platform, Besu | Quorum):
-            raise TypeError(self.network.platform.type)
-        return self.network.platform
-
-    @property
     def founding(self) -> Network:
         """The network that created the ledger."""
         return self.network if self.past is None else self.past.founding
@@ -189,7 +192,7 @@ class EthereumPlanner(ABC):
         """
         if self.network.vault is None:
             return None
-        return next((r.name for r in releases(self.network, organization) if has_tessera(self.network, r)), None)
+        return next((release.name for release in list_managers(self.network, organization)), None)
 
     def holds_tls(self, organization: Organization, release: NamedRelease) -> bool:
         """Whether this release creates the certificates of its namespace."""
@@ -249,38 +252,15 @@ class EthereumPlanner(ABC):
         """The first release of a namespace. It creates the chain, or installs the founder's files."""
         network = self.network
         namespace = namespace_of(network, organization)
-        password = passwords.choose_value(network, organization)
         password_secrets = () if handoffs else passwords.plan_secrets(network, organization)
         validators = ethereum_roles(network, organization).validators
-        values: dict[str, Any] = {
-            "global": shared_chart_values.global_values(
-                network, organization, platform=self.name, account=self.account(), first=True
-            ),
-            "settings": {
-                # genesis, keys and chain data belong together, so all are deleted only with --purge-data
-                "removeGenesisOnDelete": False,
-                "secondaryGenesis": bool(handoffs),
-            },
-        }
-        if not handoffs:
-            values["rawGenesisConfig"] = {
-                "genesis": self.raw_genesis(),
-                "blockchain": {
-                    "nodes": {"generate": True, "count": validators},
-                    **({} if password is None else {"accountPassword": password}),
-                },
-            }
+        values = self.genesis_values(organization, is_copy=bool(handoffs))
         step = ReleaseStep(
-            id=release_id(organization.cluster, namespace, release.name),
-            cluster=organization.cluster,
-            namespace=namespace,
-            organization=organization.name,
-            managed=organization.managed,
+            **place_release(network, organization, release.name),
             needs=(
                 *release_steps.first_needs(network, organization),
                 *(need.id for need in (*handoffs, *password_secrets)),
             ),
-            release=release.name,
             chart=release.chart,
             chart_version=self.version,
             values=shared_chart_values.with_images(network, values, "bevel-vault-mgmt"),
@@ -300,6 +280,23 @@ class EthereumPlanner(ABC):
         former = ((*patches, *release_steps.common_patches(network)) for patches in self.earlier_genesis_patches())
         return replace(finished, earlier=tuple(EarlierForm(finished.values, patches) for patches in former))
 
+    def genesis_values(self, organization: Organization, *, is_copy: bool) -> dict[str, object]:
+        """The values of the first release. Only the founder's describe the chain."""
+        values: dict[str, object] = {
+            "global": shared_chart_values.global_values(
+                self.network, organization, platform=self.name, account=self.account(), first=True
+            ),
+            # genesis, keys and chain data belong together, so all are deleted only with --purge-data
+            "settings": {"removeGenesisOnDelete": False, "secondaryGenesis": is_copy},
+        }
+        if is_copy:
+            return values
+        validators = ethereum_roles(self.network, organization).validators
+        blockchain: dict[str, object] = {"nodes": {"generate": True, "count": validators}}
+        if (password := passwords.choose_value(self.network, organization)) is not None:
+            blockchain["accountPassword"] = password
+        return {**values, "rawGenesisConfig": {"genesis": self.raw_genesis(), "blockchain": blockchain}}
+
     def handoffs(self, source: Organization, target: Organization) -> tuple[HandoffStep, ...]:
         """Copy the founder's files to another organization, after all nodes of the founder have been added to them.
 
@@ -307,21 +304,16 @@ class EthereumPlanner(ABC):
         changes.
         """
         network = self.network
-        source_namespace, namespace = namespace_of(network, source), namespace_of(network, target)
         last = releases(network, source)[-1]
         return tuple(
             HandoffStep(
                 id=handoff_id(handed.what, source.name, target.name),
-                cluster=source.cluster,
-                namespace=source_namespace,
-                organization=source.name,
-                managed=source.managed and target.managed,
-                needs=(release_id(source.cluster, source_namespace, last.name),),
+                **place_handoff(network, source, target),
+                needs=(identify_release(network, source, last.name),),
                 estimate=0.2,
-                source=ObjectRef("v1", "ConfigMap", handed.source, source_namespace),
+                source=ObjectRef("v1", "ConfigMap", handed.source, namespace_of(network, source)),
                 key=handed.key,
-                target_cluster=target.cluster,
-                target_step=release_id(target.cluster, namespace, releases(network, target)[0].name),
+                target_step=identify_release(network, target, releases(network, target)[0].name),
                 target_file=handed.file,
                 policy="frozen",
             )
@@ -335,14 +327,9 @@ class EthereumPlanner(ABC):
         values = self.node_values(organization, release)
         names = self.peer_names(organization, release)
         step = ReleaseStep(
-            id=release_id(organization.cluster, namespace, release.name),
-            cluster=organization.cluster,
-            namespace=namespace,
-            organization=organization.name,
-            managed=organization.managed,
+            **place_release(network, organization, release.name),
             needs=(*needs, *release_steps.gateway_needs(network, organization.cluster), *(wait.step for wait in names)),
             waits=names,
-            release=release.name,
             chart=release.chart,
             chart_version=self.version,
             values=values,
@@ -406,12 +393,12 @@ class EthereumPlanner(ABC):
 
     # ------------------------------------------------------------ values of a node
 
-    def node_values(self, organization: Organization, release: NamedRelease) -> dict[str, Any]:
+    def node_values(self, organization: Organization, release: NamedRelease) -> dict[str, object]:
         """All values of a node's release."""
         network = self.network
         privacy = has_tessera(network, release)
         provider = "ambassador" if self.exposed else "none"  # the charts' only switch for public addresses
-        proxy: dict[str, Any] = {"provider": provider, "externalUrlSuffix": self.suffix(organization)}
+        proxy: dict[str, object] = {"provider": provider, "externalUrlSuffix": self.suffix(organization)}
         if self.exposed:
             proxy["p2p"] = self.ports[organization.cluster, namespace_of(network, organization), release.name]
             if privacy:
@@ -430,7 +417,7 @@ class EthereumPlanner(ABC):
         sub_charts = [name for name in ("tessera", "tls") if values[name]["enabled"]]
         return shared_chart_values.with_images(network, values, *sub_charts)
 
-    def tessera_values(self, organization: Organization, release: NamedRelease) -> dict[str, Any]:
+    def tessera_values(self, organization: Organization, release: NamedRelease) -> dict[str, object]:
         """The transaction manager's values. Its TLS mode is STRICT only with Vault, and it uses the node's
         StorageClass."""
         strict = self.network.vault is not None
@@ -455,18 +442,12 @@ class EthereumPlanner(ABC):
 
         Those by the charts' README name no peers. They get to know each other from a manager that names them all.
         """
-        first = [
-            (organization, release)
-            for organization in self.network.organizations
-            for release in [
-                candidate for candidate in releases(self.network, organization) if has_tessera(self.network, candidate)
-            ][:1]
-        ]
-        return [
-            self.tessera_url(organization, release)
-            for number, (organization, release) in enumerate(first)
-            if number == 0 or organization.state == "existing"
-        ]
+        urls: list[str] = []
+        for organization in self.network.organizations:
+            managers = list_managers(self.network, organization)
+            if managers and (not urls or organization.state == "existing"):
+                urls.append(self.tessera_url(organization, managers[0]))
+        return urls
 
     def tessera_url(self, organization: Organization, release: NamedRelease) -> str:
         """The URL with which other transaction managers connect to this one."""
@@ -483,7 +464,7 @@ class EthereumPlanner(ABC):
         network = self.network
         namespace = namespace_of(network, organization)
         service = f"{full_name(release.chart, release.name)}.{namespace}"
-        base = release_id(organization.cluster, namespace, release.name)
+        base = identify_release(network, organization, release.name)
         access = choose_rpc_access(network, organization)
         p2p = self.ports[organization.cluster, namespace, release.name] if self.exposed else 30303
 

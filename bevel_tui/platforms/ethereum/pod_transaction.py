@@ -6,6 +6,7 @@ This machine signs it. A pod sends it in one cluster, and a pod in each cluster 
 from __future__ import annotations
 
 import time
+from collections.abc import Mapping
 
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand, PodRunner, nothing_sent, report_pod_problem
@@ -71,13 +72,19 @@ async def prove(network: Network, pods: PodRunner, patience: float) -> CheckResu
         summary = f"a transaction was not accepted by {sender}: {refusal[:200]}"
         return _mark_failed(result, summary, "ledger-refused-transaction", REFUSED_REMEDY)
     answers |= {cluster: await run_pod(cluster) for cluster in readers if cluster != home}
-    blocks = {cluster: _find_value(answer, "block") for cluster, answer in answers.items() if not answer.refused}
-    evidence = (
-        f"transaction {transaction}",
-        *(f"{name}: {readers[name][1]}: {a.refused or f'block {blocks[name]}'}" for name, a in answers.items()),
+    evidence = [f"transaction {transaction}"]
+    for cluster, answer in answers.items():
+        outcome = answer.refused or f"block {_find_value(answer, 'block')}"
+        evidence.append(f"{cluster}: {readers[cluster][1]}: {outcome}")
+    return _judge_answers(
+        result.model_copy(update={"evidence": tuple(evidence)}), answers, time.perf_counter() - started
     )
-    result = result.model_copy(update={"evidence": evidence})
-    took = time.perf_counter() - started
+
+
+def _judge_answers(result: CheckResult, answers: Mapping[str, PodAnswer], took: float) -> CheckResult:
+    """The result with its summary. A cluster that has refused the pod does not count."""
+    home = result.cluster
+    blocks = {cluster: _find_value(answer, "block") for cluster, answer in answers.items() if not answer.refused}
     if missing := [cluster for cluster, block in blocks.items() if block is None]:
         summary = f"a transaction sent in {home} could not be read in {', '.join(missing)} within {took:.0f} s"
         return _mark_failed(result, summary, "ledger-lost-transaction", LOST_REMEDY)

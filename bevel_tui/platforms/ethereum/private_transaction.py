@@ -16,6 +16,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from bevel_tui.platforms.common.checks import ReachedNode
+from bevel_tui.platforms.ethereum.names import name_node
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.platforms.ethereum.signing import Account, Item, encode
 from bevel_tui.platforms.ethereum.tessera.tessera_peers_check import managers
@@ -123,31 +124,25 @@ def find_members(
     nodes: Sequence[ReachedNode], reports: Iterable[PodReport], endpoints: Mapping[str, Sequence[Endpoint]]
 ) -> list[PrivacyMember]:
     """The nodes that answer from here and whose transaction managers told a pod their keys."""
-    managers_by_release = {
-        _make_release_key(m.endpoint): m
+    keys = {
+        name_node(manager.endpoint): min(manager.keys, default="")
         for report in reports
-        for m in managers(report, endpoints.get(report.cluster, ()))
+        for manager in managers(report, endpoints.get(report.cluster, ()))
     }
     return [
-        PrivacyMember(
-            node.endpoint.organization, node.interface, min(managers_by_release[_make_release_key(node.endpoint)].keys)
-        )
+        PrivacyMember(node.endpoint.organization, node.interface, keys[name_node(node.endpoint)])
         for node in nodes
-        if _make_release_key(node.endpoint) in managers_by_release
+        if name_node(node.endpoint) in keys
     ]
-
-
-def _make_release_key(endpoint: Endpoint) -> tuple[str, str, str]:
-    return endpoint.cluster, endpoint.organization, endpoint.release
 
 
 def choose_parties(known: Sequence[PrivacyMember]) -> tuple[PrivacyMember, PrivacyMember, PrivacyMember | None] | None:
     """The sender, a recipient of another organization, if possible in another cluster, and a node of a third
     organization. None if only one organization has a node."""
-    sender, *candidates = known or (None,)
-    candidates = [member for member in candidates if sender is not None and member.organization != sender.organization]
-    if sender is None or not candidates:
+    candidates = [member for member in known if member.organization != known[0].organization]
+    if not candidates:
         return None
+    sender = known[0]
     recipient = next((m for m in candidates if m.interface.cluster != sender.interface.cluster), candidates[0])
     return sender, recipient, next((m for m in candidates if m.organization != recipient.organization), None)
 
@@ -186,14 +181,14 @@ async def prove_between(
     """Send a private transaction, and wait up to `patience` seconds until sender and recipient read it. Then try to
     read it at the third node."""
     payload = secrets.token_bytes(32)
+    subject = f"a private transaction from {sender.organization} to {recipient.organization}"
     started = time.perf_counter()
     try:
         sent = await methods.send(sender, recipient, payload)
     except ProbeError as error:
         return _make_result(
             sender,
-            f"a private transaction from {sender.organization} to {recipient.organization} was not accepted: "
-            f"{_explain_refusal(sender, recipient, error.words)}",
+            f"{subject} was not accepted: {_explain_refusal(sender, recipient, error.words)}",
             "ledger-refused-private",
             error.evidence,
             "Check whether the transaction managers are responding and are connected to each other (ledger-managers). Then read the log of the "
@@ -211,8 +206,7 @@ async def prove_between(
     if missing:
         return _make_result(
             sender,
-            f"a private transaction from {sender.organization} to {recipient.organization} was not read within "
-            f"{took:.0f} s by {' and '.join(missing)}",
+            f"{subject} was not read within {took:.0f} s by {' and '.join(missing)}",
             "ledger-lost-private",
             evidence,
             "Check whether blocks are being created (ledger-grows), and read the transaction manager logs.",
@@ -227,8 +221,7 @@ async def prove_between(
         if await methods.read(third.interface, sent) == payload:
             return _make_result(
                 sender,
-                f"a private transaction from {sender.organization} to {recipient.organization} can be read by "
-                f"{third.organization}",
+                f"{subject} can be read by {third.organization}",
                 "ledger-leaked-private",
                 [*evidence, f"{third.organization}: {third.interface.url}: the payload"],
                 f"Check whether {third.organization} has its own transaction manager, and whether alwaysSendTo is set "

@@ -11,7 +11,7 @@ from bevel_tui.platforms.ethereum import names, node_versions
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.consensus_limits import count_validators
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
-from bevel_tui.platforms.names_and_ports import releases
+from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.preset_problem import PresetProblem, error, warning
@@ -21,10 +21,7 @@ BFT_VALIDATORS = 4
 
 
 def check_validators(network: Network) -> Iterator[PresetProblem]:
-    """The genesis needs a validator of the first organization. Bevel requires at least four for GoQuorum.
-
-    Other organizations can have validators only in a Besu network whose organizations with validators bevel-tui deploys.
-    """
+    """The genesis needs a validator of the first organization. Bevel requires at least four for GoQuorum."""
     platform = network.platform
     if not isinstance(platform, Besu | Quorum):
         return
@@ -49,6 +46,11 @@ def check_validators(network: Network) -> Iterator[PresetProblem]:
                 path,
                 f"{reason}Byzantine fault tolerance needs at least {BFT_VALIDATORS} (use fewer only for tests)",
             )
+
+
+def check_later_validators(network: Network) -> Iterator[PresetProblem]:
+    """Other organizations can have validators only in a Besu network whose organizations with validators bevel-tui deploys."""
+    platform = read_settings(network)
     for i, organization in enumerate(network.organizations[1:], start=1):
         if not names.ethereum_roles(network, organization).validators:
             continue
@@ -118,10 +120,16 @@ def check_certificate_names(network: Network) -> Iterator[PresetProblem]:
 
     def managers(organization: Organization) -> list[str]:
         domain = organizations.domain_of(network, organization)
-        managed = (r for r in releases(network, organization) if names.has_tessera(network, r))
-        return [f"{release.name}.{domain}" for release in managed][:1] if domain else []
+        return [f"{release.name}.{domain}" for release in names.list_managers(network, organization)[:1] if domain]
 
     yield from shared_names.check_common_names(network, managers)
 
 
-RULES = (check_validators, check_nodes, transaction_manager, check_version, check_certificate_names)
+RULES = (
+    check_validators,
+    check_later_validators,
+    check_nodes,
+    transaction_manager,
+    check_version,
+    check_certificate_names,
+)

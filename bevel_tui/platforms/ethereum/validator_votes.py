@@ -15,13 +15,13 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from bevel_tui.platforms.common import manifest_builders, release_steps, shared_chart_values, shared_charts
-from bevel_tui.platforms.common.chart_values import Chart, text, value
+from bevel_tui.platforms.common.chart_values import Chart
+from bevel_tui.platforms.common.ledger_manifests import HOOKS_IMAGE
 from bevel_tui.platforms.common.naming import PortMap
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.shared_names import full_name
-from bevel_tui.platforms.common.step_ids import release_id
-from bevel_tui.platforms.ethereum.expected.expected_objects import HOOKS_IMAGE
+from bevel_tui.platforms.common.step_places import identify_release, place_release
 from bevel_tui.platforms.ethereum.expected.expected_pods import VERSION
 from bevel_tui.platforms.ethereum.history import most_validators, validators_of
 from bevel_tui.platforms.ethereum.names import ethereum_roles
@@ -61,10 +61,10 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     if step.chart not in behaviours:
         raise KeyError(step.chart)
     chart = Chart(step)
-    voters = " ".join(value(step.values, "validators.existingValidators", ()))
-    candidates = " ".join(str(address) for address in value(step.values, "validators.proposeValidatorsAddr", ()))
-    method = text(step.values, "validators.consensusMethod", "istanbul_propose")
-    auth = text(step.values, "validators.auth", "true")
+    voters = " ".join(chart.value("validators.existingValidators", ()))
+    candidates = " ".join(str(address) for address in chart.value("validators.proposeValidatorsAddr", ()))
+    method = chart.text("validators.consensusMethod", "istanbul_propose")
+    auth = chart.text("validators.auth", "true")
     environ = {"EXISTING_VALIDATOR_URLS": voters, "PROPOSE_VALIDATOR_ADDRS": candidates}
     if step.chart == BESU_CHART:
         environ["CONSENSUS_METHOD"] = method
@@ -76,19 +76,12 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
         part_of=chart.release,
         app=chart.release,
     )
-    template = manifest_builders.pod(
-        labels,
-        "default",
-        [
-            manifest_builders.container(
-                "propose-validator",
-                HOOKS_IMAGE,
-                script=[f'"method":"{method}","params":[candidate,{auth}]'],
-                env=manifest_builders.env(environ),
-            )
-        ],
+    script = [f'"method":"{method}","params":[candidate,{auth}]']
+    container = manifest_builders.container(
+        "propose-validator", HOOKS_IMAGE, script=script, env=manifest_builders.env(environ)
     )
-    job = manifest_builders.job(text(step.values, "nameOverride", step.chart), chart.namespace, template, backoff=3)
+    template = manifest_builders.pod(labels, "default", [container])
+    job = manifest_builders.job(chart.text("nameOverride", step.chart), chart.namespace, template, backoff=3)
     return shared_charts.with_placement([job], chart)
 
 
@@ -131,13 +124,8 @@ def plan_vote(
         }
 
     step = ReleaseStep(
-        id=release_id(organization.cluster, namespace, name),
-        cluster=organization.cluster,
-        namespace=namespace,
-        organization=organization.name,
-        managed=organization.managed,
+        **place_release(network, organization, name),
         needs=needs,
-        release=name,
         chart=chart,
         chart_version=VERSION,
         values=build_values(ADMINISTRATION_PORT if organization.is_closed else HTTP_PORT),
@@ -168,7 +156,19 @@ class ValidatorPlanner:
 def plan_with_votes(planner: ValidatorPlanner, network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
     """All steps of a network with that past, except the gateways'. `ports`: p2p port by (cluster, namespace,
     release)."""
-    return _add_votes(planner, network, past, plan_with_first_genesis(planner, network, past, ports))
+    first = founder(network)
+    founding_count, wanted_count = validators_of(past.founding), validators_of(network)
+    names = validator_names(network, max(founding_count, wanted_count, most_validators(past)))
+    steps = _add_keys(planner, network, names[founding_count:], plan_with_first_genesis(planner, network, past, ports))
+    previous: tuple[str, ...] = ()
+    for index in range(min(founding_count, wanted_count), len(names)):
+        joins = index < wanted_count
+        candidate = Candidate(names[index], joins, planner.locate_address(namespace_of(network, first), names[index]))
+        voters = names[: min(index, wanted_count)]
+        last = names[index] if joins else voters[-1]
+        steps.append(plan_vote(network, first, candidate, voters, (identify_release(network, first, last), *previous)))
+        previous = (steps[-1].id,)
+    return steps
 
 
 def plan_with_first_genesis(
@@ -176,7 +176,7 @@ def plan_with_first_genesis(
 ) -> list[Step]:
     """The same steps without votes. The genesis release keeps the validators with which it was installed."""
     first = founder(network)
-    genesis = release_id(first.cluster, namespace_of(network, first), releases(network, first)[0].name)
+    genesis = identify_release(network, first, releases(network, first)[0].name)
     founded = with_validators(network, validators_of(past.founding))
     original = next(step for step in planner.plan_steps(founded, {**p2p_ports(founded), **ports}) if step.id == genesis)
     return [original if step.id == genesis else step for step in planner.plan_steps(network, ports)]
@@ -190,33 +190,23 @@ def with_validators(network: Network, count: int) -> Network:
     return network.model_copy(update={"organizations": (changed_founder, *network.organizations[1:])})
 
 
-def _add_votes(planner: ValidatorPlanner, network: Network, past: PermanentFacts, steps: Sequence[Step]) -> list[Step]:
-    """The steps with the votes that a running network needs."""
+def _add_keys(planner: ValidatorPlanner, network: Network, later: Sequence[str], steps: Sequence[Step]) -> list[Step]:
+    """The steps with those that create the keys of the founder's `later` validators, if their chart does not."""
     first = founder(network)
     namespace = namespace_of(network, first)
-    founding_count, wanted_count = validators_of(past.founding), validators_of(network)
-    names = validator_names(network, max(founding_count, wanted_count, most_validators(past)))
-    changed_steps: list[Step] = []
+    planned: list[Step] = []
     for step in steps:
-        index = names.index(step.release) if isinstance(step, ReleaseStep) and step.release in names else -1
-        if planner.plan_keys is not None and index >= founding_count and step.namespace == namespace:
-            keys = planner.plan_keys(network, first, names[index])
-            changed_steps += [keys, replace(step, needs=(*step.needs, keys.id))]
+        if (
+            planner.plan_keys
+            and isinstance(step, ReleaseStep)
+            and step.namespace == namespace
+            and step.release in later
+        ):
+            keys = planner.plan_keys(network, first, step.release)
+            planned += [keys, replace(step, needs=(*step.needs, keys.id))]
         else:
-            changed_steps.append(step)
-    previous: tuple[str, ...] = ()
-    for index in range(min(founding_count, wanted_count), len(names)):
-        joins = index < wanted_count
-        if joins and index < founding_count:
-            continue
-        candidate = Candidate(names[index], joins, planner.locate_address(namespace, names[index]))
-        voters = names[: min(index, wanted_count)]
-        last = names[index] if joins else voters[-1]
-        needs = (release_id(first.cluster, namespace, last), *previous)
-        step = plan_vote(network, first, candidate, voters, needs)
-        changed_steps.append(step)
-        previous = (step.id,)
-    return changed_steps
+            planned.append(step)
+    return planned
 
 
 def validator_names(network: Network, count: int) -> list[str]:

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
-from typing import Any, get_args
+from collections.abc import Iterator, Mapping, Sequence
+from typing import get_args
 
+from bevel_tui.platforms.common.adopted_nodes import find_founder, list_installed, name_numbered, name_single, put_first
 from bevel_tui.platforms.common.adoption_records import (
     AdoptedMember,
     AdoptedNamespace,
     Description,
+    InstalledRelease,
     as_planned,
-    given_names,
 )
 from bevel_tui.platforms.indy.expected_objects import GENESIS
 from bevel_tui.platforms.indy.settings import Indy
@@ -33,40 +34,36 @@ def shared(place: AdoptedNamespace) -> frozenset[str]:
 
 def describe(places: Sequence[AdoptedNamespace]) -> Description:
     """See `Adoption.describe`."""
-    founder_places = [p for p in places if any(not r.on("settings.secondaryGenesis") for r in p.of("indy-genesis"))]
-    if not founder_places:
+    founder = find_founder(places, "indy-genesis")
+    if founder is None:
         place_names = ", ".join(map(str, places))
         raise ValueError(
             f"the genesis in {place_names} is a copy; also specify the context of the organization that created the original"
         )
-    places = sorted(places, key=lambda place: place is not founder_places[0])
-    unknown: list[tuple[str, str]] = []
-    members = []
-    for index, place in enumerate(places):
-        member, unknown_settings = _describe_member(place)
-        members.append(member)
-        unknown += [(f"organizations[{index}].{key}", sentence) for key, sentence in unknown_settings]
-    nodes = [node for place in places for node in place.of("indy-node")]
-    running = next((tag for node in nodes if (tag := node.text("image.indyNode.tag"))), "")
+    places = put_first(founder, places)
+    unknown = [
+        (f"organizations[{index}].{key}", sentence)
+        for index, place in enumerate(places)
+        for key, sentence in _list_unknown_settings(place)
+    ]
+    running = next(
+        (tag for node in list_installed(places, "indy-node") if (tag := node.text("image.indyNode.tag"))), ""
+    )
     preset_versions = get_args(Indy.model_fields["version"].annotation)
     if running and running not in preset_versions:
-        unknown.append(
-            (
-                "platform.version",
-                f"nodes are running {running}, which a preset does not support; they keep this version",
-            )
-        )
+        sentence = f"nodes are running {running}, which a preset does not support; they keep this version"
+        unknown.append(("platform.version", sentence))
     return Description(
         platform={"version": running} if running in preset_versions else {},
-        members=members,
+        members=[_describe_member(place) for place in places],
         unknown=unknown,
         clusters=_find_addresses(places),
     )
 
 
-def _find_addresses(places: Sequence[AdoptedNamespace]) -> dict[str, dict[str, Any]]:
+def _find_addresses(places: Sequence[AdoptedNamespace]) -> dict[str, dict[str, str]]:
     """The address of each cluster in the genesis."""
-    addresses_by_cluster: dict[str, dict[str, Any]] = {}
+    addresses_by_cluster: dict[str, dict[str, str]] = {}
     for place in places:
         for node in place.of("indy-node"):
             address = node.text("settings.node.publicIp")
@@ -75,42 +72,37 @@ def _find_addresses(places: Sequence[AdoptedNamespace]) -> dict[str, dict[str, A
     return addresses_by_cluster
 
 
-def _describe_member(place: AdoptedNamespace) -> tuple[AdoptedMember, list[tuple[str, str]]]:
-    """Describe an organization by the identities whose keys it has."""
-    name = place.organization
+def _read_identities(place: AdoptedNamespace) -> Mapping[str, object]:
     keys = place.of("indy-key-mgmt")
-    identities: Mapping[str, Any] = keys[0].value("settings.identities", {}) if keys else {}
-    stewards = [node.name for node in place.of("indy-node")]
-    ports = {node.name: int(node.value("settings.node.externalPort", 0)) for node in place.of("indy-node")}
-    unknown = [
-        (f"indy.{role}", f"its name is {identities[role]}, but registration requires the name {name}-{role}")
-        for role in ("trustee", "endorser")
-        if identities.get(role) not in (None, "", f"{name}-{role}")
-    ]
-    apart = [
-        node.name
-        for node in place.of("indy-node")
-        if node.value("settings.client.externalPort") != ports[node.name] + 1
-    ]
-    if apart:
-        unknown.append(
-            ("release_ports", f"the client port of {', '.join(apart)} does not directly follow the p2p port")
-        )
-    return (
-        AdoptedMember(
-            place=place,
-            name=name,
-            nodes={
-                "trustee": bool(identities.get("trustee")),
-                "endorser": bool(identities.get("endorser")),
-                "stewards": len(stewards),
-            },
-            names={
-                **given_names([f"{name}-keys"], [release.name for release in keys][:1]),
-                **given_names(["genesis"], [release.name for release in place.of("indy-genesis")][:1]),
-                **given_names([f"{name}-steward-{i + 1}" for i in range(len(stewards))], stewards),
-            },
-            ports={node: port for node, port in ports.items() if port},
-        ),
-        unknown,
+    return dict(keys[0].value("settings.identities", {})) if keys else {}
+
+
+def _read_port(node: InstalledRelease) -> int:
+    return int(node.value("settings.node.externalPort", 0))
+
+
+def _describe_member(place: AdoptedNamespace) -> AdoptedMember:
+    """Describe an organization by the identities whose keys it has."""
+    name, identities, stewards = place.organization, _read_identities(place), place.of("indy-node")
+    return AdoptedMember(
+        place=place,
+        name=name,
+        nodes={**{role: bool(identities.get(role)) for role in ("trustee", "endorser")}, "stewards": len(stewards)},
+        names={
+            **name_single(f"{name}-keys", place.of("indy-key-mgmt")),
+            **name_single("genesis", place.of("indy-genesis")),
+            **name_numbered(f"{name}-steward", stewards),
+        },
+        ports={node.name: port for node in stewards if (port := _read_port(node))},
     )
+
+
+def _list_unknown_settings(place: AdoptedNamespace) -> Iterator[tuple[str, str]]:
+    """What a preset cannot say about an organization, by the key below the organization."""
+    identities, nodes = _read_identities(place), place.of("indy-node")
+    for role in ("trustee", "endorser"):
+        required = f"{place.organization}-{role}"
+        if identities.get(role) not in (None, "", required):
+            yield f"indy.{role}", f"its name is {identities[role]}, but registration requires the name {required}"
+    if apart := [node.name for node in nodes if node.value("settings.client.externalPort") != _read_port(node) + 1]:
+        yield "release_ports", f"the client port of {', '.join(apart)} does not directly follow the p2p port"

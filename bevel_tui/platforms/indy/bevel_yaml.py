@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from typing import Any
 
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
@@ -16,7 +15,6 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
 )
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_reasons import HANDED_OVER
 from bevel_tui.platforms.indy.names import indy_roles
-from bevel_tui.platforms.indy.settings import Indy
 
 _ADDRESS = re.compile(r"(\d{1,3}\.){3}\d{1,3}")
 
@@ -83,16 +81,13 @@ def _read_single(organization: YamlValue, role: str) -> YamlValue:
     return identities[0] if identities else services.get(role)
 
 
-def write_network(writing: YamlWriting) -> dict[str, Any]:
+def write_network(writing: YamlWriting) -> dict[str, object]:
     """Write `version` and `genesis`."""
-    platform = writing.network.platform
-    if not isinstance(platform, Indy):
-        raise TypeError(platform.type)
     genesis = {"state": "absent", "pool": "/tmp/pool_genesis", "domain": "/tmp/domain_genesis"}  # noqa: S108
-    return {"version": platform.version, "genesis": genesis}
+    return {"version": writing.network.platform.read_version(), "genesis": genesis}
 
 
-def write_organization(writing: YamlWriting, index: int) -> dict[str, Any]:
+def write_organization(writing: YamlWriting, index: int) -> dict[str, object]:
     """Write an organization's trustee, stewards and endorser."""
     network = writing.network
     organization = network.organizations[index]
@@ -101,13 +96,11 @@ def write_organization(writing: YamlWriting, index: int) -> dict[str, Any]:
     if organization.subject:
         writing.lose(("organizations", index, "subject"), "Indy does not use X.509 subjects")
     address = cluster.public_ip
-    homes = [
-        i for i, o in enumerate(network.organizations) if o.cluster == organization.cluster and indy_roles(o).stewards
-    ]
-    if address and not homes:
-        cluster_index = next(i for i, c in enumerate(network.clusters) if c.name == organization.cluster)
+    clusters_with_stewards = {owner.cluster for owner in network.organizations if indy_roles(owner).stewards}
+    if address and cluster.name not in clusters_with_stewards:
+        cluster_index = network.clusters.index(cluster)
         writing.lose(("clusters", cluster_index, "public_ip"), "needs a steward, but this organization has no stewards")
-    services: dict[str, Any] = {}
+    services: dict[str, object] = {}
     if roles.trustee:
         services["trustee"] = {"trustee": None, "name": f"{organization.name}-trustee", "genesis": True}
     if roles.stewards:
@@ -123,7 +116,7 @@ def write_organization(writing: YamlWriting, index: int) -> dict[str, Any]:
     return {"type": "peer", "publicIps": [address] if address else [], "services": services}
 
 
-def _write_steward(writing: YamlWriting, index: int, release: NamedRelease, address: str | None) -> dict[str, Any]:
+def _write_steward(writing: YamlWriting, index: int, release: NamedRelease, address: str | None) -> dict[str, object]:
     port = writing.port(writing.network.organizations[index], release)
     return {
         "steward": None,

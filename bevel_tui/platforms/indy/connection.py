@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any
 
 from bevel_tui.platforms.common.module_protocols import PublicText
 from bevel_tui.platforms.common.organizations import founder, namespace_of
@@ -19,6 +18,6 @@ def wanted(network: Network, endpoints: Sequence[Endpoint]) -> tuple[PublicText,
     return tuple((first.cluster, ObjectRef("v1", "ConfigMap", name, namespace), key) for name, key in GENESIS.items())
 
 
-def documents(network: Network, endpoints: Sequence[Endpoint], texts: Mapping[PublicText, str]) -> dict[str, Any]:
+def documents(network: Network, endpoints: Sequence[Endpoint], texts: Mapping[PublicText, str]) -> dict[str, object]:
     """The unchanged genesis files."""
     return {key: text for (_, _, key), text in texts.items()}

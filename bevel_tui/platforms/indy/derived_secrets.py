@@ -9,7 +9,6 @@ import hashlib
 import json
 import re
 from collections.abc import Mapping
-from typing import Any
 
 from bevel_tui.platforms.common.base58 import encode
 from bevel_tui.platforms.indy.curve_keys import curve_public, z85, z85_decode
@@ -42,7 +41,7 @@ def _split_name(name: str) -> tuple[str, str]:
 def _read_seed(text: bytes) -> bytes | None:
     """The seed of 32 bytes in the value of a Secret, or None."""
     try:
-        value: dict[str, Any] = json.loads(text)
+        value = json.loads(text)
         if "seed" in value:
             seed = str(value["seed"]).encode()
         else:

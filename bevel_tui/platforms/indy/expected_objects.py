@@ -6,16 +6,24 @@ Names, hooks and inputs are those in hyperledger-indy/charts of Bevel v1.3.0.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any
 
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
+from bevel_tui.platforms.common.ledger_manifests import (
+    ALPINE_EXT,
+    PACKAGES_MOUNT,
+    build_job,
+    build_selector,
+    build_tcp_route,
+    list_vault_variables,
+    list_vault_volumes,
+    mount_scripts,
+)
 from bevel_tui.platforms.common.shared_names import full_name
-from bevel_tui.records.objects import MutableObject, Object
+from bevel_tui.records.objects import JsonView, MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartFile
 from bevel_tui.records.steps import ReleaseStep
 
-ALPINE_EXT = "ghcr.io/hyperledger/bevel-alpine-ext:latest"
 LEDGER_TXN = "ghcr.io/hyperledger/bevel-indy-ledger-txn:latest"
 
 #: patch: the genesis Job accepts an existing genesis with the same content
@@ -41,22 +49,39 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     return shared_charts.with_placement(render(chart), chart)
 
 
-def _pod_labels(chart: Chart, name: str, component: str, full: str) -> MutableObject:
+def _pod_labels(chart: Chart, name: str, component: str) -> MutableObject:
+    part_of = full_name(chart.step.chart, chart.release)
     return manifest_builders.labels(
-        chart.release, chart.namespace, name=name, component=component, part_of=full, app=chart.release
+        chart.release, chart.namespace, name=name, component=component, part_of=part_of, app=chart.release
     )
 
 
-def _script_mounts(chart: Chart) -> dict[str, str]:
-    """The scripts that the keys and genesis Jobs mount, as single files."""
-    return {
-        "package-manager": "/scripts/package-manager.sh#package-manager.sh",
-        **({"scripts-volume": "/scripts/bevel-vault.sh#bevel-vault.sh"} if chart.hashicorp else {}),
-    }
+def _make_script_job(
+    chart: Chart, name: str, labels: MutableObject, container: str, image: str, script: Sequence[str], backoff: int
+) -> MutableObject:
+    """The Job for the keys or the genesis, which mounts Bevel's scripts."""
+    runner = manifest_builders.container(
+        container, image, script=script, env=list_vault_variables(chart), mounts=mount_scripts(chart)
+    )
+    volumes = [*list_vault_volumes(chart), shared_charts.packages_volume()]
+    return build_job(chart, name, labels, runner, backoff=backoff, volumes=volumes, pull_secret=chart.pull_secret)
 
 
-def _script_volumes(chart: Chart) -> list[MutableObject]:
-    return [*([shared_charts.scripts_volume()] if chart.hashicorp else []), shared_charts.packages_volume()]
+def _make_cleanup_hook(
+    chart: Chart, component: str, container: MutableObject, volumes: Sequence[MutableObject], backoff: int
+) -> MutableObject:
+    name = f"indy-{component}"
+    return build_job(
+        chart,
+        name,
+        _pod_labels(chart, name, component),
+        container,
+        backoff=backoff,
+        hook="pre-delete",
+        volumes=volumes,
+        restart="Never",
+        pull_secret=chart.pull_secret,
+    )
 
 
 # ---------------------------------------------------------------- indy-key-mgmt
@@ -71,59 +96,20 @@ def _list_identities(chart: Chart) -> list[tuple[str, str]]:
 
 
 def _make_keys(chart: Chart) -> list[MutableObject]:
-    namespace = chart.namespace
     image = chart.text("image.keyUtils", "ghcr.io/hyperledger/bevel-indy-key-mgmt:1.12.6")
-    full = full_name("indy-key-mgmt", chart.release)
     write_command = "keysToWrite" if KEYS_OF_ONE_RUN in chart.step.patches else "writeAllSecret"
     calls = [
         f"{kind}_json=$(generate_identity {name} {kind}) && {write_command} {name}"
         for name, kind in _list_identities(chart)
     ]
-    job = manifest_builders.job(
-        "indy-key-mgmt-job",
-        namespace,
-        manifest_builders.pod(
-            _pod_labels(chart, "indy-key-mgmt-job", "key-mgmt-job", full),
-            chart.account,
-            [
-                manifest_builders.container(
-                    "generate-keys",
-                    image,
-                    script=calls,
-                    env=manifest_builders.env(chart.vault_env) if chart.hashicorp else (),
-                    mounts=_script_mounts(chart),
-                )
-            ],
-            volumes=_script_volumes(chart),
-            pull_secret=chart.pull_secret,
-        ),
-        backoff=3,
-    )
+    labels = _pod_labels(chart, "indy-key-mgmt-job", "key-mgmt-job")
     removed = [f"deleteAllSecret $(generate_identity {name} {kind})" for name, kind in _list_identities(chart)]
-    cleanup = manifest_builders.job(
-        "indy-key-mgmt-cleanup",
-        namespace,
-        manifest_builders.pod(
-            _pod_labels(chart, "indy-key-mgmt-cleanup", "key-mgmt-cleanup", full),
-            chart.account,
-            [
-                manifest_builders.container(
-                    "cleanup-keys",
-                    image,
-                    script=removed if chart.on("settings.removeKeysOnDelete", True) else ["true"],
-                    mounts={"package-manager": "/scripts/package-manager.sh#package-manager.sh"},
-                )
-            ],
-            volumes=[shared_charts.packages_volume()],
-            restart="Never",
-            pull_secret=chart.pull_secret,
-        ),
-        backoff=3,
-    )
+    script = removed if chart.on("settings.removeKeysOnDelete", True) else ["true"]
+    cleanup = manifest_builders.container("cleanup-keys", image, script=script, mounts=PACKAGES_MOUNT)
     return [
         *shared_charts.first_of_namespace(chart),
-        manifest_builders.hook(cleanup, "pre-delete", delete="hook-succeeded"),
-        job,
+        _make_cleanup_hook(chart, "key-mgmt-cleanup", cleanup, [shared_charts.packages_volume()], backoff=3),
+        _make_script_job(chart, "indy-key-mgmt-job", labels, "generate-keys", image, calls, backoff=3),
     ]
 
 
@@ -132,9 +118,8 @@ def _make_keys(chart: Chart) -> list[MutableObject]:
 
 def _make_genesis(chart: Chart) -> list[MutableObject]:
     namespace = chart.namespace
-    full = full_name("indy-genesis", chart.release)
     secondary = chart.on("settings.secondaryGenesis")
-    trustees: Sequence[Mapping[str, Any]] = () if secondary else chart.value("settings.trustees", [])
+    trustees = () if secondary else JsonView(chart.values).parts("settings", "trustees")
     objects = []
     if secondary:
         objects += [
@@ -146,47 +131,16 @@ def _make_genesis(chart: Chart) -> list[MutableObject]:
         for steward in trustee.get("stewards", ()):
             objects.append(_public_keys(namespace, steward["name"], "did", "verkey", "blspop", "blspub"))
     image = chart.text("image.alpineutils", ALPINE_EXT)
-    cleanup = manifest_builders.job(
-        "indy-genesis-cleanup",
-        namespace,
-        manifest_builders.pod(
-            _pod_labels(chart, "indy-genesis-cleanup", "genesis-cleanup", full),
-            chart.account,
-            [
-                manifest_builders.container(
-                    "genesis-cleanup",
-                    image,
-                    script=[f"kubectl delete configmap --namespace {namespace} {name}" for name in GENESIS]
-                    if chart.on("settings.removeGenesisOnDelete", True)
-                    else ["true"],
-                )
-            ],
-            restart="Never",
-            pull_secret=chart.pull_secret,
-        ),
-        backoff=5,
-    )
-    job = manifest_builders.job(
-        "indy-genesis",
-        namespace,
-        manifest_builders.pod(
-            _pod_labels(chart, "indy-genesis-job", "genesis-job", full),
-            chart.account,
-            [
-                manifest_builders.container(
-                    "genesis",
-                    image,
-                    script=_genesis_script(chart, trustees, secondary),
-                    env=manifest_builders.env(chart.vault_env) if chart.hashicorp else (),
-                    mounts=_script_mounts(chart),
-                )
-            ],
-            volumes=_script_volumes(chart),
-            pull_secret=chart.pull_secret,
-        ),
-        backoff=5,
-    )
-    return [*objects, manifest_builders.hook(cleanup, "pre-delete", delete="hook-succeeded"), job]
+    commands = ["true"]
+    if chart.on("settings.removeGenesisOnDelete", True):
+        commands = [f"kubectl delete configmap --namespace {namespace} {name}" for name in GENESIS]
+    cleanup = manifest_builders.container("genesis-cleanup", image, script=commands)
+    labels, script = _pod_labels(chart, "indy-genesis-job", "genesis-job"), _genesis_script(chart, trustees, secondary)
+    return [
+        *objects,
+        _make_cleanup_hook(chart, "genesis-cleanup", cleanup, [], backoff=5),
+        _make_script_job(chart, "indy-genesis", labels, "genesis", image, script, backoff=5),
+    ]
 
 
 def _public_keys(namespace: str, identity: str, *what: str) -> MutableObject:
@@ -196,7 +150,7 @@ def _public_keys(namespace: str, identity: str, *what: str) -> MutableObject:
     )
 
 
-def _genesis_script(chart: Chart, trustees: Sequence[Mapping[str, Any]], secondary: bool) -> list[str]:
+def _genesis_script(chart: Chart, trustees: Sequence[JsonView], secondary: bool) -> list[str]:
     if secondary:
         return ['echo "Secondary Genesis, config maps are created from local files."']
     lines = []
@@ -222,27 +176,15 @@ def _genesis_script(chart: Chart, trustees: Sequence[Mapping[str, Any]], seconda
 
 def _make_node(chart: Chart) -> list[MutableObject]:
     release, namespace = chart.release, chart.namespace
-    full = full_name("indy-node", release)
     ports = {
-        "indy-node-node": (
-            chart.value("settings.node.port", 9711),
-            chart.value("settings.node.externalPort", 15011),
-        ),
-        "indy-node-client": (
-            chart.value("settings.client.port", 9712),
-            chart.value("settings.client.externalPort", 15012),
-        ),
-    }
-    labels = _pod_labels(chart, "indy-node-statefulset", "indy", full)
-    selector = {
-        key: labels[key]
-        for key in (
-            "app",
-            "app.kubernetes.io/part-of",
-            "app.kubernetes.io/namespace",
-            "app.kubernetes.io/release",
+        f"indy-node-{side}": (
+            chart.value(f"settings.{side}.port", inner),
+            chart.value(f"settings.{side}.externalPort", outer),
         )
+        for side, inner, outer in (("node", 9711, 15011), ("client", 9712, 15012))
     }
+    labels = _pod_labels(chart, "indy-node-statefulset", "indy")
+    selector = {"app": release, **build_selector(chart, full_name("indy-node", release))}
     network = chart.text("settings.network", "bevel")
     home = f"/var/lib/indy/genesis/{network}"
     image = chart.text("image.indyNode.repository", "ghcr.io/hyperledger/bevel-indy-node")
@@ -338,15 +280,8 @@ def _make_routes(chart: Chart, ports: Mapping[str, tuple[int, int]]) -> list[Mut
     routes = []
     for name, (inner, outer) in ports.items():
         route_name = f"{chart.release}-{name.removeprefix('indy-node-')}"
-        routes += [
-            manifest_builders.tcp_listener(f"{route_name}-listener", chart.namespace, outer),
-            manifest_builders.ambassador(
-                "TCPMapping",
-                f"{route_name}-mapping",
-                chart.namespace,
-                {"port": outer, "service": f"{chart.release}.{chart.namespace}:{inner}"},
-            ),
-        ]
+        service = f"{chart.release}.{chart.namespace}:{inner}"
+        routes += build_tcp_route(chart, f"{route_name}-listener", f"{route_name}-mapping", outer, service)
     return routes
 
 
@@ -355,32 +290,23 @@ def _make_routes(chart: Chart, ports: Mapping[str, tuple[int, int]]) -> list[Mut
 
 def _make_registration(chart: Chart) -> list[MutableObject]:
     release, namespace = chart.release, chart.namespace
-    full = full_name("indy-register-identity", release)
     identity = chart.text("newIdentity.name", "university-endorser")
     admin = chart.text("admin", "authority-trustee")
     genesis = f"/var/lib/indy/genesis/{chart.text('network', 'bevel')}/{GENESIS['ptg']}"
     keys = {key: ChartFile(f"files/{identity}-{key}.json") for key in ("did", "verkey")}
     environment = {"IDENTITY_ROLE": chart.text("newIdentity.role", "ENDORSER"), "POOL_GENESIS_PATH": genesis}
+    script = ["./home/indy-ledger.sh", *(["ledger get-nym"] if REGISTERED_ONCE in chart.step.patches else [])]
+    mounts = {
+        f"{release}-ptg": f"{genesis}#{GENESIS['ptg']}",
+        "identity-keys": "/data/identity",
+        "admin-public": "/data/admin/public",
+        "admin-private": "/data/admin/private",
+    }
+    image, variables = chart.text("image.cli", LEDGER_TXN), manifest_builders.env(environment)
     template = manifest_builders.pod(
-        _pod_labels(chart, "indy-register-identity-job", "register-identity-job", full),
+        _pod_labels(chart, "indy-register-identity-job", "register-identity-job"),
         "",
-        [
-            manifest_builders.container(
-                "register-endorser",
-                chart.text("image.cli", LEDGER_TXN),
-                script=[
-                    "./home/indy-ledger.sh",
-                    *(["ledger get-nym"] if REGISTERED_ONCE in chart.step.patches else []),
-                ],
-                env=manifest_builders.env(environment),
-                mounts={
-                    f"{release}-ptg": f"{genesis}#{GENESIS['ptg']}",
-                    "identity-keys": "/data/identity",
-                    "admin-public": "/data/admin/public",
-                    "admin-private": "/data/admin/private",
-                },
-            )
-        ],
+        [manifest_builders.container("register-endorser", image, script=script, env=variables, mounts=mounts)],
         volumes=[
             manifest_builders.from_config_map(f"{release}-ptg", "ptg"),
             manifest_builders.from_config_map("identity-keys", f"{release}-keys"),

@@ -6,7 +6,6 @@ import json
 from collections.abc import AsyncGenerator, Mapping, Sequence
 from contextlib import aclosing
 from dataclasses import dataclass, field
-from typing import Any
 
 from bevel_tui.platforms.common.access.ledger_access import LedgerAccess, NodeAccess, PodUnavailable
 from bevel_tui.platforms.indy.checks import public_key
@@ -37,7 +36,7 @@ class _Pool:
     entries: int = 0
     problems: dict[str, str] = field(default_factory=dict)
 
-    async def ask(self, ledger: str, number: int) -> dict[str, Any]:
+    async def ask(self, ledger: str, number: int) -> dict[str, object]:
         """The answer to GET_TXN of the first node that answers. Raises PodUnavailable if none does."""
         for node in tuple(self.nodes):
             try:
@@ -51,7 +50,7 @@ class _Pool:
         raise PodUnavailable(f"no node in the pool is responding ({reasons or 'none is known'})")
 
 
-async def _ask_node(node: NodeAccess, ledger: str, number: int) -> dict[str, Any]:
+async def _ask_node(node: NodeAccess, ledger: str, number: int) -> dict[str, object]:
     """A node's answer to GET_TXN. Raises ProbeError."""
     key = None if node.trust is None else public_key(node.trust.pem, node.endpoint.release)
     if node.target is None or key is None:

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Mapping
-from typing import Any
 
 from bevel_tui.records.ledger import DetailValue, LedgerBlock, LedgerTransaction
-from bevel_tui.records.objects import get_metadata
+from bevel_tui.records.objects import JsonView
 
 #: the names of the ledgers, and their numbers in requests [plenum: common/constants.py]
 LEDGERS = {"domain": 1, "pool": 0, "config": 2}
@@ -43,28 +42,27 @@ _ROLES = {"0": "TRUSTEE", "2": "STEWARD", "101": "ENDORSER", "201": "NETWORK_MON
 _LONGEST = 300
 
 
-def read_size(answer: Mapping[str, Any]) -> int:
+def read_size(answer: Mapping[str, object]) -> int:
     """The number of transactions in a ledger, from any answer of it. An empty ledger has no first transaction."""
-    return int((answer.get("data") or {}).get("ledgerSize") or 0)
+    return JsonView(answer).number("data", "ledgerSize")
 
 
-def read_entry(ledger: str, answer: Mapping[str, Any], organizations: Mapping[str, str]) -> LedgerBlock | None:
+def read_entry(ledger: str, answer: Mapping[str, object], organizations: Mapping[str, str]) -> LedgerBlock | None:
     """The transaction as a block of its own. None if the ledger does not have it yet.
 
     `organizations`: the names in the preset by DID.
     """
-    document = answer.get("data")
-    if not document or "txn" not in document:
+    document = JsonView(answer).part("data")
+    if "txn" not in document:
         return None
-    transaction, about = document["txn"], document.get("txnMetadata") or {}
-    number = int(about.get("seqNo") or answer["seqNo"])
-    sender = str(get_metadata(transaction).get("from") or "")
-    content = transaction.get("data") or {}
+    transaction, about = document.part("txn"), document.part("txnMetadata")
+    number = about.number("seqNo") or int(JsonView(answer)["seqNo"])
+    sender, content = transaction.text("metadata", "from"), transaction.part("data")
     kind = _TYPES.get(str(transaction.get("type")), f"type {transaction.get('type')}")
     time = about.get("txnTime")
     entry = LedgerTransaction(
         id=str(about.get("txnId") or number),
-        kind=" ".join(filter(None, (kind, _find_subject(content)))),
+        kind=f"{kind} {subject}" if (subject := _find_subject(content)) else kind,
         sender=sender,
         organization=organizations.get(sender, ""),
         details={"ledger": ledger, "number": str(number), "type": kind, **_describe_content(content)},
@@ -78,28 +76,29 @@ def read_entry(ledger: str, answer: Mapping[str, Any], organizations: Mapping[st
     )
 
 
-def list_validators(answers: Iterable[Mapping[str, Any]]) -> dict[str, str]:
+def list_validators(answers: Iterable[Mapping[str, object]]) -> dict[str, str]:
     """The alias of each node that the pool counts, by its key, from all transactions of the pool ledger in their order.
 
     A transaction changes only the fields that it has. One with empty `services` demotes its node.
     """
-    nodes: dict[str, dict[str, Any]] = {}
+    nodes: dict[str, dict[str, object]] = {}
     for answer in answers:
-        transaction = (answer.get("data") or {}).get("txn") or {}
+        transaction = JsonView(answer).part("data", "txn")
         if _TYPES.get(str(transaction.get("type"))) == "NODE":
-            nodes.setdefault(str(transaction["data"]["dest"]), {}).update(transaction["data"].get("data") or {})
-    return {key: str(node.get("alias")) for key, node in nodes.items() if "VALIDATOR" in (node.get("services") or ())}
+            nodes.setdefault(str(transaction["data"]["dest"]), {}).update(transaction.part("data", "data"))
+    return {
+        key: str(node.get("alias")) for key, node in nodes.items() if "VALIDATOR" in JsonView(node).texts("services")
+    }
 
 
-def _find_subject(content: Mapping[str, Any]) -> str:
+def _find_subject(content: JsonView) -> str:
     """What a transaction is about, for a list: the alias of a node or identity, or the name of a schema."""
-    inner = content.get("data")
-    names = inner if isinstance(inner, dict) else {}
+    names = content.part("data")
     name = names.get("alias") or names.get("name") or content.get("alias") or content.get("dest") or content.get("id")
     return " ".join(str(word) for word in (name, names.get("version")) if word)
 
 
-def _describe_content(content: Mapping[str, Any]) -> dict[str, DetailValue]:
+def _describe_content(content: Mapping[str, object]) -> dict[str, DetailValue]:
     details: dict[str, DetailValue] = {}
     for key, value in content.items():
         if isinstance(value, dict):

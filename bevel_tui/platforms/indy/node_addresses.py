@@ -2,19 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from dataclasses import dataclass
 
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.step_ids import address_step_id, release_id
+from bevel_tui.platforms.common.step_ids import address_step_id
+from bevel_tui.platforms.common.step_places import Ports, identify_release
 from bevel_tui.platforms.indy.expected_objects import GENESIS
 from bevel_tui.platforms.indy.names import indy_roles
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import ClusterFact, Endpoint, ObjectRef, Recorded
-
-#: first port by (cluster, namespace, release)
-Ports = Mapping[tuple[str, str, str], int]
 
 #: ports of a node inside its cluster, as in the charts' samples for Ambassador
 NODE_PORT, CLIENT_PORT = 9711, 9712
@@ -72,7 +70,7 @@ class StewardAddresses:
         inner, outer = self.inner_ports(organization, release.name), self.outer_ports(organization, release.name)
         return tuple(
             Endpoint(
-                id=f"{release_id(organization.cluster, namespace, release.name)}/{side}",
+                id=f"{identify_release(self.network, organization, release.name)}/{side}",
                 cluster=organization.cluster,
                 organization=organization.name,
                 release=release.name,

@@ -20,19 +20,18 @@ from bevel_tui.platforms.common.container_changes import (
     upgrade_containers,
 )
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import founder, namespace_of
+from bevel_tui.platforms.common.organizations import founder, is_joining, namespace_of
 from bevel_tui.platforms.common.pod_policy import apply_pod_policy
-from bevel_tui.platforms.common.step_ids import handoff_id, release_id
+from bevel_tui.platforms.common.step_ids import handoff_id
+from bevel_tui.platforms.common.step_places import Ports, identify_release, name_account, place_handoff, place_release
 from bevel_tui.platforms.indy import expected_objects
 from bevel_tui.platforms.indy.expected_objects import GENESIS, KEYS_OF_ONE_RUN, REGISTERED_ONCE
 from bevel_tui.platforms.indy.expected_pods import BEHAVIOURS, VERSION
 from bevel_tui.platforms.indy.names import indy_roles, releases, trustee_of
-from bevel_tui.platforms.indy.node_addresses import Ports, StewardAddresses
+from bevel_tui.platforms.indy.node_addresses import StewardAddresses
 from bevel_tui.platforms.indy.patches import table
-from bevel_tui.platforms.indy.settings import Indy
 from bevel_tui.platforms.names_and_ports import p2p_ports
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.objects import Object
 from bevel_tui.records.patches import select_patches
 from bevel_tui.records.steps import (
     EarlierForm,
@@ -43,7 +42,7 @@ from bevel_tui.records.steps import (
     Step,
 )
 
-behaviours = BEHAVIOURS
+behaviours, manifests = BEHAVIOURS, expected_objects.manifests
 
 #: patches that releases of version 0.1.0 do not have
 _LATER_PATCHES = frozenset({KEYS_OF_ONE_RUN, REGISTERED_ONCE})
@@ -76,15 +75,9 @@ PRIVATE_SECRETS = (
 )
 
 
-def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """The reduced manifests for a release step. Raises KeyError for a chart of another platform."""
-    return expected_objects.manifests(step)
-
-
 def steps(network: Network, ports: Ports | None = None) -> tuple[Step, ...]:
     """All steps of an Indy network except the gateways'. `ports`: first p2p port by (cluster, namespace, release)."""
-    planner = _IndyPlanner(network, p2p_ports(network) if ports is None else ports)
-    return tuple(step for organization in network.organizations for step in planner.organization(organization))
+    return grown_steps(network, network, ports)
 
 
 def grown_steps(network: Network, founding: Network, ports: Ports | None = None) -> tuple[Step, ...]:
@@ -97,17 +90,11 @@ def grown_steps(network: Network, founding: Network, ports: Ports | None = None)
 
 @dataclass(frozen=True)
 class _IndyPlanner:
-    """Plans one network. `founders` are the organizations in the genesis; None: all."""
+    """Plans one network. `founders` are the organizations in the genesis."""
 
     network: Network
     ports: Ports
-    founders: frozenset[str] | None = None
-
-    @property
-    def platform(self) -> Indy:
-        if not isinstance(self.network.platform, Indy):
-            raise TypeError(f"not an Indy network: {self.network.platform.type}")
-        return self.network.platform
+    founders: frozenset[str]
 
     def organization(self, organization: Organization) -> Iterator[Step]:
         network = self.network
@@ -117,11 +104,9 @@ class _IndyPlanner:
             match release.role:
                 case "keys":
                     yield self.keys(organization, release)
-                case "genesis" if organization.name == founder(network).name:
-                    handoffs = tuple(self.public_keys(organization, release))
-                    yield from (*handoffs, self.genesis(organization, release, handoffs))
                 case "genesis":
-                    handoffs = self.genesis_handoffs(organization, release)
+                    hand_over = self.genesis_handoffs if is_joining(network, organization) else self.public_keys
+                    handoffs = tuple(hand_over(organization, release))
                     yield from (*handoffs, self.genesis(organization, release, handoffs))
                 case "steward":
                     yield self.steward(organization, release)
@@ -158,7 +143,7 @@ class _IndyPlanner:
 
     def in_genesis(self, organization: Organization) -> bool:
         """Whether the genesis contains an organization's identities."""
-        return self.founders is None or organization.name in self.founders
+        return organization.name in self.founders
 
     @cached_property
     def first_stewards(self) -> tuple[str, ...]:
@@ -171,24 +156,19 @@ class _IndyPlanner:
         return tuple(self.id(o, name) for o in self.network.organizations for name in self.stewards(o))
 
     def id(self, organization: Organization, release: str) -> str:
-        return release_id(organization.cluster, namespace_of(self.network, organization), release)
+        return identify_release(self.network, organization, release)
 
     def of_role(self, organization: Organization, role: str) -> str:
         """The step of an organization's only release of a role."""
         return self.id(organization, next(r.name for r in self.named[organization.name] if r.role == role))
 
     def release(
-        self, organization: Organization, release: NamedRelease, values: dict[str, Any], **more: Any
+        self, organization: Organization, release: NamedRelease, values: dict[str, object], **more: Any
     ) -> ReleaseStep:
         traits = {table.FOUNDER: organization.name == founder(self.network).name}
         patches = select_patches(table.BY_CHART.get(release.chart, ()), traits)
         step = ReleaseStep(
-            id=self.id(organization, release.name),
-            cluster=organization.cluster,
-            namespace=namespace_of(self.network, organization),
-            organization=organization.name,
-            managed=organization.managed,
-            release=release.name,
+            **place_release(self.network, organization, release.name),
             chart=release.chart,
             chart_version=VERSION,
             values=shared_chart_values.with_images(
@@ -206,9 +186,12 @@ class _IndyPlanner:
             return upgrade_containers(finished, _KEY_CONTAINERS, table.WITH_CONTAINERS[release.chart])
         return finished
 
-    def global_values(self, organization: Organization, **more: Any) -> dict[str, Any]:
-        account = "bevel-auth" if self.network.vault is None else "vault-auth"
-        return shared_chart_values.global_values(self.network, organization, platform="indy", account=account, **more)
+    def global_values(
+        self, organization: Organization, proxy: Mapping[str, object] | None = None, *, first: bool = False
+    ) -> dict[str, object]:
+        return shared_chart_values.global_values(
+            self.network, organization, platform="indy", account=name_account(self.network), proxy=proxy, first=first
+        )
 
     # ------------------------------------------------------------ keys
 
@@ -232,7 +215,7 @@ class _IndyPlanner:
             release,
             {
                 "global": self.global_values(organization, first=True),
-                "image": {"keyUtils": f"{IMAGES}/bevel-indy-key-mgmt:{self.platform.version}"},
+                "image": {"keyUtils": f"{IMAGES}/bevel-indy-key-mgmt:{self.network.platform.read_version()}"},
                 # keys and ledger belong together, so both are deleted only with --purge-data
                 "settings": {"removeKeysOnDelete": False, "identities": identities},
             },
@@ -263,16 +246,12 @@ class _IndyPlanner:
         for file, (secret, member) in files.items():
             yield HandoffStep(
                 id=handoff_id(f"{identity}-{file}", source.name, release if release != "genesis" else target.name),
-                cluster=source.cluster,
-                namespace=namespace,
-                organization=source.name,
-                managed=source.managed and target.managed,
+                **place_handoff(self.network, source, target),
                 needs=(self.of_role(source, "keys"),),
                 estimate=0.1,
                 source=ObjectRef("v1", "Secret", f"{identity}-{secret}", namespace),
                 key="value",
                 member=member,
-                target_cluster=target.cluster,
                 target_step=self.id(target, release),
                 target_file=f"files/{identity}-{file}.json",
                 policy="frozen",
@@ -285,15 +264,11 @@ class _IndyPlanner:
         return tuple(
             HandoffStep(
                 id=handoff_id(key.replace("_", "-"), source.name, target.name),
-                cluster=source.cluster,
-                namespace=namespace,
-                organization=source.name,
-                managed=source.managed and target.managed,
+                **place_handoff(self.network, source, target),
                 needs=(self.of_role(source, "genesis"),),
                 estimate=0.1,
                 source=ObjectRef("v1", "ConfigMap", name, namespace),
                 key=key,
-                target_cluster=target.cluster,
                 target_step=self.id(target, release.name),
                 target_file=f"files/{key}.json",
                 policy="frozen",
@@ -307,30 +282,28 @@ class _IndyPlanner:
         network = self.network
         primary = organization.name == founder(network).name
         namespace = namespace_of(network, organization)
-        settings: dict[str, Any] = {
+        settings: dict[str, object] = {
             # kept with the keys; a later genesis Job accepts it (GENESIS_ONCE)
             "removeGenesisOnDelete": False,
             "secondaryGenesis": not primary,
         }
-        needs: tuple[str, ...] = ()
+        needs, products = [self.of_role(organization, "keys")], []
         if primary:
-            genesis_organizations = [o for o in network.organizations if self.in_genesis(o)]
-            settings["trustees"] = [self.trustee(o) for o in genesis_organizations if indy_roles(o).trustee]
-            needs = self.places.address_needs(genesis_organizations)
-        maps = ((ObjectRef("v1", "ConfigMap", name, namespace), key) for name, key in GENESIS.items())
+            founders = [owner for owner in network.organizations if self.in_genesis(owner)]
+            settings["trustees"] = [self.trustee(owner) for owner in founders if indy_roles(owner).trustee]
+            needs += self.places.address_needs(founders)
+            for name, key in GENESIS.items():
+                products.append(Produced(ObjectRef("v1", "ConfigMap", name, namespace), (key,), keep=True))
         return self.release(
             organization,
             release,
-            {
-                "global": self.global_values(organization),
-                "settings": settings,
-            },
-            needs=(self.of_role(organization, "keys"), *needs, *(h.id for h in handoffs)),
-            files=tuple(h.target_file for h in handoffs if h.target_file),
-            produces=tuple(Produced(ref, (key,), keep=True) for ref, key in maps) if primary else (),
+            {"global": self.global_values(organization), "settings": settings},
+            needs=(*needs, *(handoff.id for handoff in handoffs)),
+            files=_list_files(handoffs),
+            produces=tuple(products),
         )
 
-    def trustee(self, organization: Organization) -> dict[str, Any]:
+    def trustee(self, organization: Organization) -> dict[str, object]:
         """A trustee in the genesis, with the stewards for which it is responsible."""
         return {
             "name": f"{organization.name}-trustee",
@@ -353,10 +326,8 @@ class _IndyPlanner:
         network, founder = self.network, self.in_genesis(organization)
         cluster = network.cluster(organization.cluster)
         everything = self.global_values(organization, proxy={"provider": network.gateway.type})
-        inner, outer = (
-            self.places.inner_ports(organization, release.name),
-            self.places.outer_ports(organization, release.name),
-        )
+        inner = self.places.inner_ports(organization, release.name)
+        outer = self.places.outer_ports(organization, release.name)
         sides = {
             side: {"publicIp": self.places.public_ip(organization), "port": port, "externalPort": external}
             for side, port, external in zip(("node", "client"), inner, outer, strict=True)
@@ -369,7 +340,10 @@ class _IndyPlanner:
                 "global": {key: value for key, value in everything.items() if key != "vault"},
                 "storage": {"keys": "512Mi", "data": "4Gi", **shared_chart_values.storage_values(cluster)},
                 "image": {
-                    "indyNode": {"repository": f"{IMAGES}/bevel-indy-node", "tag": self.platform.version},
+                    "indyNode": {
+                        "repository": f"{IMAGES}/bevel-indy-node",
+                        "tag": self.network.platform.read_version(),
+                    },
                 },
                 "settings": {
                     "serviceType": "NodePort" if network.gateway.type == "none" else "ClusterIP",
@@ -414,7 +388,7 @@ class _IndyPlanner:
                 "newIdentity": {"name": identity, "role": role},
             },
             needs=(self.of_role(organization, "genesis"), *(h.id for h in handoffs), *pool),
-            files=tuple(h.target_file for h in handoffs if h.target_file),
+            files=_list_files(handoffs),
         )
 
 
@@ -424,3 +398,7 @@ def _key_products(namespace: str, identity: str) -> Iterator[Produced]:
         yield Produced(ObjectRef("v1", "Secret", f"{identity}-{suffix}", namespace), ("value",), keep=True)
     for suffix in PRIVATE_SECRETS:
         yield Produced(ObjectRef("v1", "Secret", f"{identity}-{suffix}", namespace), ("value",), ("value",), keep=True)
+
+
+def _list_files(handoffs: tuple[HandoffStep, ...]) -> tuple[str, ...]:
+    return tuple(handoff.target_file for handoff in handoffs if handoff.target_file)

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
 
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.objects import JsonView
 
 POOL = "ledger-pool"
 #: facts of `protocol`: number of transactions, their root hash, the time of the pool's signature (Unix time), the
@@ -25,11 +25,12 @@ SPREADS = 2.0
 STALE = 3 * 300.0
 
 
-def read_facts(answer: Mapping[str, Any], *, now: float, asked: float) -> dict[str, str]:
+def read_facts(document: Mapping[str, object], *, now: float, asked: float) -> dict[str, str]:
     """Read the facts from a node's answer to GET_TXN. `now` is Unix time. Raises KeyError, TypeError or ValueError."""
+    answer = JsonView(document)
     data = answer["data"]
     ledger_facts = {SIZE: str(int(data["ledgerSize"])), ROOT: str(data["rootHash"]), ASKED: f"{asked:.3f}"}
-    signature = (answer.get("state_proof") or {}).get("multi_signature")
+    signature = answer.part("state_proof", "multi_signature")
     if signature:
         signed_at = int(signature["value"]["timestamp"])
         ledger_facts |= {
@@ -77,9 +78,7 @@ def compare(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
 
 
 def _find_problem(node: _PoolMember, nodes: Sequence[_PoolMember]) -> CheckResult | None:
-    usual_root, count = Counter(other_node.root for other_node in nodes if other_node.size == node.size).most_common(1)[
-        0
-    ]
+    usual_root, count = Counter(other.root for other in nodes if other.size == node.size).most_common(1)[0]
     if usual_root != node.root and count > 1:
         return _make_result(
             node,
@@ -89,7 +88,7 @@ def _find_problem(node: _PoolMember, nodes: Sequence[_PoolMember]) -> CheckResul
             "Delete this steward node's data, but keep its keys. The node then downloads the ledger from the other nodes.",
         )
     front = max(
-        (o for o in nodes if o.asked + SPREADS <= node.asked), key=lambda other_node: other_node.size, default=node
+        (other for other in nodes if other.asked + SPREADS <= node.asked), key=lambda other: other.size, default=node
     )
     if front.size > node.size:
         return _make_result(
@@ -100,10 +99,14 @@ def _find_problem(node: _PoolMember, nodes: Sequence[_PoolMember]) -> CheckResul
             "Check the node's log to see whether it can reach the other nodes at the addresses in the genesis. A node that has just started "
             "catches up automatically.",
         )
+    return _judge_signature(node, nodes)
+
+
+def _judge_signature(node: _PoolMember, nodes: Sequence[_PoolMember]) -> CheckResult | None:
     if node.age is None or node.age < STALE:
         return None
     minutes = f"{node.age / 60:.0f} minutes"
-    if all(other_node.age is None or other_node.age >= STALE for other_node in nodes):
+    if all(other.age is None or other.age >= STALE for other in nodes):
         return _make_result(
             node,
             "ledger-no-quorum",

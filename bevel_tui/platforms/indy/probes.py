@@ -6,7 +6,7 @@ import asyncio
 import json
 import secrets
 import time
-from typing import Any
+from collections.abc import Mapping
 
 from bevel_tui.platforms.common.base58 import decode
 from bevel_tui.platforms.indy.curve_keys import curve_public, z85
@@ -66,7 +66,9 @@ async def pool_member(target: Target, verkey: str) -> ProbeResult:
     )
 
 
-async def send_request(target: Target, verkey: str, operation: dict[str, Any], greeted: ProbeResult) -> dict[str, Any]:
+async def send_request(
+    target: Target, verkey: str, operation: Mapping[str, object], greeted: ProbeResult
+) -> dict[str, object]:
     """The result of a read request, encrypted by ZeroMQ with a new key. Raises ProbeError."""
     import zmq
     import zmq.asyncio

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from bevel_tui.platforms.common.base58 import encode
@@ -51,8 +51,8 @@ async def prove(network: Network, pods: PodRunner) -> CheckResult:
     ours = [o for o in network.organizations if o.managed and o.cluster in clusters]
     trustee = next((o for o in ours if indy_roles(o).trustee), None)
     if trustee is None:
-        clusters_text = min(clusters, default=network.clusters[0].name)
-        return nothing_sent(network, clusters_text, "none of your organizations has a trustee")
+        cluster = min(clusters, default=network.clusters[0].name)
+        return nothing_sent(network, cluster, "none of your organizations has a trustee")
     did, verkey = new_identity()
     started = time.perf_counter()
     written = await pods.run(_make_write_command(network, trustee, did, verkey))
@@ -66,37 +66,47 @@ async def prove(network: Network, pods: PodRunner) -> CheckResult:
             written.lines[-5:],
             "Check whether more than two thirds of the steward nodes are running and can reach each other.",
         )
-    readers_by_cluster = {o.cluster: o for o in reversed(ours) if o.cluster != trustee.cluster} or {
-        trustee.cluster: trustee
-    }
-    readers = sorted(readers_by_cluster.values(), key=lambda o: o.cluster)
-    answers = await asyncio.gather(*(pods.run(_make_read_command(network, reader, did, verkey)) for reader in readers))
-    took = time.perf_counter() - started
-    cluster_answers = [(r.cluster, answer) for r, answer in zip(readers, answers, strict=True) if not answer.refused]
-    missing = [cluster for cluster, answer in cluster_answers if not any(verkey in line for line in answer.lines)]
-    evidence = (f"identity {did}", *(f"{r.cluster}: {a.refused}" for r, a in zip(readers, answers, strict=True) if a.refused))  # fmt: skip
+    readers = _choose_readers(ours, trustee)
+    answers = await asyncio.gather(
+        *(pods.run(_make_command(network, reader, READ, _READ, (did, verkey))) for reader in readers.values())
+    )
+    return _judge_answers(
+        trustee, dict(zip(readers, answers, strict=True)), (did, verkey), time.perf_counter() - started
+    )
+
+
+def _choose_readers(ours: Sequence[Organization], trustee: Organization) -> dict[str, Organization]:
+    """The first organization of each cluster except the trustee's, by cluster. Without one, the trustee reads."""
+    readers = {reader.cluster: reader for reader in reversed(ours) if reader.cluster != trustee.cluster}
+    return dict(sorted(readers.items())) or {trustee.cluster: trustee}
+
+
+def _judge_answers(
+    trustee: Organization, answers: Mapping[str, PodAnswer], identity: tuple[str, str], took: float
+) -> CheckResult:
+    """The result from the readers' answers by cluster. A cluster that has refused the pod does not count."""
+    did, verkey = identity
+    evidence, found_in, missing = [f"identity {did}"], [], []
+    for cluster, answer in answers.items():
+        if answer.refused:
+            evidence.append(f"{cluster}: {answer.refused}")
+        elif any(verkey in line for line in answer.lines):
+            found_in.append(cluster)
+        else:
+            missing.append(cluster)
     if missing:
-        reasons = tuple(
-            f"{cluster}: {_find_error_message(answer)}" for cluster, answer in cluster_answers if cluster in missing
-        )
         return _make_result(
             trustee,
             f"an identity written in {trustee.cluster} could not be read in {', '.join(missing)}",
             "ledger-lost-transaction",
-            (*evidence, *reasons),
+            (*evidence, *(f"{cluster}: {_find_error_message(answers[cluster])}" for cluster in missing)),
             "Check whether pods in that cluster can reach the addresses in the pool's genesis.",
         )
-    if not cluster_answers:
-        return _make_result(
-            trustee, f"an identity was written in {trustee.cluster}, but no pod could read it", None, evidence
-        )
-    clusters_text = ", ".join(cluster for cluster, _ in cluster_answers)
-    return _make_result(
-        trustee,
-        f"an identity written in {trustee.cluster} was read in {clusters_text} after {took:.1f} s",
-        None,
-        evidence,
-    )
+    if found_in:
+        summary = f"an identity written in {trustee.cluster} was read in {', '.join(found_in)} after {took:.1f} s"
+    else:
+        summary = f"an identity was written in {trustee.cluster}, but no pod could read it"
+    return _make_result(trustee, summary, None, evidence)
 
 
 def new_identity() -> tuple[str, str]:
@@ -113,10 +123,6 @@ def _make_write_command(network: Network, trustee: Organization, did: str, verke
         for side in ("public", "private")
     )
     return _make_command(network, trustee, WRITE, _WRITE, (did, verkey), secrets)
-
-
-def _make_read_command(network: Network, reader: Organization, did: str, verkey: str) -> PodCommand:
-    return _make_command(network, reader, READ, _READ, (did, verkey))
 
 
 def _make_command(

@@ -8,13 +8,13 @@ from __future__ import annotations
 
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
+from bevel_tui.platforms.common.shared_names import whole_name
 from bevel_tui.platforms.ethereum.expected import expected_objects as ethereum
 from bevel_tui.platforms.ethereum.expected.expected_objects import (
     ENTER_PEERS,
     PEERS_AT_ONCE,
     QUORUM,
     enode_address,
-    fullname,
     tessera_name,
 )
 from bevel_tui.platforms.ethereum.expected.expected_pods import VERSION, charts
@@ -43,9 +43,8 @@ KEPT = "The genesis and the keys of its validators are there already."
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """The objects of a GoQuorum release. Raises KeyError for a chart of another platform."""
     chart = Chart(step)
-    return shared_charts.with_placement(
-        {"quorum-genesis": _make_genesis, "quorum-node": _make_node}[step.chart](chart), chart
-    )
+    render = {"quorum-genesis": _make_genesis, "quorum-node": _make_node}[step.chart]
+    return shared_charts.with_placement(render(chart), chart)
 
 
 # ---------------------------------------------------------------- quorum-genesis
@@ -85,14 +84,14 @@ def _genesis_script(chart: Chart) -> list[str]:
 
 def keys_name(release: str, namespace: str) -> str:
     """The Secret that a node's StatefulSet mounts."""
-    return f"{fullname('quorum-node', release)}-{namespace}-keys"
+    return f"{whole_name('quorum-node', release)}-{namespace}-keys"
 
 
 def _make_node(chart: Chart) -> list[MutableObject]:
-    name = fullname("quorum-node", chart.release)
+    name = whole_name("quorum-node", chart.release)
     objects = [
         shared_charts.storage_class(chart),
-        ethereum.cleanup_hook(chart, name, _cleanup_script(chart, name)),
+        ethereum.cleanup_hook(chart, name, _cleanup_script(chart, name), chart.pull_secret),
         ethereum.key_hook(chart, name, _key_script(chart)),
         ethereum.service(chart, name),
         _node_set(chart, name),
@@ -162,14 +161,9 @@ def _node_set(chart: Chart, name: str) -> MutableObject:
         },
         ports={"json-rpc": 8545, "ws": 8546, "graphql": 8547, "rlpx": 30303, "metrics": 9545},
     )
-    return ethereum.node_set(
-        chart,
-        QUORUM,
-        name,
-        node,
-        [
-            manifest_builders.from_config_map("static-nodes", "quorum-peers"),
-            manifest_builders.from_config_map("genesis", "quorum-genesis"),
-            manifest_builders.from_secret("node-keys", keys_name(release, chart.namespace)),
-        ],
-    )
+    volumes = [
+        manifest_builders.from_config_map("static-nodes", "quorum-peers"),
+        manifest_builders.from_config_map("genesis", "quorum-genesis"),
+        manifest_builders.from_secret("node-keys", keys_name(release, chart.namespace)),
+    ]
+    return ethereum.node_set(chart, QUORUM, name, node, volumes)

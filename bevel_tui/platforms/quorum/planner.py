@@ -5,17 +5,18 @@ Nodes outside the genesis need their own step for keys, because the chart's hook
 
 from __future__ import annotations
 
-from typing import Any, cast
+from typing import cast
 
 from bevel_tui.platforms.common import release_steps
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import is_joining, namespace_of
 from bevel_tui.platforms.common.step_ids import keys_id, namespace_id
+from bevel_tui.platforms.common.step_places import Ports
 from bevel_tui.platforms.ethereum import monitoring, passwords
 from bevel_tui.platforms.ethereum.expected.expected_objects import QUORUM_KEYS
 from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING
-from bevel_tui.platforms.ethereum.planner import EthereumPlanner, FounderFile, Ports
+from bevel_tui.platforms.ethereum.planner import EthereumPlanner
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.rpc_interfaces import QUORUM_PUBLIC_APIS
 from bevel_tui.platforms.ethereum.settings import read_settings
@@ -45,11 +46,11 @@ TLS_NAME = "tls"
 PRIVATE_NODE_KEYS = ("nodekey", "accountPrivateKey", "accountPassword", "accountKeystore")
 
 
-def keys_step(network: Network, organization: Organization, node: str, id_: str) -> KeysStep:
+def keys_step(network: Network, organization: Organization, node: str, step_id: str) -> KeysStep:
     """Create the keys of a node outside the genesis, because its hook would create empty ones."""
     namespace = namespace_of(network, organization)
     return KeysStep(
-        id=id_,
+        id=step_id,
         cluster=organization.cluster,
         namespace=namespace,
         organization=organization.name,
@@ -89,27 +90,11 @@ class _QuorumPlanner(EthereumPlanner):
     def manifests(self, step: ReleaseStep) -> tuple[Object, ...]:
         return manifests(step)
 
-    @property
-    def handed(self) -> tuple[FounderFile, ...]:
-        return (
-            FounderFile("genesis", "quorum-genesis", "genesis.json", "files/genesis.json"),
-            FounderFile("static-nodes", "quorum-peers", "static-nodes.json", "files/static-nodes.json"),
-        )
-
     def account(self) -> str:
         return "vault-auth"
 
-    def raw_genesis(self) -> dict[str, Any]:
-        return {
-            "config": {
-                "chainId": self.quorum.chain_id,
-                "algorithm": {
-                    "consensus": self.quorum.consensus,
-                    "blockperiodseconds": self.quorum.block_period,
-                },
-            },
-            "contractSizeLimit": CONTRACT_SIZE,
-        }
+    def raw_genesis(self) -> dict[str, object]:
+        return {**super().raw_genesis(), "contractSizeLimit": CONTRACT_SIZE}
 
     def genesis_products(self, namespace: str, validators: int) -> tuple[Produced, ...]:
         """The genesis and the validators' keys, which are kept as long as the chain data."""
@@ -131,14 +116,14 @@ class _QuorumPlanner(EthereumPlanner):
         if release.role != "member":
             return ()
         namespace = namespace_of(self.network, organization)
-        id_ = keys_id(organization.cluster, namespace, release.name)
-        return (keys_step(self.network, organization, release.name, id_),)
+        step_id = keys_id(organization.cluster, namespace, release.name)
+        return (keys_step(self.network, organization, release.name, step_id),)
 
-    def own_values(self, organization: Organization, release: NamedRelease) -> dict[str, Any]:
+    def own_values(self, organization: Organization, release: NamedRelease) -> dict[str, object]:
         quorum = self.quorum
         password = passwords.choose_value(self.network, organization)
         apis = ",".join(QUORUM_PUBLIC_APIS)
-        values: dict[str, Any] = {
+        values: dict[str, object] = {
             "image": {"quorum": {"repository": "quorumengineering/quorum", "tag": quorum.version}},
             # Bevel's samples set `node.goquorum` instead, which no template reads
             "node": {

@@ -5,14 +5,19 @@ from __future__ import annotations
 import hashlib
 from collections.abc import Sequence
 
+from bevel_tui.platforms.common.adopted_nodes import (
+    choose_version,
+    list_installed,
+    name_numbered,
+    name_single,
+    put_first,
+)
 from bevel_tui.platforms.common.adoption_records import (
     AdoptedMember,
     AdoptedNamespace,
     Description,
     InstalledRelease,
     as_planned,
-    given_names,
-    natural_key,
 )
 
 DECIDED = {"substrate-node": ("image.tag",)}
@@ -35,20 +40,17 @@ def describe(places: Sequence[AdoptedNamespace]) -> Description:
         raise ValueError(
             f"there is no substrate-genesis release in {place_names}; add the context of the organization that has it"
         )
-    nodes = [node for place in places for node in place.of("substrate-node")]
+    nodes = list_installed(places, "substrate-node")
     if old := [node.name for node in nodes if _find_key_release(node) == node.name]:
         raise ValueError(
             f"{', '.join(old)} created their own keys, as in Bevel before v1.3.0, but a preset uses a separate release for the keys of "
             "each node"
         )
-    tags = sorted({tag for node in nodes if (tag := node.text("image.tag"))}, key=natural_key)
-    chain = founder.of("substrate-genesis")[0].text("chain")
-    several = f"nodes are running {', '.join(tags)}; the preset uses the latest of these"
-    return Description(
-        platform={**({"version": tags[-1]} if tags else {}), **({"chain": chain} if chain else {})},
-        members=[_describe_member(place) for place in sorted(places, key=lambda place: place is not founder)],
-        unknown=[("platform.version", several)] if len(tags) > 1 else [],
-    )
+    settings, unknown = choose_version(nodes, "image.tag")
+    if chain := founder.of("substrate-genesis")[0].text("chain"):
+        settings["chain"] = chain
+    members = [_describe_member(place) for place in put_first(founder, places)]
+    return Description(platform=settings, members=members, unknown=unknown)
 
 
 def _describe_member(place: AdoptedNamespace) -> AdoptedMember:
@@ -57,23 +59,16 @@ def _describe_member(place: AdoptedNamespace) -> AdoptedMember:
     validators = [node for node in nodes if node.text("node.role", "validator") == "validator"]
     members = [node for node in nodes if node not in validators]
     ipfs = place.of("dscp-ipfs-node")
-    names = given_names([f"{name}-genesis"], [release.name for release in place.of("substrate-genesis")][:1])
-    for role, role_nodes in (("validator", validators), ("member", members)):
-        keys = [f"{name}-{role}-{index + 1}" for index in range(len(role_nodes))]
-        # in pairs, because a node and its keys belong together
-        for planned, node in zip(keys, role_nodes, strict=True):
-            actual_names = {planned: _find_key_release(node), f"{planned}-node": node.name}
-            names |= {
-                planned_name: actual_name
-                for planned_name, actual_name in actual_names.items()
-                if planned_name != actual_name
-            }
-    names |= given_names([f"dscp-ipfs-node-{name}-{i + 1}" for i in range(len(ipfs))], [node.name for node in ipfs])
     return AdoptedMember(
         place=place,
         name=name,
         nodes={"validators": len(validators), "members": len(members), "ipfs": len(ipfs)},
-        names=names,
+        names={
+            **name_single(f"{name}-genesis", place.of("substrate-genesis")),
+            **_name_nodes(f"{name}-validator", validators),
+            **_name_nodes(f"{name}-member", members),
+            **name_numbered(f"dscp-ipfs-node-{name}", ipfs),
+        },
         ports={
             node.name: int(port)
             for node in (*nodes, *ipfs)
@@ -81,6 +76,14 @@ def _describe_member(place: AdoptedNamespace) -> AdoptedMember:
             and (port := node.value("proxy.p2p") or node.value("proxy.port"))
         },
     )
+
+
+def _name_nodes(prefix: str, nodes: Sequence[InstalledRelease]) -> dict[str, str]:
+    """The entries of `release_names` for nodes and their keys. They go by position, because both belong together."""
+    names: dict[str, str] = {}
+    for number, node in enumerate(nodes, 1):
+        names |= {f"{prefix}-{number}": _find_key_release(node), f"{prefix}-{number}-node": node.name}
+    return {planned: actual for planned, actual in names.items() if planned != actual}
 
 
 def _find_key_release(node: InstalledRelease) -> str:

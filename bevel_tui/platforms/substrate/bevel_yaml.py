@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     IMAGES,
     BevelYaml,
@@ -80,7 +78,7 @@ def _read_organization(reading: YamlReading, part: ImportedPlatform, organizatio
     part.roles[name] = counts
 
 
-def write_network(writing: YamlWriting) -> dict[str, Any]:
+def write_network(writing: YamlWriting) -> dict[str, object]:
     """Write `version` and `config`."""
     platform = writing.network.platform
     if not isinstance(platform, Substrate):
@@ -100,12 +98,12 @@ def write_network(writing: YamlWriting) -> dict[str, Any]:
     return {"version": version, "config": config}
 
 
-def write_organization(writing: YamlWriting, index: int) -> dict[str, Any]:
+def write_organization(writing: YamlWriting, index: int) -> dict[str, object]:
     """Write an organization's peers. The founder's first validator is the bootnode."""
     organization = writing.network.organizations[index]
     if organization.subject and not names.roles(organization).members:
         writing.lose(("organizations", index, "subject"), "requires a member node, but the network has none")
-    peers: list[dict[str, Any]] = []
+    peers: list[dict[str, object]] = []
     for role in ("validator", "member", "ipfs"):
         for release in writing.named(organization, role):
             first = role == "validator" and not index and not release.index

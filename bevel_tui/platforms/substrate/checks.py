@@ -11,6 +11,7 @@ from bevel_tui.platforms.substrate import probes
 from bevel_tui.platforms.substrate.expected_objects import GENESIS, SUDO_KEY, SUDO_SECRET
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.problem import Problem
 
 _ADMIN_PORTS = {
@@ -29,7 +30,7 @@ def _describe_ledger(results: Iterable[CheckResult]) -> Iterator[str]:
 
 
 def _find_exposures(network: Network, organization: Organization, objects: NamespaceObjects) -> Iterator[Problem]:
-    if SUDO_KEY in ((objects.find("ConfigMap", GENESIS) or {}).get("data") or {}):
+    if SUDO_KEY in KubeObject(objects.find("ConfigMap", GENESIS)).data:
         remedy = (
             f"The genesis Job does not run again, so move the phrase yourself: store the data key {SUDO_KEY} in a Secret named "
             f"{SUDO_SECRET}, remove it from the ConfigMap, and take a new backup. docs/upgrade.md has the commands."

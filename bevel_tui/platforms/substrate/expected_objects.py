@@ -5,18 +5,24 @@ Names, hooks and inputs are those in substrate/charts of Bevel v1.3.0.
 
 from __future__ import annotations
 
-from typing import Any
-
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
+from bevel_tui.platforms.common.ledger_manifests import (
+    HOOKS_IMAGE,
+    PACKAGES_MOUNT,
+    build_job,
+    build_tcp_route,
+    list_vault_variables,
+    list_vault_volumes,
+    mount_scripts,
+)
 from bevel_tui.platforms.substrate.names import STORAGE_ALIAS, SWARM_PORT, node_name, storage_class
-from bevel_tui.records.objects import MutableObject, Object
+from bevel_tui.records.objects import JsonView, MutableObject, Object
 from bevel_tui.records.steps import ReleaseStep
 
 IMAGE = "ghcr.io/inteli-poc/dscp-node"
 IPFS_IMAGE = "ghcr.io/inteli-poc/dscp-ipfs:v2.6.2"
 IPFS_INIT_IMAGE = "ghcr.io/hyperledger/alpine-utils:1.0"
-HOOKS_IMAGE = "ghcr.io/hyperledger/bevel-k8s-hooks:qgt-0.2.12"
 
 #: the only key in the Secret with a node's keys: JSON with private and public fields
 KEYS_KEY = "substrate-node-keys"
@@ -39,10 +45,6 @@ def keys_secret(release: str) -> str:
     return f"{release}-keys"
 
 
-PACKAGES_MOUNT = {"package-manager": "/scripts/package-manager.sh#package-manager.sh"}
-VAULT_MOUNT = {"scripts-volume": "/scripts/bevel-vault.sh#bevel-vault.sh"}
-
-
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """The objects of a Substrate release. Raises KeyError for a chart of another platform."""
     chart = Chart(step)
@@ -59,7 +61,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 
 
 def _make_keys(chart: Chart) -> list[MutableObject]:
-    release, namespace = chart.release, chart.namespace
+    release, image = chart.release, chart.text("node.image", IMAGE)
     member, validator = chart.text("node.isMember", "false"), chart.text("node.isValidator", "false")
     script = [
         "command=./dscp-node",
@@ -67,25 +69,12 @@ def _make_keys(chart: Chart) -> list[MutableObject]:
         f'if [[ {validator} == true ]]; then generate_nodekey "validator"; fi',
         f'kubectl create secret generic "{keys_secret(release)}" --from-file="substrate-node-keys"="finalJSON.json"',
     ]
-    job = manifest_builders.job(
-        f"{release}-generate-keys",
-        namespace,
-        manifest_builders.pod(
-            {"app.kubernetes.io/name": "pre-install-hook", "app.kubernetes.io/instance": release},
-            chart.account,
-            [
-                manifest_builders.container(
-                    "generate-keys",
-                    chart.text("node.image", IMAGE),
-                    script=script,
-                    env=manifest_builders.env(chart.vault_env) if chart.hashicorp else (),
-                    mounts={**PACKAGES_MOUNT, **(VAULT_MOUNT if chart.hashicorp else {})},
-                )
-            ],
-            volumes=[shared_charts.packages_volume(), *([shared_charts.scripts_volume()] if chart.hashicorp else [])],
-        ),
-        backoff=1,
+    container = manifest_builders.container(
+        "generate-keys", image, script=script, env=list_vault_variables(chart), mounts=mount_scripts(chart)
     )
+    labels = {"app.kubernetes.io/name": "pre-install-hook", "app.kubernetes.io/instance": release}
+    volumes = [shared_charts.packages_volume(), *list_vault_volumes(chart)]
+    job = build_job(chart, f"{release}-generate-keys", labels, container, backoff=1, volumes=volumes)
     tags = chart.on("tags.bevel-vault-mgmt") and chart.on("tags.bevel-scripts")
     objects = shared_charts.first_of_namespace(chart) if tags else []
     return [*objects, job, _make_cleanup_hook(chart, f'secret "{keys_secret(release)}"')]
@@ -96,53 +85,33 @@ def _make_cleanup_hook(chart: Chart, resource: str) -> MutableObject:
     enabled = chart.on("removeGenesisOnDelete.enabled", True)
     script = [f"kubectl delete {resource} --namespace {chart.namespace}"] if enabled else ["true"]
     container = manifest_builders.container("generate-genesis", HOOKS_IMAGE, script=script)
-    labels = {
-        "app": chart.release,
-        "app.kubernetes.io/name": chart.release,
-        "app.kubernetes.io/instance": chart.release,
-    }
-    job = manifest_builders.job(
-        f"{chart.release}-cleanup",
-        chart.namespace,
-        manifest_builders.pod(labels, chart.account, [container]),
-        backoff=6,
-    )
-    return manifest_builders.hook(job, "pre-delete", delete="hook-succeeded")
+    return build_job(chart, f"{chart.release}-cleanup", _label_job(chart), container, backoff=6, hook="pre-delete")
+
+
+def _label_job(chart: Chart) -> dict[str, str]:
+    return dict.fromkeys(("app", "app.kubernetes.io/name", "app.kubernetes.io/instance"), chart.release)
 
 
 def _make_genesis(chart: Chart) -> list[MutableObject]:
-    release, namespace = chart.release, chart.namespace
-    labels = {"app": release, "app.kubernetes.io/name": release, "app.kubernetes.io/instance": release}
     container = manifest_builders.container(
         "generate-genesis",
         f"{chart.text('node.image', IMAGE)}:{chart.text('node.imageTag', 'v4.3.1')}",
         script=_genesis_script(chart),
         env=manifest_builders.env({**(chart.vault_env if chart.hashicorp else {}), "MOUNT_PATH": "certcheck"}),
-        mounts={"certcheck": "certcheck", **PACKAGES_MOUNT, **(VAULT_MOUNT if chart.hashicorp else {})},
+        mounts={"certcheck": "certcheck", **mount_scripts(chart)},
     )
-    job = manifest_builders.job(
-        release,
-        namespace,
-        manifest_builders.pod(
-            labels,
-            chart.account,
-            [container],
-            volumes=[
-                manifest_builders.empty("certcheck"),
-                shared_charts.packages_volume(),
-                *([shared_charts.scripts_volume()] if chart.hashicorp else []),
-            ],
-        ),
-        backoff=6,
-    )
+    volumes = [manifest_builders.empty("certcheck"), shared_charts.packages_volume(), *list_vault_volumes(chart)]
+    job = build_job(chart, chart.release, _label_job(chart), container, backoff=6, volumes=volumes)
     return [_make_cleanup_hook(chart, f'configmap "{GENESIS}"'), manifest_builders.hook(job, "post-install", weight=2)]
 
 
 def _genesis_script(chart: Chart) -> list[str]:
     """The genesis Job's inputs in the chart's order: authorities, then members with the nodes that the genesis admits
     for them."""
-    entries: list[tuple[str, dict[str, Any]]] = [
-        next(iter(entry.items())) for entry in chart.value("org_namespaces", ())
+    entries = [
+        (namespace, JsonView(roles))
+        for entry in chart.value("org_namespaces", ())
+        for namespace, roles in entry.items()
     ]
 
     def read(variable: str, key: str, namespace: str) -> str:
@@ -152,10 +121,10 @@ def _genesis_script(chart: Chart) -> list[str]:
     balance = chart.text("node.member.balance", "1152921504606846976")
     lines = [f"jq '.name |= \"{chart.text('chain', 'inteli')}\"'"]
     for namespace, roles in entries:
-        lines += [read("secret_data", key, namespace) for key in roles.get("validator") or ()]
+        lines += [read("secret_data", key, namespace) for key in roles.texts("validator")]
     for namespace, roles in entries:
-        nodes = [*(roles.get("validator") or ()), *(roles.get("member") or ())]
-        for key in roles.get("member") or ():
+        nodes = [*roles.texts("validator"), *roles.texts("member")]
+        for key in roles.texts("member"):
             lines.append(read("account_addr", key, namespace))
             lines.append(f'jq --arg account_id "$account_addr" --arg balance {balance} "$ADD_BALANCE"')
             lines += [read("node_id", node, namespace) for node in nodes]
@@ -229,15 +198,9 @@ def _node_set(chart: Chart, name: str, selector: dict[str, str]) -> MutableObjec
     claim = manifest_builders.claim(
         "chain-data", storage_class=storage_class(release), size=chart.text("storage.size", "10Gi")
     )
-    return _select_pods(
-        manifest_builders.stateful_set(name, namespace, template, service=name, claims=[claim]), selector
-    )
-
-
-def _select_pods(manifest: MutableObject, selector: dict[str, str]) -> MutableObject:
-    """Select pods by fewer labels than they have, like these charts."""
-    manifest["spec"]["selector"]["matchLabels"] = dict(selector)
-    return manifest
+    stateful_set = manifest_builders.stateful_set(name, namespace, template, service=name, claims=[claim])
+    stateful_set["spec"]["selector"]["matchLabels"] = dict(selector)  # fewer labels than the pods have
+    return stateful_set
 
 
 def _node_script(chart: Chart, name: str) -> list[str]:
@@ -274,12 +237,7 @@ def _make_routes(chart: Chart, name: str, port: str, service: str) -> list[Mutab
     if chart.text("proxy.provider", "none") != "ambassador":
         return []
     number = chart.value(f"proxy.{port}", 15010)
-    return [
-        manifest_builders.tcp_listener(f"{name}-listener", chart.namespace, number),
-        manifest_builders.ambassador(
-            "TCPMapping", f"{name}-tcpmapping", chart.namespace, {"port": number, "service": service}
-        ),
-    ]
+    return build_tcp_route(chart, f"{name}-listener", f"{name}-tcpmapping", number, service)
 
 
 # ---------------------------------------------------------------- dscp-ipfs-node
@@ -336,42 +294,32 @@ def _ipfs_set(chart: Chart) -> MutableObject:
         for variable, key in zip(variables, settings, strict=True)
     ]
     secrets = chart.value("image.pullSecrets", ())
+    node = manifest_builders.container(
+        release,
+        IPFS_IMAGE,
+        env=[*environment, {"name": "NODE_PORT", "value": chart.text("config.nodePort", "9944")}],
+        mounts=data,
+        ports={"http-health": 80, "ipfs-swarm": SWARM_PORT, "ipfs-http-api": 5001},
+    )
+    configure = manifest_builders.container(
+        f"{release}-dscp-ipfs-node-ipfs-config",
+        IPFS_IMAGE,
+        script=["$ipfsCommand init --profile server", "$ipfsCommand bootstrap add $ipfsBootNodeAddress"],
+        env=manifest_builders.env({"IPFS_PATH": "/ipfs"}),
+        env_from=f"{release}-config",
+        mounts=data,
+    )
+    vault = [variable for variable in list_vault_variables(chart) if variable["name"] != "VAULT_TYPE"]
+    print_id = manifest_builders.container(
+        INIT,
+        IPFS_INIT_IMAGE,
+        script=['echo "peer_id: ${peer_id}"'],
+        env=[{"name": "MOUNT_PATH", "value": "/ipfs"}, *vault],
+        mounts={**data, **PACKAGES_MOUNT},
+    )
+    volumes, pull_secret = [shared_charts.packages_volume()], secrets[0] if secrets else None
     template = manifest_builders.pod(
-        {"name": release},
-        chart.account,
-        [
-            manifest_builders.container(
-                release,
-                IPFS_IMAGE,
-                env=[*environment, {"name": "NODE_PORT", "value": chart.text("config.nodePort", "9944")}],
-                mounts=data,
-                ports={"http-health": 80, "ipfs-swarm": SWARM_PORT, "ipfs-http-api": 5001},
-            )
-        ],
-        init=[
-            manifest_builders.container(
-                f"{release}-dscp-ipfs-node-ipfs-config",
-                IPFS_IMAGE,
-                script=["$ipfsCommand init --profile server", "$ipfsCommand bootstrap add $ipfsBootNodeAddress"],
-                env=manifest_builders.env({"IPFS_PATH": "/ipfs"}),
-                env_from=f"{release}-config",
-                mounts=data,
-            ),
-            manifest_builders.container(
-                INIT,
-                IPFS_INIT_IMAGE,
-                script=['echo "peer_id: ${peer_id}"'],
-                env=manifest_builders.env(
-                    {
-                        "MOUNT_PATH": "/ipfs",
-                        **({k: v for k, v in chart.vault_env.items() if k != "VAULT_TYPE"} if chart.hashicorp else {}),
-                    }
-                ),
-                mounts={**data, **PACKAGES_MOUNT},
-            ),
-        ],
-        volumes=[shared_charts.packages_volume()],
-        pull_secret=secrets[0] if secrets else None,
+        {"name": release}, chart.account, [node], init=[configure, print_id], volumes=volumes, pull_secret=pull_secret
     )
     claim = manifest_builders.claim(
         "ipfs-data",

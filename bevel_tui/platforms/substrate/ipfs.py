@@ -6,8 +6,6 @@ a handoff writes it into a ConfigMap, from which it is copied to other organizat
 
 from __future__ import annotations
 
-from typing import Any
-
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -16,6 +14,7 @@ from bevel_tui.platforms.substrate import names
 from bevel_tui.platforms.substrate.expected_objects import INIT
 from bevel_tui.platforms.substrate.release_builder import PEER_ID, ReleaseBuilder
 from bevel_tui.records.network import Organization
+from bevel_tui.records.objects import JsonView
 from bevel_tui.records.steps import ContainerLog, HandoffStep, ObjectRef, ObjectValue, ReleaseStep, Step
 
 #: the ConfigMap with the peer id of the first IPFS node
@@ -81,7 +80,7 @@ class IpfsNodes(ReleaseBuilder):
         network = self.network
         namespace = namespace_of(network, organization)
         member = names.node_of(organization, names.member_keys(organization)[0])
-        config: dict[str, Any] = {"nodeHost": f"{names.node_name(member)}-0"}
+        config: dict[str, object] = {"nodeHost": f"{names.node_name(member)}-0"}
         needs = [release_id(organization.cluster, namespace, member)]
         if dialled is not None:
             place, boot = dialled
@@ -98,8 +97,8 @@ class IpfsNodes(ReleaseBuilder):
             needs.append(handoff_id("ipfs-peer-id", boot.name, organization.name))
         images = shared_chart_values.image_values(network)
         tree = self.globals(organization)
-        tree["vault"] = {key: value for key, value in tree["vault"].items() if key != "tls"}
-        values: dict[str, Any] = {
+        tree["vault"] = {key: value for key, value in JsonView(tree).part("vault").items() if key != "tls"}
+        values: dict[str, object] = {
             "global": tree,
             **({"image": {"pullSecrets": [images["pullSecret"]]}} if images else {}),
             "proxy": self.proxy(organization, release, "port"),

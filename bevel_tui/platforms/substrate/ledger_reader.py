@@ -8,9 +8,9 @@ from __future__ import annotations
 import hashlib
 import json
 import re
-from collections.abc import AsyncGenerator, Mapping, Sequence
+from collections.abc import AsyncGenerator, Sequence
 from contextlib import aclosing
-from typing import Any
+from functools import partial
 
 from bevel_tui.platforms.common.access.ledger_access import LedgerAccess, LedgerUnreadable, NodeAccess
 from bevel_tui.platforms.common.ledger_pods import (
@@ -23,6 +23,7 @@ from bevel_tui.platforms.common.ledger_pods import (
 from bevel_tui.platforms.substrate.ledger_script import ROLE, SCRIPT
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
 from bevel_tui.records.network import Network
+from bevel_tui.records.objects import JsonView
 
 #: the transaction with which a proposer sets the block's time in milliseconds (Timestamp.set, a compact integer)
 _TIME = re.compile(r"0x2804[0-9a-f]{2}000b([0-9a-f]{12})")
@@ -30,13 +31,9 @@ _TIME = re.compile(r"0x2804[0-9a-f]{2}000b([0-9a-f]{12})")
 _SHOWN = 1000
 
 
-async def follow(
-    network: Network, access: LedgerAccess, query: LedgerQuery
-) -> AsyncGenerator[NodeHeight | LedgerBlock]:
+def follow(network: Network, access: LedgerAccess, query: LedgerQuery) -> AsyncGenerator[NodeHeight | LedgerBlock]:
     """Yield the height of every node of the readable clusters, and each block once."""
-    async with aclosing(_follow_clusters(network, access, query, "")) as entries:
-        async for entry in entries:
-            yield entry
+    return _follow_clusters(network, access, query, "")
 
 
 async def read(
@@ -62,17 +59,14 @@ async def _follow_clusters(
     ]
     if not nodes:
         raise LedgerUnreadable("the network has no nodes in these clusters")
-
-    def follow_cluster(cluster_nodes: Sequence[NodeAccess]) -> AsyncGenerator[NodeHeight | LedgerBlock]:
-        return _follow_cluster(network, access, cluster_nodes, query, entry)
-
+    follow_cluster = partial(_follow_cluster, network, access, query, entry)
     async with aclosing(follow_clusters(access, nodes, follow_cluster)) as entries:
         async for read_entry in entries:
             yield read_entry
 
 
 async def _follow_cluster(
-    network: Network, access: LedgerAccess, nodes: Sequence[NodeAccess], query: LedgerQuery, entry: str
+    network: Network, access: LedgerAccess, query: LedgerQuery, entry: str, nodes: Sequence[NodeAccess]
 ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
     environment = {
         "NODES": " ".join(str(node.endpoint.health) for node in nodes),
@@ -85,7 +79,7 @@ async def _follow_cluster(
                 if kind == "height":
                     yield make_height(nodes[int(argument)], text)
                 elif kind == "block":
-                    block = parse_block(argument, json.loads(text)["result"])
+                    block = parse_block(argument, JsonView(json.loads(text)["result"]))
                     environment["NEXT"] = str(block.number + 1)
                     yield block
         if not query.follow:
@@ -93,7 +87,7 @@ async def _follow_cluster(
         # the pod has reached its time limit: another one goes on
 
 
-def parse_block(name: str, answer: Mapping[str, Any]) -> LedgerBlock:
+def parse_block(name: str, answer: JsonView) -> LedgerBlock:
     """The block with the hash `name` from the result of `chain_getBlock`. Raises ValueError, KeyError or TypeError."""
     block = answer["block"]
     header, extrinsics = block["header"], [str(extrinsic) for extrinsic in block["extrinsics"]]

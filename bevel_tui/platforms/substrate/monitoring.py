@@ -5,8 +5,7 @@ The names of metrics are from polkadot-sdk: client/service/src/metrics.rs and cl
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from typing import Any
+from collections.abc import Sequence
 
 from bevel_tui.platforms.common.monitoring import alert_rules, grafana_dashboard, monitoring_chart
 from bevel_tui.platforms.common.monitoring.alert_rules import build_alert, select, select_network
@@ -15,7 +14,7 @@ from bevel_tui.platforms.common.monitoring.monitoring_chart import MetricsPort
 from bevel_tui.platforms.substrate import expected_objects
 from bevel_tui.platforms.substrate.names import NODE_CHART, roles
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.objects import MutableObject, Object
+from bevel_tui.records.objects import JsonView, MutableObject, Object
 from bevel_tui.records.steps import ReleaseStep
 
 CHART = "substrate-monitoring"
@@ -39,24 +38,27 @@ def build_step(network: Network, organization: Organization, planned: Sequence[R
     nodes = [step for step in planned if step.chart == NODE_CHART]
     rendered = {step.id: expected_objects.manifests(step) for step in nodes}
     targets = monitoring_chart.find_targets(network, organization, nodes, PORTS, rendered)
-    with_validators = [member for member in network.organizations if roles(member).validators]
-    # a Prometheus can only count the validators of its own cluster
-    is_local = {member.cluster for member in with_validators} == {organization.cluster}
-    ledger = {
-        "nodes": sum(roles(member).validators + roles(member).members for member in network.organizations),
-        "validators": sum(roles(member).validators for member in with_validators) if is_local else 0,
-    }
+    ledger = _count_nodes(network, organization.cluster)
     step = monitoring_chart.build_step(network, organization, CHART, nodes, targets, ledger)
     return None if step is None else monitoring_chart.finish_step(step, build_manifests(step))
 
 
+def _count_nodes(network: Network, cluster: str) -> dict[str, int]:
+    """A Prometheus can only count the validators if all of them run in its own cluster."""
+    validators = sum(roles(owner).validators for owner in network.organizations)
+    members = sum(roles(owner).members for owner in network.organizations)
+    is_local = {owner.cluster for owner in network.organizations if roles(owner).validators} == {cluster}
+    return {"nodes": validators + members, "validators": validators if is_local else 0}
+
+
 def build_manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """All objects of the chart."""
-    rules = alert_rules.build_groups(str(step.namespace), step.values, build_rules(step.values))
-    return monitoring_chart.build_manifests(step, rules, build_dashboard(step.values))
+    values = JsonView(step.values)
+    rules = alert_rules.build_groups(str(step.namespace), step.values, build_rules(values))
+    return monitoring_chart.build_manifests(step, rules, build_dashboard(values))
 
 
-def build_rules(values: Mapping[str, Any]) -> list[MutableObject]:
+def build_rules(values: JsonView) -> list[MutableObject]:
     """The rules about the whole ledger. They are equal for all organizations of a cluster."""
     ledger = values["ledger"]
     best, final = (
@@ -86,7 +88,7 @@ def build_rules(values: Mapping[str, Any]) -> list[MutableObject]:
     return rules
 
 
-def build_dashboard(values: Mapping[str, Any]) -> MutableObject:
+def build_dashboard(values: JsonView) -> MutableObject:
     """The dashboard of the network."""
     network = values["network"]
     nodes = f'bevel_network="{network}",{CLUSTERS}'

@@ -12,19 +12,18 @@ Only the key `genesis` of the result is copied to other namespaces.
 
 from __future__ import annotations
 
-from typing import Any
-
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.step_ids import handoff_id, release_id
+from bevel_tui.platforms.common.step_places import Ports, identify_release
 from bevel_tui.platforms.names_and_ports import p2p_ports
 from bevel_tui.platforms.substrate import expected_objects, monitoring, names
 from bevel_tui.platforms.substrate.expected_objects import GENESIS, IMAGE, KEYS_KEY, SUDO_KEY, keys_secret
 from bevel_tui.platforms.substrate.expected_pods import BEHAVIOURS
 from bevel_tui.platforms.substrate.ipfs import IpfsNodes
-from bevel_tui.platforms.substrate.release_builder import ACCOUNT, PEER_ID, Ports, ReleaseBuilder
+from bevel_tui.platforms.substrate.release_builder import ACCOUNT, PEER_ID, ReleaseBuilder
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import HandoffStep, ObjectRef, ObjectValue, Produced, ReleaseStep, Step
@@ -92,7 +91,7 @@ class _SubstratePlanner(ReleaseBuilder):
         planned: list[ReleaseStep] = []
         for release in releases:
             first = not planned
-            values: dict[str, Any] = {
+            values: dict[str, object] = {
                 "global": shared_chart_values.global_values(
                     network, organization, platform="substrate", account=ACCOUNT, first=first
                 ),
@@ -147,7 +146,7 @@ class _SubstratePlanner(ReleaseBuilder):
             for other_organization in network.organizations[1:]
             for key in names.key_releases(other_organization)
         ]
-        values = {
+        values: dict[str, object] = {
             # not in Vault, because the chart builds the path from a value that does not exist, also for the sudo
             # phrase
             "global": {**self.globals(organization), "vault": {"type": "kubernetes"}},
@@ -191,7 +190,7 @@ class _SubstratePlanner(ReleaseBuilder):
         """The step of the node to which all others connect first."""
         first = founder(self.network)
         boot = names.node_of(first, names.boot_keys(self.network))
-        return release_id(first.cluster, namespace_of(self.network, first), boot)
+        return identify_release(self.network, first, boot)
 
     def boot_node_handoff(self, organization: Organization) -> HandoffStep:
         """Copy the first node's peer id from a Secret whose other fields are private."""
@@ -209,7 +208,7 @@ class _SubstratePlanner(ReleaseBuilder):
             target_object=ObjectRef("v1", "ConfigMap", BOOT_NODE, namespace_of(self.network, organization)),
         )
 
-    def dial(self, organization: Organization) -> dict[str, Any]:
+    def dial(self, organization: Organization) -> dict[str, object]:
         """The address and peer id of the first node: its Service in the same cluster, or else its gateway."""
         network, first = self.network, founder(self.network)
         namespace = namespace_of(network, first)
@@ -242,7 +241,7 @@ class _SubstratePlanner(ReleaseBuilder):
         if proxy["provider"] == "ambassador":
             proxy["external_url"] = self.domain(organization)
         images = shared_chart_values.image_values(network)
-        values: dict[str, Any] = {
+        values: dict[str, object] = {
             # the chart always reads keys from Secrets, even with Vault
             "global": self.globals(organization, "vault", "placement"),
             "image": {"tag": self.platform.version},

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
@@ -18,6 +17,7 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import domain_of, namespace_of
 from bevel_tui.platforms.common.pod_policy import apply_pod_policy
 from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id, release_id
+from bevel_tui.platforms.common.step_places import Ports, place_handoff, place_release
 from bevel_tui.platforms.substrate import names
 from bevel_tui.platforms.substrate.expected_objects import IMAGE, INIT, MOUNTED_KEYS, manifests
 from bevel_tui.platforms.substrate.expected_pods import BEHAVIOURS, VERSION
@@ -26,8 +26,6 @@ from bevel_tui.platforms.substrate.settings import Substrate
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.patches import select_patches
 from bevel_tui.records.steps import Endpoint, HandoffStep, ReleaseStep
-
-Ports = Mapping[tuple[str, str, str], int]
 
 #: one ServiceAccount for all releases of a namespace, as in Bevel's sample files
 ACCOUNT = "vault-auth"
@@ -53,19 +51,13 @@ class ReleaseBuilder:
         organization: Organization,
         release: NamedRelease,
         needs: tuple[str, ...],
-        values: dict[str, Any],
+        values: dict[str, object],
         **more: Any,
     ) -> ReleaseStep:
-        namespace = namespace_of(self.network, organization)
         traits = {table.CLOSED: organization.is_closed, table.PLACED: bool(release_steps.common_patches(self.network))}
         step = ReleaseStep(
-            id=release_id(organization.cluster, namespace, release.name),
-            cluster=organization.cluster,
-            namespace=namespace,
-            organization=organization.name,
-            managed=organization.managed,
+            **place_release(self.network, organization, release.name),
             needs=tuple(dict.fromkeys(needs)),
-            release=release.name,
             chart=release.chart,
             chart_version=VERSION,
             values=values,
@@ -83,23 +75,19 @@ class ReleaseBuilder:
     def handoff(self, what: str, giver: Organization, taker: Organization, **more: Any) -> HandoffStep:
         return HandoffStep(
             id=handoff_id(what, more.pop("source_name", giver.name), taker.name),
-            cluster=giver.cluster,
-            namespace=namespace_of(self.network, giver),
-            organization=giver.name,
-            managed=giver.managed and taker.managed,
+            **place_handoff(self.network, giver, taker),
             needs=(*more.pop("needs"), namespace_id(taker.cluster, namespace_of(self.network, taker))),
             estimate=0.2,
-            target_cluster=taker.cluster,
             **more,
         )
 
-    def globals(self, organization: Organization, *without: str) -> dict[str, Any]:
+    def globals(self, organization: Organization, *without: str) -> dict[str, object]:
         """The `global` tree of a chart that does not set up access to Vault. `without` are keys that the chart does
         not read."""
         tree = shared_chart_values.global_values(self.network, organization, platform="substrate", account=ACCOUNT)
         return {key: value for key, value in tree.items() if key not in without}
 
-    def proxy(self, organization: Organization, release: NamedRelease, port: str) -> dict[str, Any]:
+    def proxy(self, organization: Organization, release: NamedRelease, port: str) -> dict[str, object]:
         """The `proxy` tree, which is outside `global` in these charts."""
         if self.network.gateway.type != "ambassador":
             return {"provider": "none"}

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 from bevel_tui.platforms import besu
 from bevel_tui.platforms.besu.containers import OWN_KEY_TOOL
 from bevel_tui.platforms.besu.founding import ADDRESS_FOLDER, ADDRESS_VARIABLE
 from bevel_tui.platforms.besu.genesis import ADDITIONS_VALUE, GENESIS_ADDITIONS
+from bevel_tui.platforms.common.patches.replacements import with_script
 from bevel_tui.platforms.ethereum.patch_names import ALL_VALIDATORS, KEYS_ONCE
 from bevel_tui.records.chart_files import (
     Tree,
@@ -16,10 +15,6 @@ from bevel_tui.records.chart_files import (
     replace_in_templates,
 )
 from bevel_tui.records.patches import define_patch
-
-
-def _with_script(tree: Tree, name: str) -> Tree:
-    return {**tree, f"files/{name}": Path(besu.__file__).with_name(name).read_bytes()}
 
 
 @define_patch(GENESIS_ADDITIONS, "besu-genesis")
@@ -52,7 +47,7 @@ def use_own_key_tool(tree: Tree) -> Tree:
     )
     function = "".join(f"{' ' * 14}{line}\n" for line in lines)
     tree = replace_in(tree, path, r"^ {12}- \|\n", rf"\g<0>{function}", what="the start of a script")
-    return _with_script(tree, "create_keys.js")
+    return with_script(tree, besu.__file__, "create_keys.js")
 
 
 @define_patch(ALL_VALIDATORS, "besu-genesis", after=(OWN_KEY_TOOL,))

@@ -12,6 +12,7 @@ from bevel_tui.platforms.besu import allowlist, chain_rules
 from bevel_tui.platforms.besu.containers import UNREADY_ADDRESSES
 from bevel_tui.platforms.besu.corrections import LIVENESS, STARTUP
 from bevel_tui.platforms.besu.versions import CURRENT_OPTIONS, FOREST, LEGACY_ENCODING, NO_PRIVACY_APIS, PRIVACY_APIS
+from bevel_tui.platforms.common.patches.replacements import with_script
 from bevel_tui.platforms.ethereum import rpc_interfaces
 from bevel_tui.platforms.ethereum.patch_names import (
     CHAIN_RULES,
@@ -62,10 +63,6 @@ def _replace_if_found(tree: Tree, path: str, pattern: str, new: str) -> Tree:
     if path not in tree:
         return tree
     return {**tree, path: re.sub(pattern, new, tree[path].decode(), flags=re.MULTILINE).encode()}
-
-
-def _with_script(tree: Tree, name: str) -> Tree:
-    return {**tree, f"files/{name}": Path(besu.__file__).with_name(name).read_bytes()}
 
 
 @define_patch(KEYS_ONCE, "besu-node")
@@ -171,7 +168,7 @@ def add_peer_filter(tree: Tree) -> Tree:
         '"SCRIPT"', '{{ .Files.Get "files/peer_filter.js" | toJson }}'
     )
     tree = replace_in(tree, _NODE, r"^( +)volumes:\n", rf"\1- {container}\n\g<0>", what="the volumes of the pod")
-    return _with_script(tree, "peer_filter.js")
+    return with_script(tree, besu.__file__, "peer_filter.js")
 
 
 @define_patch(SETTINGS_CHECKSUM, "besu-node")

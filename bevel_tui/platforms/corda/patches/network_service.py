@@ -14,6 +14,7 @@ from bevel_tui.platforms.corda.chart_parts import (
 from bevel_tui.records.chart_files import (
     Tree,
     UnexpectedError,
+    replace_in,
     replace_in_templates,
     templates,
 )
@@ -77,15 +78,14 @@ def certificate_days(tree: Tree) -> Tree:
     ``openssl req -x509`` without ``-days`` uses 30 days. Nothing renews these certificates, and every node of every
     organization trusts them. [corda-certs-gen/templates/job.yaml]
     """
-    place = "charts/corda-certs-gen/templates/job.yaml"
-    part = replace_in_templates(
-        {path: content for path, content in tree.items() if path == place},
+    return replace_in(
+        tree,
+        "charts/corda-certs-gen/templates/job.yaml",
         r"^( +openssl req -x509) (-out \S+ -keyout \S+ -newkey rsa:2048 -nodes -sha256 \\)$",
         rf"\1 -days {DAYS} \2",
         what="commands that sign a certificate",
         times=3,
     )
-    return {**tree, **part}
 
 
 @define_patch(HOOK_PULL_SECRET, "corda-network-service", "corda-node", "cenm")

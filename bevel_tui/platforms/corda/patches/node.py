@@ -6,6 +6,7 @@ import re
 import textwrap
 
 from bevel_tui.platforms import corda
+from bevel_tui.platforms.common.patches.replacements import indent_lines
 from bevel_tui.platforms.corda.chart_parts import (
     ADVERTISED_PORT,
     PASSWORD_VARIABLES,
@@ -85,11 +86,6 @@ _NODE_INFO = """\
 _ADVERTISED = re.compile(r'^(additionalP2PAddresses: .*:)443("\])$', re.MULTILINE)
 
 
-def _indent_lines(text: str) -> str:
-    """A replacement text, with the indentation of the replaced line."""
-    return "\n".join(rf"\1{line}" for line in text.strip("\n").replace("\\", r"\\").split("\n"))
-
-
 @define_patch(REGISTRATION_CHECKED, "corda-node")
 def registration_checked(tree: Tree) -> Tree:
     """Let a node wait for the network map's truststore, and let a failed registration fail its container.
@@ -100,19 +96,19 @@ def registration_checked(tree: Tree) -> Tree:
     tree = replace_in_templates(
         tree,
         r'^( +)(if \[ "\$SECRETS_AVAILABLE" == "yes" \]\n +then\n +echo "Certificates found for)',
-        rf"{_indent_lines(_MADE_WITHOUT_MAP)}\n\1\2",
+        rf"{indent_lines(_MADE_WITHOUT_MAP)}\n\1\2",
         what="checks for existing certificates",
     )
     tree = replace_in_templates(
         tree,
         r"^( +)wget --no-check-certificate (\S*\{\{.*\}\}/network-map/truststore -O network-map-truststore\.jks)$",
-        _indent_lines(_TRUSTSTORE).replace("DOWNLOAD", r"wget --tries=1 --timeout=20 --no-check-certificate \2"),
+        indent_lines(_TRUSTSTORE).replace("DOWNLOAD", r"wget --tries=1 --timeout=20 --no-check-certificate \2"),
         what="downloads of the truststore",
     )
     tree = replace_in_templates(
         tree,
         r"^( +)(java .* initial-registration .*)$",
-        rf"\1\2\n{_indent_lines(_REGISTERED)}",
+        rf"\1\2\n{indent_lines(_REGISTERED)}",
         what="registrations",
     )
     return replace_in_templates(

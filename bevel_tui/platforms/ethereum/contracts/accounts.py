@@ -12,11 +12,13 @@ import secrets
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
+from bevel_tui.platforms.common import manifest_builders
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.text.shell import kubectl
 
@@ -39,7 +41,7 @@ async def find_account(network: Network, access: ContractAccess, organization: O
     secret = await access.get_object(organization.cluster, ref)
     if secret is None:
         return None
-    key = base64.b64decode((secret.get("data") or {}).get(KEY, "")).decode(errors="replace")
+    key = base64.b64decode(KubeObject(secret).data.get(KEY, "")).decode(errors="replace")
     return _parse_key(key, f"Secret {ref.namespace}/{SECRET}")
 
 
@@ -47,7 +49,7 @@ async def ensure_account(network: Network, access: ContractAccess, organization:
     """The organization's account, which is created at its first use. Raises BevelError, also if its key is lost."""
     cluster, namespace = organization.cluster, namespace_of(network, organization)
     record = await access.get_object(cluster, ObjectRef("v1", "ConfigMap", SECRET, namespace))
-    address = ((record or {}).get("data") or {}).get("address")
+    address = KubeObject(record).data.get("address")
     while (account := await find_account(network, access, organization)) is None:
         if address:
             delete_command = f"{kubectl(network.cluster(cluster).context, namespace, kubeconfig=network.cluster(cluster).kubeconfig)} delete configmap {SECRET}"
@@ -65,8 +67,7 @@ async def ensure_account(network: Network, access: ContractAccess, organization:
         }
         await access.create_object(cluster, secret)
     if address != account.address:
-        metadata = {"name": SECRET, "namespace": namespace}
-        record = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {"address": account.address}}
+        record = manifest_builders.config_map(SECRET, namespace, {"address": account.address})
         with suppress(BevelError):  # a user who may only read can still send
             await access.apply_object(cluster, record)
     return account

@@ -54,6 +54,19 @@ def read_artifact(path: Path, name: str, *, needs_code: bool = True) -> Artifact
     """The contract in a file or folder, with its name for calls. `name` also chooses among several. Raises BevelError."""
     folder_name = path.resolve().name.removesuffix(".sol") if path.is_dir() else ""
     default_name = "" if folder_name in _OUTPUT_FOLDERS else folder_name
+    wanted = normalize_name(name or default_name)
+    artifact = _choose_artifact(_list_artifacts(path, needs_code=needs_code), wanted, path)
+    artifact = _check_artifact(artifact, needs_code=needs_code)
+    name = wanted or normalize_name(name or artifact.name)
+    if not 0 < len(name) <= 63:
+        raise BevelError(
+            Code.USAGE, "A contract's name needs 1 to 63 letters, digits or hyphens.", remedy="Choose one with --name."
+        )
+    return replace(artifact, name=name)
+
+
+def _list_artifacts(path: Path, *, needs_code: bool) -> list[Artifact]:
+    """Raises BevelError if there is none."""
     try:
         artifacts = list(_search_folder(path) if path.is_dir() else _read_file(path))
     except (OSError, text_files.TooLargeError) as error:
@@ -64,7 +77,11 @@ def read_artifact(path: Path, name: str, *, needs_code: bool = True) -> Artifact
     if needs_code and not (artifacts := [artifact for artifact in artifacts if artifact.code]):
         remedy = "Specify the contract that implements it. To name a contract that is already deployed, add --address."
         raise BevelError(Code.USAGE, f"{path} has an ABI, but no code.", remedy=f"{remedy} {_KNOWN_FORMS}")
-    wanted = normalize_name(name or default_name)
+    return artifacts
+
+
+def _choose_artifact(artifacts: list[Artifact], wanted: str, path: Path) -> Artifact:
+    """Prefer the wanted name, and then a contract with code. Raises BevelError if several remain."""
     artifacts = [artifact for artifact in artifacts if normalize_name(artifact.name) == wanted] or artifacts
     artifacts = [artifact for artifact in artifacts if artifact.code] or artifacts
     # a build folder can have a contract in its own file, and again in a combined one
@@ -76,14 +93,7 @@ def read_artifact(path: Path, name: str, *, needs_code: bool = True) -> Artifact
             details=tuple(f"{artifact.name}: {artifact.path}" for artifact in artifacts[:20]),
             remedy="Choose one with --name, or specify its file.",
         )
-    (artifact,) = artifacts
-    artifact = _check_artifact(artifact, needs_code=needs_code)
-    name = wanted or normalize_name(name or artifact.name)
-    if not 0 < len(name) <= 63:
-        raise BevelError(
-            Code.USAGE, "A contract's name needs 1 to 63 letters, digits or hyphens.", remedy="Choose one with --name."
-        )
-    return replace(artifact, name=name)
+    return artifacts[0]
 
 
 def _check_artifact(artifact: Artifact, *, needs_code: bool) -> Artifact:
@@ -125,12 +135,7 @@ def _search_folder(folder: Path) -> Iterator[Artifact]:
 def _read_file(path: Path) -> Iterator[Artifact]:
     """The contracts in a file. Raises OSError and TooLargeError."""
     try:
-        if path.suffix in (".bin", ".abi"):
-            abi = load_json(text_files.read_text(path.with_suffix(".abi"), _MAX_SIZE))
-            code_file = path.with_suffix(".bin")
-            document = {"abi": abi, "bin": text_files.read_text(code_file, _MAX_SIZE) if code_file.exists() else ""}
-        else:
-            document = load_json(text_files.read_text(path, _MAX_SIZE))
+        document = _load_document(path)
         # solcjs names its files FILE_sol_CONTRACT, and Foundry can add the compiler's version
         for name, contract in _list_contracts(document, path.stem.rpartition("_sol_")[2].partition(".")[0]):
             code = contract.get("bin") or contract.get("evm", contract.get("data", contract)).get("bytecode") or ""
@@ -140,6 +145,15 @@ def _read_file(path: Path) -> Iterator[Artifact]:
                 yield Artifact(name, abi, code, path)
     except (ValueError, KeyError, TypeError, AttributeError, FileNotFoundError):
         return  # projects have many other files
+
+
+def _load_document(path: Path) -> object:
+    """The JSON in a file. solc's pair of files for code and ABI becomes one document."""
+    if path.suffix not in (".bin", ".abi"):
+        return load_json(text_files.read_text(path, _MAX_SIZE))
+    abi = load_json(text_files.read_text(path.with_suffix(".abi"), _MAX_SIZE))
+    code_file = path.with_suffix(".bin")
+    return {"abi": abi, "bin": text_files.read_text(code_file, _MAX_SIZE) if code_file.exists() else ""}
 
 
 def _list_contracts(document: Any, file_name: str) -> Iterator[tuple[str, Any]]:

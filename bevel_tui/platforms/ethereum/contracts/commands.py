@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -44,6 +44,7 @@ from bevel_tui.records.contracts import (
 )
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.objects import JsonView
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.records.text.spelling_suggestions import suggest_word
 
@@ -76,7 +77,7 @@ async def deploy(network: Network, access: ContractAccess, source: ContractSourc
 
 async def _observe(session: NodeSession, wanted: WantedContract) -> RunningContracts:
     """Read the records, and which of the addresses in question have code."""
-    records = await _read_present_records(session.network, session)
+    records = await _read_present_records(session)
     addresses = {wanted.address, records[wanted.name].address if wanted.name in records else ""} - {""}
     with_code = frozenset([address for address in sorted(addresses) if await _has_code(session, address)])
     (newest,) = await session.request(("eth_blockNumber", []))
@@ -87,16 +88,16 @@ async def _execute(
     session: NodeSession, proposal: ContractProposal, organization: Organization, source: ContractSource
 ) -> ContractResult:
     """Send the transaction if the proposal has one, and store the record."""
-    network, access, record = session.network, session.access, proposal.record
+    record = proposal.record
     result = replace(_start_result(session, record.name), changed=proposal.action != "keep")
     if proposal.action == "create":
-        account = await _choose_account(network, access, organization, source)
+        account = await _choose_account(session, organization, source)
         message = {"from": account.address, "data": f"0x{proposal.data}", "value": hex(source.value)}
         errors = KnownContracts([*proposal.known, record]).find_abi(record.address)
         receipt = await session.transact(account, message, errors)
         record = replace(record, address=receipt["contractAddress"].lower(), block=int(receipt["blockNumber"], 16))
         result = _add_receipt(result, receipt, KnownContracts([*proposal.known, record]))
-    await _write_record(network, access, record, source)
+    await _write_record(session, record, source)
     return replace(result, note=result.note or proposal.note, details={"address": record.address, **result.details})
 
 
@@ -111,8 +112,8 @@ async def invoke(network: Network, access: ContractAccess, call: ContractCall) -
             stranger = Account.create()
             receipt = await session.transact(stranger, {"from": stranger.address, "to": stranger.address}, abi.Abi(()))
             return _add_receipt(replace(result, note=""), receipt, KnownContracts(()))
-        known, record, function, message = await _prepare_call(network, session, call)
-        account = await _choose_account(network, access, organization, call)
+        known, record, function, message = await _prepare_call(session, call)
+        account = await _choose_account(session, organization, call)
         message["from"] = account.address
         returned = await _call_function(session, function, message, known.find_abi(record.address))
         receipt = await session.transact(account, message, known.find_abi(record.address))
@@ -123,7 +124,7 @@ async def query(network: Network, access: ContractAccess, call: ContractCall) ->
     """Call a function on the node's latest state. It creates no account, and also works for users who may read no Secrets."""
     organization = _choose_organization(network, access, call.organization)
     async with open_session(network, access, organization) as session:
-        known, record, function, message = await _prepare_call(network, session, call)
+        known, record, function, message = await _prepare_call(session, call)
         account = None if call.key is None else accounts.read_own_account(access, call.key)
         with suppress(BevelError):
             account = account or await accounts.find_account(network, access, organization)
@@ -160,7 +161,7 @@ async def read_client_files(
     """``client.json`` with the node to use and the contracts, and on request the key of the organization's account."""
     organization = _choose_organization(network, access, identity.organization if identity else "")
     records = await read_records(network, access)
-    settings: dict[str, Any] = {
+    settings: dict[str, object] = {
         "contracts": {record.name: {"address": record.address, "abi": record.abi} for record in records}
     }
     for node in (await list_nodes(access, organization))[:1]:
@@ -170,8 +171,8 @@ async def read_client_files(
     files = {}
     if identity is not None:
         account = await accounts.ensure_account(network, access, organization)
-        settings["keyFile"] = f"{organization.name}.key"
-        files[settings["keyFile"]] = f"0x{bytes(account.key).hex()}\n"
+        settings["keyFile"] = key_file = f"{organization.name}.key"
+        files[key_file] = f"0x{bytes(account.key).hex()}\n"
     return {"client.json": json.dumps(settings, indent=2) + "\n", **files}
 
 
@@ -183,33 +184,25 @@ def _choose_organization(network: Network, access: ContractAccess, name: str) ->
     raise BevelError(Code.CLUSTER_UNREACHABLE, message, remedy="To find out why, run `bevel-tui doctor`.")
 
 
-async def _choose_account(
-    network: Network, access: ContractAccess, organization: Organization, request: ContractRequest
-) -> LocalAccount:
+async def _choose_account(session: NodeSession, organization: Organization, request: ContractRequest) -> LocalAccount:
     if request.key is not None:
-        return accounts.read_own_account(access, request.key)
-    return await accounts.ensure_account(network, access, organization)
+        return accounts.read_own_account(session.access, request.key)
+    return await accounts.ensure_account(session.network, session.access, organization)
 
 
-async def _read_present_records(network: Network, session: NodeSession) -> dict[str, ContractRecord]:
+async def _read_present_records(session: NodeSession) -> dict[str, ContractRecord]:
     """The contracts on the node's ledger, by name."""
-    return {
-        record.name: record
-        for record in await read_records(network, session.access)
-        if record.genesis == session.genesis
-    }
+    records = await read_records(session.network, session.access)
+    return {record.name: record for record in records if record.genesis == session.genesis}
 
 
-async def _write_record(
-    network: Network, access: ContractAccess, record: ContractRecord, source: ContractSource
-) -> None:
+async def _write_record(session: NodeSession, record: ContractRecord, source: ContractSource) -> None:
     """Store a record in every own namespace that the user may change. Raises BevelError if there is none."""
-    organizations, refusals = list_own_organizations(network, access), []
+    organizations, refusals = list_own_organizations(session.network, session.access), []
     for organization in organizations:
+        config_map = build_config_map(record, namespace_of(session.network, organization))
         try:
-            await access.apply_object(
-                organization.cluster, build_config_map(record, namespace_of(network, organization))
-            )
+            await session.access.apply_object(organization.cluster, config_map)
         except BevelError as error:
             refusals.append(error)
     if len(refusals) == len(organizations):
@@ -231,15 +224,15 @@ def _is_read_only(function: abi.Entry) -> bool:
 
 
 async def _prepare_call(
-    network: Network, session: NodeSession, call: ContractCall
+    session: NodeSession, call: ContractCall
 ) -> tuple[KnownContracts, ContractRecord, abi.Entry, dict[str, str]]:
     """All contracts, the called one, its function, and the message without a sender."""
     from eth_utils.address import to_checksum_address
 
-    records = await _read_present_records(network, session)
+    records = await _read_present_records(session)
     record = records.get(normalize_name(call.contract))
     if record is None:
-        message = f"Network {network.name} has no contract named {call.contract}{suggest_word(call.contract, records)}"
+        message = f"Network {session.network.name} has no contract named {call.contract}{suggest_word(call.contract, records)}"
         raise BevelError(Code.USAGE, message, remedy="To deploy a contract, run `bevel-tui contract deploy PATH`.")
     function = _find_function(record, call)
     if not await _has_code(session, record.address):
@@ -286,7 +279,9 @@ def _encode_arguments(entry: abi.Entry, request: ContractRequest) -> bytes:
         raise BevelError(Code.USAGE, f"Wrong arguments for {name}: {error}.", remedy=remedy) from None
 
 
-async def _call_function(session: NodeSession, function: abi.Entry, message: Mapping[str, str], errors: abi.Abi) -> Any:
+async def _call_function(
+    session: NodeSession, function: abi.Entry, message: Mapping[str, str], errors: abi.Abi
+) -> object:
     """What a function returns on the latest state, as JSON data."""
     if session.access.is_simulated(session.node.endpoint.cluster):
         return None
@@ -313,11 +308,11 @@ def _start_result(session: NodeSession, contract: str, function: str = "") -> Co
     )
 
 
-def _add_receipt(result: ContractResult, receipt: Mapping[str, Any], known: KnownContracts) -> ContractResult:
+def _add_receipt(result: ContractResult, receipt: JsonView, known: KnownContracts) -> ContractResult:
     events = tuple(
         known.find_abi(log["address"]).decode_event(log["topics"], log["data"])
         or ContractEvent(name="unknown", values={name: log[name] for name in ("address", "topics", "data")})
-        for log in receipt.get("logs") or ()
+        for log in receipt.parts("logs")
     )
     return replace(
         result,

@@ -19,6 +19,7 @@ from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.objects import JsonView
 
 if TYPE_CHECKING:
     from eth_account.signers.local import LocalAccount
@@ -47,7 +48,7 @@ async def open_session(
     """
     problems: list[str] = []
     nodes = await list_nodes(access, organization)
-    for listed_node in [*(one for one in nodes if one.target), *(replace(one, target=None) for one in nodes)]:
+    for listed_node in [*(node for node in nodes if node.target), *(replace(node, target=None) for node in nodes)]:
         async with AsyncExitStack() as stack:
             try:
                 node = listed_node if listed_node.target else await forward_node(network, access, listed_node, stack)
@@ -56,9 +57,8 @@ async def open_session(
                 )
                 facts = int(chain_id["result"], 16), str(genesis["result"]["hash"])
             except (ProbeError, LedgerUnreadable) as error:
-                problems.append(
-                    f"{listed_node.endpoint.release}: {error.words if isinstance(error, ProbeError) else error.problem.cause}"
-                )
+                reason = error.words if isinstance(error, ProbeError) else error.problem.cause
+                problems.append(f"{listed_node.endpoint.release}: {reason}")
                 continue
             except (KeyError, TypeError, ValueError):
                 problems.append(f"{listed_node.endpoint.release}: the node did not report its chain")
@@ -99,32 +99,34 @@ class NodeSession:
             raise BevelError(Code.LEDGER_UNREACHABLE, f"Node {self._name} does not respond: {error.words}.") from None
         for answer in answers:
             if "result" not in answer:
-                raise self._describe_refusal(answer.get("error"), abi)
+                raise self._describe_refusal(answer.part("error"), abi)
         return [answer["result"] for answer in answers]
 
     @property
     def _name(self) -> str:
         return f"{self.node.endpoint.release} of {self.node.endpoint.organization}"
 
-    def _describe_refusal(self, error: object, abi: Abi | None) -> BevelError:
-        fields: Mapping[str, Any] = error if isinstance(error, Mapping) else {}
-        message, data = str(fields.get("message") or "no answer")[:500], str(fields.get("data") or "")
+    def _describe_refusal(self, error: JsonView, abi: Abi | None) -> BevelError:
+        message, data = error.text("message")[:500] or "no answer", error.text("data")
         if abi is not None and data.startswith("0x") and len(data) > 2:
             return BevelError(Code.CONTRACT_REFUSED, f"The contract refused the call: {abi.describe_revert(data)}")
         if abi is not None and "revert" in message.lower():
             return BevelError(Code.CONTRACT_REFUSED, "The contract refused the call without a reason.")
-        if any(word in message.lower() for word in ("balance", "funds", "gas price")):
-            remedy = "Use an account with enough funds: --key-env NAME or --key-file FILE."
-        elif abi is not None:
-            version = self.network.platform.evm_version if isinstance(self.network.platform, Besu) else "istanbul"
-            remedy = f"Nothing was sent. If the contract uses instructions that this chain lacks, compile it with `--evm-version {version}`."
-            if version in FORKS[:-1]:
-                remedy += f" Or set `platform.evm_version: {FORKS[-1]}`, and deploy; the ledger stays."
-        else:
-            remedy = "To test the nodes, run `bevel-tui check`."
+        remedy = self._choose_remedy(message, is_contract=abi is not None)
         return BevelError(Code.CONTRACT_REFUSED, f"Node {self._name} refused the request: {message}", remedy=remedy)
 
-    async def transact(self, account: LocalAccount, message: Mapping[str, str], abi: Abi) -> Mapping[str, Any]:
+    def _choose_remedy(self, message: str, *, is_contract: bool) -> str:
+        if any(word in message.lower() for word in ("balance", "funds", "gas price")):
+            return "Use an account with enough funds: --key-env NAME or --key-file FILE."
+        if not is_contract:
+            return "To test the nodes, run `bevel-tui check`."
+        version = self.network.platform.evm_version if isinstance(self.network.platform, Besu) else "istanbul"
+        remedy = f"Nothing was sent. If the contract uses instructions that this chain lacks, compile it with `--evm-version {version}`."
+        if version in FORKS[:-1]:
+            remedy += f" Or set `platform.evm_version: {FORKS[-1]}`, and deploy; the ledger stays."
+        return remedy
+
+    async def transact(self, account: LocalAccount, message: Mapping[str, str], abi: Abi) -> JsonView:
         """Send a transaction, and return its receipt. Nothing is sent if the node predicts a failure."""
         estimate, price, balance, block = await self.request(
             ("eth_estimateGas", [message]),
@@ -147,7 +149,7 @@ class NodeSession:
             if receipt is None:
                 continue
             if receipt.get("status") == "0x0":
-                reason = abi.describe_revert(str(receipt.get("revertReason") or "the node does not store the reason"))
+                reason = abi.describe_revert(receipt.text("revertReason") or "the node does not store the reason")
                 place = f"{receipt['transactionHash']} failed in block {int(receipt['blockNumber'], 16)}"
                 raise BevelError(Code.CONTRACT_REFUSED, f"Transaction {place}: {reason}")
             return receipt
@@ -157,7 +159,7 @@ class NodeSession:
     async def _count_transactions(self, account: LocalAccount) -> int:
         return int((await self.request(("eth_getTransactionCount", [account.address, "pending"])))[0], 16)
 
-    async def _send_once(self, account: LocalAccount, fields: Mapping[str, Any]) -> Mapping[str, Any] | None:
+    async def _send_once(self, account: LocalAccount, fields: Mapping[str, Any]) -> JsonView | None:
         """The receipt. None if another transaction has taken the nonce, so that this one can never be executed."""
         nonce = await self._count_transactions(account)
         signed = account.sign_transaction({**fields, "nonce": nonce})
@@ -181,7 +183,7 @@ class NodeSession:
             except BevelError:
                 count, receipt = "0x0", None
             if isinstance(receipt, Mapping) and receipt.get("blockNumber"):
-                return receipt
+                return JsonView(receipt)
             times_replaced = times_replaced + 1 if int(count, 16) > nonce else 0
             if times_replaced > 3:  # a node may count a transaction a moment before it has the receipt
                 return None

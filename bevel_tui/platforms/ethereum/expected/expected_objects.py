@@ -8,13 +8,20 @@ from dataclasses import dataclass
 
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
+from bevel_tui.platforms.common.ledger_manifests import (
+    HOOKS_IMAGE,
+    HookPhase,
+    build_job,
+    build_selector,
+    build_tcp_route,
+    list_vault_variables,
+    list_vault_volumes,
+)
+from bevel_tui.platforms.common.shared_names import whole_name
 from bevel_tui.platforms.ethereum import rpc_interfaces
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT, NO_RPC_ROUTES, RPC_PROXY, TOKEN_PORT, TOKEN_PROXY
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartFile
-
-HOOKS_IMAGE = "ghcr.io/hyperledger/bevel-k8s-hooks:qgt-0.2.12"
-ALPINE_EXT = "ghcr.io/hyperledger/bevel-alpine-ext:latest"
 
 #: a patch of the node charts, and what the script of their hooks then calls to enter the node in the list of peers
 PEERS_AT_ONCE = "ethereum-peers-at-once"
@@ -58,22 +65,16 @@ BESU = ChartVariant("besu", "quorumengineering/tessera:23.4.0", "mysql/mysql-ser
 QUORUM = ChartVariant("quorum", "quorumengineering/tessera:22.1.7", "mysql/mysql-server:5.7", "ambassador-tls-gen")
 
 
-def fullname(chart: str, release: str) -> str:
-    """The name of a node's objects: it starts with the chart's name unless the release's name contains that
-    (_helpers.tpl)."""
-    return release if chart in release else f"{chart}-{release}"
-
-
 def tessera_name(release: str) -> str:
     """The name of the objects of the Tessera subchart."""
-    return fullname("tessera", release)
+    return whole_name("tessera", release)
 
 
 def enode_address(chart: Chart) -> str:
     """The address with which other nodes connect to this one (besu-node and quorum-node, _helpers.tpl, enodeURL)."""
     if chart.proxy == "ambassador":
         return f"{chart.release}.{chart.suffix}:{chart.value('global.proxy.p2p', 15010)}"
-    name = fullname(chart.step.chart, chart.release)
+    name = whole_name(chart.step.chart, chart.release)
     return f"{name}-0.{name}.{chart.namespace}.svc.cluster.local:30303"
 
 
@@ -107,47 +108,31 @@ def genesis(
     if chart.on("settings.secondaryGenesis"):
         objects += [manifest_builders.config_map(name, namespace, content) for name, content in handed.items()]
     mounts = {volume["name"]: f"/{volume['name']}" for volume in volumes}
-    init = manifest_builders.job(
-        f"{variant.name}-genesis-init",
-        namespace,
-        manifest_builders.pod(
-            {
-                "app": chart.release,
-                "app.kubernetes.io/name": f"{variant.name}-genesis-job",
-                "app.kubernetes.io/component": "genesis-job",
-                "app.kubernetes.io/namespace": namespace,
-            },
-            chart.account,
-            [
-                manifest_builders.container(
-                    "generate-genesis",
-                    HOOKS_IMAGE,
-                    script=script,
-                    env=manifest_builders.env(chart.vault_env) if with_env else (),
-                    mounts={**mounts, **({"scripts-volume": "/scripts"} if chart.hashicorp else {})},
-                )
-            ],
-            volumes=[*volumes, *([shared_charts.scripts_volume()] if chart.hashicorp else [])],
-        ),
-        backoff=3,
+    container = manifest_builders.container(
+        "generate-genesis",
+        HOOKS_IMAGE,
+        script=script,
+        env=manifest_builders.env(chart.vault_env) if with_env else (),
+        mounts=mounts | _mount_vault_script(chart),
     )
-    remove = [
-        f"kubectl delete configmap --namespace {namespace} {name}"
-        for name in removed
-        if chart.on("settings.removeGenesisOnDelete", True)
-    ]
-    cleanup = manifest_builders.job(
-        f"{variant.name}-genesis-cleanup",
-        namespace,
-        manifest_builders.pod(
-            {"app.kubernetes.io/name": f"{variant.name}-genesis-job-cleanup", "app.kubernetes.io/namespace": namespace},
-            chart.account,
-            [manifest_builders.container("delete-genesis", HOOKS_IMAGE, script=remove or ["true"])],
-            restart="Never",
-        ),
-        backoff=3,
-    )
-    return [*objects, init, manifest_builders.hook(cleanup, "pre-delete", delete="hook-succeeded")]
+    labels = {
+        "app": chart.release,
+        "app.kubernetes.io/name": f"{variant.name}-genesis-job",
+        "app.kubernetes.io/component": "genesis-job",
+        "app.kubernetes.io/namespace": namespace,
+    }
+    volumes = [*volumes, *list_vault_volumes(chart)]
+    init = build_job(chart, f"{variant.name}-genesis-init", labels, container, volumes=volumes)
+    commands = ["true"]
+    if chart.on("settings.removeGenesisOnDelete", True):
+        commands = [f"kubectl delete configmap --namespace {namespace} {name}" for name in removed]
+    cleanup = manifest_builders.container("delete-genesis", HOOKS_IMAGE, script=commands)
+    labels = {"app.kubernetes.io/name": f"{variant.name}-genesis-job-cleanup", "app.kubernetes.io/namespace": namespace}
+    return [*objects, init, shared_charts.cleanup_hook(chart, f"{variant.name}-genesis-cleanup", labels, cleanup)]
+
+
+def _mount_vault_script(chart: Chart) -> dict[str, str]:
+    return {"scripts-volume": "/scripts"} if chart.hashicorp else {}
 
 
 def genesis_tool(chart: Chart, *options: str) -> str:
@@ -176,46 +161,37 @@ def genesis_tool(chart: Chart, *options: str) -> str:
 # ---------------------------------------------------------------- nodes
 
 
+def label_hook(chart: Chart, phase: HookPhase) -> dict[str, str]:
+    """The labels of a hook of a node or of its Tessera."""
+    return {"app.kubernetes.io/name": f"{phase}-hook", "app.kubernetes.io/instance": chart.release}
+
+
+def key_container(chart: Chart, name: str, script: Sequence[str]) -> MutableObject:
+    """The container that creates the keys of a node or of its Tessera."""
+    return manifest_builders.container(
+        f"{name}-keygen", HOOKS_IMAGE, script=script, env=list_vault_variables(chart), mounts=_mount_vault_script(chart)
+    )
+
+
 def key_hook(chart: Chart, name: str, script: Sequence[str]) -> MutableObject:
     """The pre-install hook of a node."""
-    vault = chart.hashicorp
-    job = manifest_builders.job(
+    return build_job(
+        chart,
         f"{name}-pre-install-hook",
-        chart.namespace,
-        manifest_builders.pod(
-            {"app.kubernetes.io/name": "pre-install-hook", "app.kubernetes.io/instance": chart.release},
-            chart.account,
-            [
-                manifest_builders.container(
-                    f"{name}-keygen",
-                    HOOKS_IMAGE,
-                    script=script,
-                    env=manifest_builders.env(chart.vault_env) if vault else (),
-                    mounts={"scripts-volume": "/scripts"} if vault else None,
-                )
-            ],
-            volumes=[shared_charts.scripts_volume()] if vault else (),
-            pull_secret=chart.pull_secret,
-        ),
+        label_hook(chart, "pre-install"),
+        key_container(chart, name, script),
         backoff=1,
+        hook="pre-install",
+        volumes=list_vault_volumes(chart),
+        pull_secret=chart.pull_secret,
     )
-    return manifest_builders.hook(job, "pre-install")
 
 
-def cleanup_hook(chart: Chart, name: str, script: Sequence[str]) -> MutableObject:
-    """The pre-delete hook of a node."""
-    job = manifest_builders.job(
-        f"{name}-pre-delete-hook",
-        chart.namespace,
-        manifest_builders.pod(
-            {"app.kubernetes.io/name": "pre-delete-hook", "app.kubernetes.io/instance": chart.release},
-            chart.account,
-            [manifest_builders.container(f"{name}-cleanup", HOOKS_IMAGE, script=script)],
-            pull_secret=chart.pull_secret,
-        ),
-        backoff=3,
-    )
-    return manifest_builders.hook(job, "pre-delete", delete="hook-succeeded")
+def cleanup_hook(chart: Chart, name: str, script: Sequence[str], pull_secret: str | None) -> MutableObject:
+    """The pre-delete hook of a node or of its Tessera."""
+    container = manifest_builders.container(f"{name}-cleanup", HOOKS_IMAGE, script=script)
+    labels = label_hook(chart, "pre-delete")
+    return build_job(chart, f"{name}-pre-delete-hook", labels, container, hook="pre-delete", pull_secret=pull_secret)
 
 
 def has_proxy(chart: Chart) -> bool:
@@ -229,11 +205,7 @@ def service(chart: Chart, name: str) -> MutableObject:
     return manifest_builders.service(
         name,
         chart.namespace,
-        selector={
-            "app.kubernetes.io/part-of": name,
-            "app.kubernetes.io/namespace": chart.namespace,
-            "app.kubernetes.io/release": chart.release,
-        },
+        selector=build_selector(chart, name),
         ports=[
             ("json-rpc", 8545),
             ("ws", 8546),
@@ -261,29 +233,15 @@ def node_set(
         container["volumeMounts"].append({"name": "ipc", "mountPath": rpc_interfaces.IPC_FOLDER})
         containers.append(rpc_interfaces.build_proxy(HOOKS_IMAGE, "// rpc_proxy.js", with_token=with_token))
         volumes = [*volumes, *rpc_interfaces.build_proxy_volumes(with_token=with_token)]
-    return manifest_builders.stateful_set(
-        name,
-        namespace,
-        manifest_builders.pod(
-            manifest_builders.labels(
-                release,
-                namespace,
-                name=f"{variant.name}-statefulset",
-                component=variant.name,
-                part_of=name,
-                app=release,
-            ),
-            chart.account,
-            containers,
-            init=[permission] if fix else (),
-            volumes=volumes,
-            pull_secret=chart.pull_secret,
-        ),
-        service=name,
-        claims=[
-            manifest_builders.claim("data", storage_class=f"storage-{release}", size=chart.text("storage.size", "2Gi"))
-        ],
+    labels = manifest_builders.labels(
+        release, namespace, name=f"{variant.name}-statefulset", component=variant.name, part_of=name, app=release
     )
+    init = [permission] if fix else []
+    pod = manifest_builders.pod(
+        labels, chart.account, containers, init=init, volumes=volumes, pull_secret=chart.pull_secret
+    )
+    claim = manifest_builders.claim("data", storage_class=f"storage-{release}", size=chart.text("storage.size", "2Gi"))
+    return manifest_builders.stateful_set(name, namespace, pod, service=name, claims=[claim])
 
 
 def mapping(chart: Chart, name: str, spec: Object) -> MutableObject:
@@ -307,21 +265,9 @@ def routes(chart: Chart, name: str) -> list[MutableObject]:
         return []
     release, namespace, suffix = chart.release, chart.namespace, chart.suffix
     port = chart.value("global.proxy.p2p", 15010)
-    listener = {
-        "port": port,
-        "protocol": "TCP",
-        "securityModel": "XFP",
-        "hostBinding": {"namespace": {"from": "SELF"}},
-    }
+    listener, p2p = build_tcp_route(chart, f"{name}-rlpx", f"{name}-rlpx", port, f"{name}.{namespace}:30303")
     rpc = {"hostname": f"{release}rpc.{suffix}", "prefix": "/", "service": f"http://{name}.{namespace}:{HTTP_PORT}"}
-    p2p = {"port": port, "service": f"{name}.{namespace}:30303"}
-    return [
-        manifest_builders.ambassador("Listener", f"{name}-rlpx", namespace, listener),
-        *rpc_mappings(chart, f"{name}-json-rpc", rpc),
-        *(
-            rpc_interfaces.build_tls_hosts(name, namespace, release, suffix)
-            if TOKEN_PROXY in chart.step.patches
-            else ()
-        ),
-        manifest_builders.ambassador("TCPMapping", f"{name}-rlpx", namespace, p2p),
-    ]
+    hosts = (
+        rpc_interfaces.build_tls_hosts(name, namespace, release, suffix) if TOKEN_PROXY in chart.step.patches else []
+    )
+    return [listener, *rpc_mappings(chart, f"{name}-json-rpc", rpc), *hosts, p2p]

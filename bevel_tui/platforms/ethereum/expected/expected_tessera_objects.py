@@ -6,11 +6,21 @@ from collections.abc import Iterator
 
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
-from bevel_tui.platforms.ethereum.expected.expected_objects import (
+from bevel_tui.platforms.common.ledger_manifests import (
     ALPINE_EXT,
+    build_certificate_job,
+    build_host,
+    build_job,
+    build_selector,
+    build_tls_context,
+)
+from bevel_tui.platforms.common.shared_names import whole_name
+from bevel_tui.platforms.ethereum.expected.expected_objects import (
     BESU,
-    HOOKS_IMAGE,
     ChartVariant,
+    cleanup_hook,
+    key_container,
+    label_hook,
     mapping,
     tessera_name,
     tessera_url,
@@ -36,51 +46,31 @@ THIRD_PARTY_PORT = 9080
 
 def tessera(chart: Chart, variant: ChartVariant) -> list[MutableObject]:
     """The objects of the Tessera subchart."""
-    release, namespace = chart.release, chart.namespace
-    name = tessera_name(release)
+    name, namespace = tessera_name(chart.release), chart.namespace
     port = int(chart.value("tessera.tessera.port", 9000))
-    pod_labels = manifest_builders.labels(
-        release, namespace, name="tessera-statefulset", component=variant.name, part_of=name, app=name
-    )
-    objects = [
-        *([shared_charts.storage_class(chart)] if chart.on("tessera.storage.enabled", True) else []),
-        manifest_builders.config_map(
-            f"{name}-tessera-config", namespace, {"tessera-config.json.tmpl": _tessera_config(chart, variant)}
-        ),
-        manifest_builders.hook(_tessera_job(chart, name, "pre-delete"), "pre-delete", delete="hook-succeeded"),
-        manifest_builders.hook(_tessera_job(chart, name, "pre-install"), "pre-install"),
-        manifest_builders.service(
-            name,
-            namespace,
-            selector={
-                "app.kubernetes.io/part-of": name,
-                "app.kubernetes.io/namespace": namespace,
-                "app.kubernetes.io/release": release,
-            },
-            ports=[
-                ("tm-manager", port),
-                ("clientport", 9101),
-                ("tm-tessera-third-part", THIRD_PARTY_PORT),
-                *([] if PRIVATE_DATABASE in chart.step.patches else [("mysql-db", 3306)]),
-            ],
-        ),
-        manifest_builders.stateful_set(
-            name,
-            namespace,
-            _tessera_pod(chart, variant, pod_labels, name, port),
-            service=name,
-            claims=[
-                manifest_builders.claim(
-                    claim, storage_class=f"storage-{release}", size=chart.text(f"tessera.storage.{key}", size)
-                )
-                for claim, key, size in (("data", "size", "1Gi"), ("data-mysql", "dbSize", "1Gi"))
-            ],
-        ),
+    ports = [("tm-manager", port), ("clientport", 9101), ("tm-tessera-third-part", THIRD_PARTY_PORT)]
+    if PRIVATE_DATABASE not in chart.step.patches:
+        ports.append(("mysql-db", 3306))
+    claims = [
+        manifest_builders.claim(claim, storage_class=f"storage-{chart.release}", size=chart.text(path, "1Gi"))
+        for claim, path in (("data", "tessera.storage.size"), ("data-mysql", "tessera.storage.dbSize"))
     ]
-    return [*objects, *_tessera_routes(chart, name, port)]
+    config = {"tessera-config.json.tmpl": _tessera_config(chart, variant)}
+    pod = _tessera_pod(chart, variant, name, port)
+    return [
+        *([shared_charts.storage_class(chart)] if chart.on("tessera.storage.enabled", True) else []),
+        manifest_builders.config_map(f"{name}-tessera-config", namespace, config),
+        *_tessera_hooks(chart, name),
+        manifest_builders.service(name, namespace, selector=build_selector(chart, name), ports=ports),
+        manifest_builders.stateful_set(name, namespace, pod, service=name, claims=claims),
+        *_tessera_routes(chart, name, port),
+    ]
 
 
-def _tessera_pod(chart: Chart, variant: ChartVariant, pod_labels: MutableObject, name: str, port: int) -> MutableObject:
+def _tessera_pod(chart: Chart, variant: ChartVariant, name: str, port: int) -> MutableObject:
+    pod_labels = manifest_builders.labels(
+        chart.release, chart.namespace, name="tessera-statefulset", component=variant.name, part_of=name, app=name
+    )
     # quorum-tessera-node mounts the script only with Vault, but always needs it
     script = variant is BESU or chart.hashicorp or TESSERA_SCRIPT in chart.step.patches
     mounts = {"tessera-keys": "/keys", "data-mysql": "/var/lib/mysql"}
@@ -133,75 +123,33 @@ def _tessera_config(chart: Chart, variant: ChartVariant) -> str:
     )
 
 
-def _tessera_job(chart: Chart, name: str, phase: str) -> MutableObject:
-    if phase == "pre-install":
-        container = f"{name}-keygen"
-        script = [
-            "quorum-genesis-tool --validators 0 --members 1 --bootnodes 0 --tesseraEnabled true"
-            f" --tesseraPassword {chart.text('tessera.tessera.password', 'password')}",
-            f"safeWriteSecret {name} $FOLDER_PATH/member0",
-            f'NEEDLE=""{tessera_url(chart)}""',
-        ]
-    else:
-        container = f"{name}-cleanup"
-        script = [f'jq --arg NEEDLE "{chart.release}"']
-        if chart.on("tessera.tessera.removeKeysOnDelete", True):
-            script.append(f"deleteSecret {name}-keys")
-    install = phase == "pre-install"
-    return manifest_builders.job(
-        f"{name}-{phase}-hook",
-        chart.namespace,
-        manifest_builders.pod(
-            {"app.kubernetes.io/name": f"{phase}-hook", "app.kubernetes.io/instance": chart.release},
-            chart.account,
-            [
-                manifest_builders.container(
-                    container,
-                    HOOKS_IMAGE,
-                    script=script,
-                    env=manifest_builders.env(chart.vault_env) if install and chart.hashicorp else (),
-                    mounts={"scripts-volume": "/scripts"} if install and chart.hashicorp else None,
-                )
-            ],
-            volumes=[shared_charts.scripts_volume()] if install else (),
-        ),
-        backoff=3,
-    )
+def _tessera_hooks(chart: Chart, name: str) -> list[MutableObject]:
+    cleanup = [f'jq --arg NEEDLE "{chart.release}"']
+    if chart.on("tessera.tessera.removeKeysOnDelete", True):
+        cleanup.append(f"deleteSecret {name}-keys")
+    script = [
+        "quorum-genesis-tool --validators 0 --members 1 --bootnodes 0 --tesseraEnabled true"
+        f" --tesseraPassword {chart.text('tessera.tessera.password', 'password')}",
+        f"safeWriteSecret {name} $FOLDER_PATH/member0",
+        f'NEEDLE=""{tessera_url(chart)}""',
+    ]
+    labels, container = label_hook(chart, "pre-install"), key_container(chart, name, script)
+    volumes = [shared_charts.scripts_volume()]
+    return [
+        cleanup_hook(chart, name, cleanup, pull_secret=None),
+        build_job(chart, f"{name}-pre-install-hook", labels, container, hook="pre-install", volumes=volumes),
+    ]
 
 
 def _tessera_routes(chart: Chart, name: str, port: int) -> list[MutableObject]:
     if chart.proxy != "ambassador":
         return []
-    release, namespace = chart.release, chart.namespace
-    host = f"{release}.{chart.suffix}"
+    host, context = f"{chart.release}.{chart.suffix}", f"{chart.release}-tlscontext"
+    route = {"host": host, "prefix": "/", "service": f"{name}.{chart.namespace}:{port}", "tls": context}
     return [
-        manifest_builders.ambassador(
-            "Host",
-            f"{release}-host",
-            namespace,
-            {
-                "hostname": host,
-                "acmeProvider": {"authority": "none"},
-                "requestPolicy": {"insecure": {"action": "Reject"}},
-                "tlsSecret": {"name": "tls-tls-certs", "namespace": namespace},
-            },
-        ),
-        mapping(
-            chart,
-            f"{release}-mapping",
-            {"host": host, "prefix": "/", "service": f"{name}.{namespace}:{port}", "tls": f"{release}-tlscontext"},
-        ),
-        manifest_builders.ambassador(
-            "TLSContext",
-            f"{release}-tlscontext",
-            namespace,
-            {
-                "hosts": [host],
-                "secret": f"tls-tls-certs.{namespace}",
-                "secret_namespacing": True,
-                "min_tls_version": "v1.2",
-            },
-        ),
+        build_host(chart, f"{chart.release}-host", host, "tls-tls-certs"),
+        mapping(chart, f"{chart.release}-mapping", route),
+        build_tls_context(chart, context, host, "tls-tls-certs"),
     ]
 
 
@@ -221,72 +169,38 @@ def tls(chart: Chart, variant: ChartVariant) -> list[MutableObject]:
     release, namespace = chart.release, chart.namespace
     name = chart.text("tls.nameOverride", variant.tls_name)
     ours = variant is BESU or TLS_HOST in chart.step.patches
-    host = f"{release if ours else name}.{chart.suffix}"
-    pod_labels = {"app": name, "app.kubernetes.io/name": name, "app.kubernetes.io/instance": release}
-    mounts = {"certificates": "/certificates", "scripts-volume": "/scripts"}
-    generate = manifest_builders.job(
-        name,
-        namespace,
-        manifest_builders.pod(
-            pod_labels,
-            chart.account,
-            [
-                manifest_builders.container(
-                    "generate-certs",
-                    shared_charts.ALPINE,
-                    script=[
-                        "DNS.1 = ${EXTERNAL_URL}",
-                        f"DNS.2 = {release if 'tls' in release else 'tls-' + release}.{namespace}",
-                        f"DNS.3 = tessera-{release}.{namespace}",
-                        *(_member_names(chart) if CERTIFICATE_NAMES in chart.step.patches else ()),
-                        f"kubectl create secret tls --namespace {namespace} {name}-tls-certs",
-                    ],
-                    env=manifest_builders.env(
-                        {
-                            **chart.vault_env,
-                            "TM_TLS_ENABLED": chart.text("tls.settings.tmTls", "true"),
-                            "CERT_SUBJECT": chart.text(
-                                "tls.settings.certSubject", "CN=DLT Root CA,OU=DLT,O=DLT,L=London,C=GB"
-                            ),
-                            "EXTERNAL_URL": host,
-                            "COMPONENT_NS": namespace,
-                        }
-                    ),
-                    mounts=mounts,
-                )
-            ],
-            init=[
-                manifest_builders.container(
-                    "init-check-certificates",
-                    shared_charts.ALPINE,
-                    script=["# is there a certificate in Vault already?"],
-                    env=manifest_builders.env(chart.vault_env),
-                    mounts=mounts,
-                )
-            ],
-            volumes=[manifest_builders.empty("certificates"), shared_charts.scripts_volume()],
-            pull_secret=chart.value("tls.image.pullSecret"),
-        ),
-        backoff=6,
+    script = [
+        "DNS.1 = ${EXTERNAL_URL}",
+        f"DNS.2 = {whole_name('tls', release)}.{namespace}",
+        f"DNS.3 = tessera-{release}.{namespace}",
+        *(_member_names(chart) if CERTIFICATE_NAMES in chart.step.patches else ()),
+        f"kubectl create secret tls --namespace {namespace} {name}-tls-certs",
+    ]
+    environment = {
+        **chart.vault_env,
+        "TM_TLS_ENABLED": chart.text("tls.settings.tmTls", "true"),
+        "CERT_SUBJECT": chart.text("tls.settings.certSubject", "CN=DLT Root CA,OU=DLT,O=DLT,L=London,C=GB"),
+        "EXTERNAL_URL": f"{release if ours else name}.{chart.suffix}",
+        "COMPONENT_NS": namespace,
+    }
+    image, mounts = shared_charts.ALPINE, {"certificates": "/certificates", "scripts-volume": "/scripts"}
+    check = manifest_builders.container(
+        "init-check-certificates",
+        image,
+        script=["# is there a certificate in Vault already?"],
+        env=manifest_builders.env(chart.vault_env),
+        mounts=mounts,
     )
-    cleanup = manifest_builders.job(
-        f"{name}-cleanup",
-        namespace,
-        manifest_builders.pod(
-            {
-                "app.kubernetes.io/name": f"{variant.name}-tlscert-gen-job-cleanup",
-                "app.kubernetes.io/namespace": namespace,
-            },
-            chart.account,
-            [
-                manifest_builders.container(
-                    "delete-certs",
-                    shared_charts.ALPINE,
-                    script=[f"kubectl delete secret --namespace {namespace} {name}-tls-certs"],
-                )
-            ],
-            restart="Never",
-        ),
-        backoff=3,
+    generate = manifest_builders.container(
+        "generate-certs", image, script=script, env=manifest_builders.env(environment), mounts=mounts
     )
-    return [generate, manifest_builders.hook(cleanup, "pre-delete", delete="hook-succeeded")]
+    delete = [f"kubectl delete secret --namespace {namespace} {name}-tls-certs"]
+    cleanup = manifest_builders.container("delete-certs", image, script=delete)
+    labels = {
+        "app.kubernetes.io/name": f"{variant.name}-tlscert-gen-job-cleanup",
+        "app.kubernetes.io/namespace": namespace,
+    }
+    return [
+        build_certificate_job(chart, name, generate, [check]),
+        shared_charts.cleanup_hook(chart, f"{name}-cleanup", labels, cleanup),
+    ]

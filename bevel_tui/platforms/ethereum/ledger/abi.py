@@ -78,13 +78,13 @@ def encode_arguments(entry: Entry, arguments: Sequence[str]) -> bytes:
     return encode([format_type(parameter) for parameter in parameters], values)
 
 
-def _convert_value(parameter: Entry, value: Any) -> Any:
+def _convert_value(parameter: Entry, value: object) -> object:
     """The value for eth-abi from a text, or from a part of a JSON argument. Raises ValueError."""
     from eth_abi.abi import is_encodable
 
     kind = str(parameter["type"])
     if kind.endswith("]"):
-        converted: Any = [_convert_value(_element_of(parameter), item) for item in _parse_list(value, ())]
+        converted: object = [_convert_value(_element_of(parameter), item) for item in _parse_list(value, ())]
     elif kind == "tuple":
         components = parameter["components"]
         items = _parse_list(value, [component.get("name", "") for component in components])
@@ -98,7 +98,7 @@ def _convert_value(parameter: Entry, value: Any) -> Any:
     return converted
 
 
-def _convert_text(kind: str, text: str) -> Any:
+def _convert_text(kind: str, text: str) -> object:
     if kind.startswith(("uint", "int")):
         if not re.fullmatch(r"-?(0x[0-9a-fA-F]{1,64}|[0-9]{1,78})", text):
             raise ValueError(f"{text[:100]!r} is not a whole number")
@@ -123,7 +123,7 @@ def _convert_text(kind: str, text: str) -> Any:
     return text
 
 
-def _parse_list(value: Any, names: Sequence[str]) -> list[Any]:
+def _parse_list(value: object, names: Sequence[str]) -> list[object]:
     """The items of a JSON array, or of an object with exactly these `names`."""
     try:
         parsed = json.loads(value) if isinstance(value, str) else value
@@ -154,7 +154,7 @@ def decode_values(parameters: Sequence[Entry], data: bytes) -> list[Any]:
     return [_to_json(parameter, value) for parameter, value in zip(parameters, values, strict=True)]
 
 
-def _to_json(parameter: Entry, value: Any) -> Any:
+def _to_json(parameter: Entry, value: Any) -> object:
     if parameter["type"].endswith("]"):
         return [_to_json(_element_of(parameter), item) for item in value]
     if parameter["type"] == "tuple":
@@ -167,20 +167,20 @@ def _to_json(parameter: Entry, value: Any) -> Any:
     return value if isinstance(value, int | str) else str(value)
 
 
-def name_values(parameters: Sequence[Entry], values: Sequence[Any]) -> dict[str, Any] | list[Any]:
+def name_values(parameters: Sequence[Entry], values: Sequence[object]) -> dict[str, object] | list[object]:
     """The values by the names of their parameters, or as a list if one of them has no name."""
     names = [str(parameter.get("name") or "") for parameter in parameters]
     return dict(zip(names, values, strict=True)) if all(names) else list(values)
 
 
-def format_call(name: str, values: Mapping[str, Any] | Iterable[Any]) -> str:
+def format_call(name: str, values: Mapping[str, object] | Iterable[object]) -> str:
     """An event or error in one line, such as ``Stored(id: a1, size: 5)``."""
     if isinstance(values, Mapping):
         return f"{name}({', '.join(f'{key}: {format_value(value)}' for key, value in values.items())})"
     return f"{name}({', '.join(map(format_value, values))})"
 
 
-def format_value(value: Any) -> str:
+def format_value(value: object) -> str:
     """A decoded value in one line. A text has no quotes."""
     return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
 
@@ -231,6 +231,6 @@ class Abi:
         return format_call(entry["name"], name_values(entry.get("inputs", ()), values))
 
 
-def _decode_topic(parameter: Entry, topic: str) -> Any:
+def _decode_topic(parameter: Entry, topic: str) -> object:
     is_hashed = parameter["type"] in ("string", "bytes", "tuple") or parameter["type"].endswith("]")
     return topic if is_hashed else decode_values([parameter], parse_hex(topic))[0]

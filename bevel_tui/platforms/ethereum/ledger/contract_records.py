@@ -89,7 +89,7 @@ async def read_records(network: Network, access: LedgerAccess) -> list[ContractR
         except BevelError as error:
             refusals.append(error)
         else:
-            records += filter(None, map(_parse_config_map, config_maps))
+            records += [record for config_map in config_maps if (record := _parse_config_map(config_map))]
     if refusals and len(refusals) == len(organizations):
         raise refusals[0]
     return sorted(records, key=lambda record: record.block)

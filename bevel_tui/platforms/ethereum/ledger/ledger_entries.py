@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping
 from decimal import Decimal
-from typing import Any
 
 from bevel_tui.platforms.ethereum.ledger.abi import parse_hex
 from bevel_tui.platforms.ethereum.ledger.ledger_methods import KnownContracts
 from bevel_tui.platforms.ethereum.signing import Item, decode, encode
 from bevel_tui.records.ledger import DetailValue, LedgerBlock, LedgerTransaction
+from bevel_tui.records.objects import JsonView
 
 #: addresses to which markers of private transactions go (Besu: PrivacyParameters.java; GoQuorum: common/quorum.go)
 _MARKER_ADDRESSES = frozenset(f"0x{number:040x}" for number in (0x7A, 0x7D, 0x7E))
@@ -24,9 +24,17 @@ def parse_quantity(value: object) -> int:
     return int(str(value), 16)
 
 
+class _RpcObject(JsonView):
+    """A block, a transaction or a receipt."""
+
+    def quantity(self, name: str) -> int:
+        """An optional quantity, which is 0 by default."""
+        return parse_quantity(self.get(name) or "0x0")
+
+
 def parse_transaction(
-    transaction: Mapping[str, Any],
-    receipt: Mapping[str, Any] | None,
+    document: Mapping[str, object],
+    receipt: Mapping[str, object] | None,
     *,
     quorum: bool,
     known: KnownContracts | None = None,
@@ -35,79 +43,83 @@ def parse_transaction(
 
     Raises ValueError, KeyError or TypeError for other JSON.
     """
-    known = known or KnownContracts()
-    data = str(transaction.get("input") or "0x")
-    receiver = str(transaction.get("to") or "")
-    value = parse_quantity(transaction.get("value") or "0x0")
-    status = str((receipt or {}).get("status") or "")
-    is_marker = receiver.lower() in _MARKER_ADDRESSES
-    is_private = is_marker or (quorum and parse_quantity(transaction.get("v") or "0x0") in _PRIVATE_V)
-    method, arguments = "", tuple[str, ...]()
-    if is_private:
-        kind = "private transaction"
-    elif not receiver:
-        kind = "contract creation"
-    elif len(data) >= 10:
-        method, arguments = known.describe_call(receiver, data)
-        kind = method if "(" in method else f"call {method}"
-    else:
-        kind = "transfer"
-    if name := known.find_name(receiver or str((receipt or {}).get("contractAddress"))):
-        kind = f"{name}: {kind}"
-    details: dict[str, DetailValue] = {
-        "block": str(parse_quantity(transaction["blockNumber"])),
-        "position": str(parse_quantity(transaction.get("transactionIndex") or "0x0")),
-        "from": str(transaction.get("from") or ""),
-        "to": receiver or "a new contract",
-        "value": _format_value(value),
-    }
-    if is_private:
-        details["private"] = f"the payload is stored in the transaction managers as {data}"
-    if method:
-        details["method"] = method
-    if arguments:
-        details["arguments"] = arguments
-    if receipt is None:
-        details["gas"] = str(parse_quantity(transaction["gas"]))
-    else:
-        details |= _describe_receipt(transaction, receipt, known)
-    details["gas price"] = f"{parse_quantity(transaction.get('gasPrice') or '0x0')} wei"
-    details["nonce"] = str(parse_quantity(transaction.get("nonce") or "0x0"))
-    if len(data) > 2 and not is_private:
-        rest = f" ... ({len(data) // 2 - 1} bytes)" if len(data) > _SHOWN_INPUT else ""
-        details["input"] = data[:_SHOWN_INPUT] + rest
+    known, transaction, result = known or KnownContracts(), _RpcObject(document), _RpcObject(receipt)
+    receiver = transaction.text("to")
+    is_private = receiver.lower() in _MARKER_ADDRESSES or (quorum and transaction.quantity("v") in _PRIVATE_V)
+    kind, purpose = _describe_purpose(transaction, known, is_private=is_private)
+    name = known.find_name(receiver or result.text("contractAddress"))
+    valid, status = _read_outcome(result)
     return LedgerTransaction(
         id=str(transaction["hash"]),
-        kind=kind,
-        sender=str(transaction.get("from") or ""),
-        valid=None if not status else parse_quantity(status) == 1,
-        status="" if not status else "succeeded" if parse_quantity(status) == 1 else "reverted",
-        details=details,
+        kind=f"{name}: {kind}" if name else kind,
+        sender=transaction.text("from"),
+        valid=valid,
+        status=status,
+        details={
+            "block": str(parse_quantity(transaction["blockNumber"])),
+            "position": str(transaction.quantity("transactionIndex")),
+            "from": transaction.text("from"),
+            "to": receiver or "a new contract",
+            "value": _format_value(transaction.quantity("value")),
+            **purpose,
+            **_describe_receipt(transaction, result, known),
+            "gas price": f"{transaction.quantity('gasPrice')} wei",
+            "nonce": str(transaction.quantity("nonce")),
+            **({} if is_private else _describe_input(transaction.text("input"))),
+        },
     )
 
 
-def _describe_receipt(
-    transaction: Mapping[str, Any], receipt: Mapping[str, Any], known: KnownContracts
-) -> dict[str, DetailValue]:
+def _describe_purpose(
+    transaction: _RpcObject, known: KnownContracts, *, is_private: bool
+) -> tuple[str, dict[str, DetailValue]]:
+    """The kind of a transaction, and the details that only this kind has."""
+    receiver, data = transaction.text("to"), transaction.text("input") or "0x"
+    if is_private:
+        return "private transaction", {"private": f"the payload is stored in the transaction managers as {data}"}
+    if not receiver:
+        return "contract creation", {}
+    if len(data) < 10:
+        return "transfer", {}
+    method, arguments = known.describe_call(receiver, data)
+    kind = method if "(" in method else f"call {method}"
+    return kind, {"method": method, "arguments": arguments} if arguments else {"method": method}
+
+
+def _read_outcome(receipt: _RpcObject) -> tuple[bool | None, str]:
+    if not receipt.flag("status"):
+        return None, ""
+    return (True, "succeeded") if receipt.quantity("status") == 1 else (False, "reverted")
+
+
+def _describe_input(data: str) -> dict[str, DetailValue]:
+    if len(data) > _SHOWN_INPUT:
+        return {"input": f"{data[:_SHOWN_INPUT]} ... ({len(data) // 2 - 1} bytes)"}
+    return {"input": data} if len(data) > 2 else {}
+
+
+def _describe_receipt(transaction: JsonView, receipt: JsonView, known: KnownContracts) -> dict[str, DetailValue]:
+    gas = parse_quantity(transaction["gas"])
+    if not receipt:
+        return {"gas": str(gas)}
     details: dict[str, DetailValue] = {}
-    if receipt.get("contractAddress"):
-        details["new contract"] = str(receipt["contractAddress"])
-    details["gas used"] = f"{parse_quantity(receipt['gasUsed'])} of {parse_quantity(transaction['gas'])}"
-    if logs := receipt.get("logs"):
+    if address := receipt.text("contractAddress"):
+        details["new contract"] = address
+    details["gas used"] = f"{parse_quantity(receipt['gasUsed'])} of {gas}"
+    if logs := receipt.parts("logs"):
         details["events"] = tuple(_describe_log(log, known) for log in logs)
-    if receipt.get("revertReason"):
-        abi = known.find_abi(str(transaction.get("to") or ""))
-        details["revert reason"] = abi.describe_revert(str(receipt["revertReason"]))
+    if reason := receipt.text("revertReason"):
+        details["revert reason"] = known.find_abi(transaction.text("to")).describe_revert(reason)
     return details
 
 
-def _describe_log(log: Mapping[str, Any], known: KnownContracts) -> str:
+def _describe_log(log: JsonView, known: KnownContracts) -> str:
     address = log["address"]
-    event = known.describe_event(address, log["topics"], str(log.get("data") or ""))
+    event = known.describe_event(address, log["topics"], log.text("data"))
     return f"{known.find_name(address) or address}: {event}"
 
 
-def list_contract_addresses(transactions: Iterable[Any], receipts: Iterable[Mapping[str, Any]]) -> Iterator[str]:
+def list_contract_addresses(transactions: Iterable[object], receipts: Iterable[Mapping[str, object]]) -> Iterator[str]:
     """The contracts that transactions call or create."""
     for transaction in transactions:
         if isinstance(transaction, Mapping) and transaction.get("to") and len(transaction.get("input") or "") >= 10:
@@ -123,8 +135,8 @@ def _format_value(wei: int) -> str:
 
 
 def parse_block(
-    block: Mapping[str, Any],
-    receipts: Mapping[str, Mapping[str, Any]],
+    document: Mapping[str, object],
+    receipts: Mapping[str, Mapping[str, object]],
     *,
     quorum: bool,
     proposer: str = "",
@@ -135,8 +147,8 @@ def parse_block(
 
     Raises ValueError, KeyError or TypeError for other JSON.
     """
-    known = known or KnownContracts()
-    entries: Sequence[Any] = block.get("transactions") or ()
+    known, block = known or KnownContracts(), _RpcObject(document)
+    entries = block.get("transactions") or ()
     return LedgerBlock(
         number=parse_quantity(block["number"]),
         hash=str(block["hash"]),
@@ -150,15 +162,15 @@ def parse_block(
             for entry in entries
         ),
         details={
-            "parent": str(block.get("parentHash") or ""),
-            "gas used": f"{parse_quantity(block.get('gasUsed') or '0x0')} of {parse_quantity(block.get('gasLimit') or '0x0')}",
-            "size": f"{parse_quantity(block.get('size') or '0x0')} bytes",
-            "state root": str(block.get("stateRoot") or ""),
+            "parent": block.text("parentHash"),
+            "gas used": f"{block.quantity('gasUsed')} of {block.quantity('gasLimit')}",
+            "size": f"{block.quantity('size')} bytes",
+            "state root": block.text("stateRoot"),
         },
     )
 
 
-def recover_clique_signer(header: Mapping[str, Any]) -> str:
+def recover_clique_signer(header: Mapping[str, object]) -> str:
     """The address that sealed a Clique block (EIP-225). Raises ValueError, KeyError or TypeError for other headers."""
     extra = parse_hex(header["extraData"])
     if len(extra) < 32 + 65:
@@ -166,7 +178,7 @@ def recover_clique_signer(header: Mapping[str, Any]) -> str:
     return _recover_signer(_encode_header(header, extra[:-65]), extra[-65:])
 
 
-def recover_istanbul_signer(header: Mapping[str, Any]) -> str:
+def recover_istanbul_signer(header: Mapping[str, object]) -> str:
     """The address that sealed a block of GoQuorum's IBFT. Empty if the header has no such seal.
 
     The method that names it belongs to the API for votes, which closed nodes do not publish. The seal signs the hash of
@@ -184,7 +196,7 @@ def recover_istanbul_signer(header: Mapping[str, Any]) -> str:
     return _recover_signer(keccak(_encode_header(header, extra[:32] + encode([validators, b"", []]))), seal)
 
 
-def _encode_header(header: Mapping[str, Any], extra: bytes) -> bytes:
+def _encode_header(header: Mapping[str, object], extra: bytes) -> bytes:
     """The header in RLP, with `extra` instead of its own extra data."""
     names = ("parentHash", "sha3Uncles", "miner", "stateRoot", "transactionsRoot", "receiptsRoot", "logsBloom")
     numbers = ("difficulty", "number", "gasLimit", "gasUsed", "timestamp")

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import AsyncGenerator, Iterator, Sequence
+from collections.abc import AsyncGenerator, Iterator, Mapping, Sequence
 from contextlib import aclosing
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from bevel_tui.platforms.common.access.ledger_access import LedgerAccess, NodeAccess
@@ -29,28 +30,21 @@ from bevel_tui.records.text.shell import read_script
 _CONTRACT = re.compile(r'"(?:to|contractAddress)": ?"(0x[0-9a-fA-F]{40})"')
 
 
-async def follow_in_pods(
+def follow_in_pods(
     network: Network, access: LedgerAccess, nodes: Sequence[NodeAccess], query: LedgerQuery, entry: str = ""
 ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
     """As `LedgerReader.follow`. With `entry`, the only block is the one with this number or hash, or with this
     transaction. Raises PodUnavailable."""
-    proposers = Proposers(network)
-
-    def follow_cluster(cluster_nodes: Sequence[NodeAccess]) -> AsyncGenerator[NodeHeight | LedgerBlock]:
-        return _follow_cluster(network, access, cluster_nodes, query, entry, proposers)
-
-    async with aclosing(follow_clusters(access, nodes, follow_cluster)) as entries:
-        async for read_entry in entries:
-            yield read_entry
+    return follow_clusters(access, nodes, partial(_follow_cluster, network, access, query, entry, Proposers(network)))
 
 
 async def _follow_cluster(
     network: Network,
     access: LedgerAccess,
-    nodes: Sequence[NodeAccess],
     query: LedgerQuery,
     entry: str,
     proposers: Proposers,
+    nodes: Sequence[NodeAccess],
 ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
     environment = {
         "NODES": " ".join(node.endpoint.service for node in nodes),
@@ -103,7 +97,7 @@ class _PodReport:
             yield from self._finish_block(argument, text)
 
     def _finish_block(self, number: str, text: str) -> Iterator[NodeHeight | LedgerBlock]:
-        receipts: dict[str, Any] = {}
+        receipts: dict[str, Mapping[str, object]] = {}
         problem = ""
         try:
             for batch in self._receipts:
@@ -137,7 +131,7 @@ def _describe_failure(text: str) -> str:
     return f"JSON-RPC error {error.get('code')}" if isinstance(error, dict) else "the node does not have it"
 
 
-def _parse_json(text: str) -> Any:
+def _parse_json(text: str) -> object:
     """The JSON of an answer. None if the node did not answer."""
     try:
         return json.loads(text)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from typing import Any
 
 from bevel_tui.platforms.ethereum.ledger.ledger_entries import (
     parse_block,
@@ -42,7 +41,7 @@ class Proposers:
             self._validators[str(identity).lower()] = endpoint
 
     def build_block(
-        self, block: Mapping[str, Any], receipts: Mapping[str, Mapping[str, Any]], known: KnownContracts
+        self, block: Mapping[str, object], receipts: Mapping[str, Mapping[str, object]], known: KnownContracts
     ) -> LedgerBlock:
         """The block with its proposer. `receipts` are by hash of the transaction.
 
@@ -59,7 +58,7 @@ class Proposers:
             organization="" if validator is None else validator.organization,
         )
 
-    def _find_address(self, block: Mapping[str, Any]) -> str:
+    def _find_address(self, block: Mapping[str, object]) -> str:
         """The address that proposed a block. Empty for the first block.
 
         With QBFT and IBFT 2.0 it is the header's coinbase (Besu: BftCoinbaseValidationRule; GoQuorum: qbft/engine). With

@@ -24,6 +24,7 @@ from bevel_tui.platforms.ethereum.ledger.ledger_methods import KnownContracts
 from bevel_tui.platforms.ethereum.ledger.ledger_pod_reader import follow_in_pods
 from bevel_tui.platforms.ethereum.ledger.ledger_proposers import Proposers
 from bevel_tui.platforms.ethereum.ledger.ledger_requests import allow_long_answers, request_batch
+from bevel_tui.platforms.ethereum.names import name_node
 from bevel_tui.reachability.joined_streams import join_streams
 from bevel_tui.reachability.protocols.http_exchange import ResponseTooLongError
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
@@ -31,6 +32,7 @@ from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.reachability.protocols.websocket import receive_messages
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
 from bevel_tui.records.network import Network
+from bevel_tui.records.objects import JsonView
 
 #: seconds between two requests to a node without a WebSocket, and their number before another attempt to connect to it
 _PAUSE, _POLLS = 1.0, 30
@@ -48,54 +50,14 @@ async def follow(
     """Yield the height of every node after each change, and each block once."""
     nodes = await access.nodes("json-rpc")
     if all(node.target is None for node in nodes):
-        async with aclosing(follow_in_pods(network, access, nodes, query)) as entries:
+        phases = [follow_in_pods(network, access, nodes, query)]
+    else:
+        cursor = _Cursor(ChainReader(network, access, nodes), query)
+        phases = [cursor.read_present(), cursor.watch(access)] if query.follow else [cursor.read_present()]
+    for phase in phases:
+        async with aclosing(phase) as entries:
             async for entry in entries:
                 yield entry
-        return
-    chain = ChainReader(network, access, nodes)
-    cursor = _Cursor(chain, query)
-    heights: dict[str, NodeHeight] = {}
-    answering: list[tuple[NodeAccess, NodeHeight]] = []
-    async with aclosing(join_streams([chain.meet_node(node) for node in chain.nodes])) as answers:
-        async for node, height in answers:
-            heights[node.endpoint.id] = height
-            yield height
-            if height.height is not None:
-                answering.append((node, height))
-    for node, height in sorted(answering, key=lambda answer: -(answer[1].height or 0)):
-        await cursor.compare_chain(node, height)
-        async with aclosing(cursor.advance(node, height)) as blocks:
-            async for block in blocks:
-                yield block
-        if (reported := cursor.add_problem(node, height)) != height:
-            heights[node.endpoint.id] = reported
-            yield reported
-    if not query.follow:
-        return
-    sockets = {
-        (node.endpoint.cluster, node.endpoint.organization, node.endpoint.release): node
-        for node in await access.nodes("ws")
-    }
-    watches = [
-        _watch_node(
-            access, node, sockets.get((node.endpoint.cluster, node.endpoint.organization, node.endpoint.release))
-        )
-        for node in chain.nodes
-    ]
-    async with aclosing(join_streams(watches)) as answers:
-        async for node, height in answers:
-            if height.height is not None and heights[node.endpoint.id].height is None:
-                await chain.identify(node)  # the node has just started
-                await cursor.compare_chain(node, height)
-            if (reported := cursor.add_problem(node, height)) != heights[node.endpoint.id]:
-                heights[node.endpoint.id] = reported
-                yield reported
-            async with aclosing(cursor.advance(node, height)) as blocks:
-                async for block in blocks:
-                    yield block
-            if (reported := cursor.add_problem(node, height)) != heights[node.endpoint.id]:
-                heights[node.endpoint.id] = reported
-                yield reported
 
 
 class _Cursor:
@@ -109,6 +71,42 @@ class _Cursor:
         #: the node that had most blocks at the start, and the problem of each node with another chain than it
         self._reference: NodeAccess | None = None
         self._forks: dict[str, str] = {}
+        #: the last yielded height of each node
+        self._heights: dict[str, NodeHeight] = {}
+
+    async def read_present(self) -> AsyncGenerator[NodeHeight | LedgerBlock]:
+        """Yield the height of every node, and then the wanted blocks that exist. The node with most blocks is asked first."""
+        answering: list[tuple[NodeAccess, NodeHeight]] = []
+        async with aclosing(self._chain.meet_nodes()) as answers:
+            async for node, height in answers:
+                self._heights[node.endpoint.id] = height
+                yield height
+                if height.height is not None:
+                    answering.append((node, height))
+        for node, height in sorted(answering, key=lambda answer: -(answer[1].height or 0)):
+            await self.compare_chain(node, height)
+            async with aclosing(self.advance(node, height)) as blocks:
+                async for block in blocks:
+                    yield block
+            if changed := self.update_height(node, height):
+                yield changed
+
+    async def watch(self, access: LedgerAccess) -> AsyncGenerator[NodeHeight | LedgerBlock]:
+        """Yield new blocks and changed heights, without an end."""
+        sockets = {name_node(socket.endpoint): socket for socket in await access.nodes("ws")}
+        watches = [_watch_node(access, node, sockets.get(name_node(node.endpoint))) for node in self._chain.nodes]
+        async with aclosing(join_streams(watches)) as answers:
+            async for node, height in answers:
+                if height.height is not None and self._heights[node.endpoint.id].height is None:
+                    await self._chain.identify(node)  # the node has just started
+                    await self.compare_chain(node, height)
+                if changed := self.update_height(node, height):
+                    yield changed
+                async with aclosing(self.advance(node, height)) as blocks:
+                    async for block in blocks:
+                        yield block
+                if changed := self.update_height(node, height):
+                    yield changed
 
     async def compare_chain(self, node: NodeAccess, height: NodeHeight) -> None:
         """Note whether the newest block of a node differs from that of the first compared node. Such a node is not behind."""
@@ -142,10 +140,14 @@ class _Cursor:
             wanted = "blocks" if self._next is None else f"block {self._next}"
             self._problems[node.endpoint.id] = f"{wanted} cannot be read: {error.words}"
 
-    def add_problem(self, node: NodeAccess, height: NodeHeight) -> NodeHeight:
-        """The height of a node with the reason why the node has not sent the next block."""
+    def update_height(self, node: NodeAccess, height: NodeHeight) -> NodeHeight | None:
+        """The height of a node with the reason why it has not sent the next block. None if both were yielded already."""
         problem = self._forks.get(node.endpoint.id) or self._problems.get(node.endpoint.id, "")
-        return replace(height, problem=height.problem or problem)
+        height = replace(height, problem=height.problem or problem)
+        if height == self._heights[node.endpoint.id]:
+            return None
+        self._heights[node.endpoint.id] = height
+        return height
 
 
 async def read(
@@ -157,9 +159,13 @@ async def read(
         return None
     if all(node.target is None for node in chain.nodes):
         return await _read_in_pod(network, access, chain.nodes, name)
+    return await _read_at_nodes(chain, name)
+
+
+async def _read_at_nodes(chain: ChainReader, name: str) -> LedgerBlock | LedgerTransaction | None:
     problems: list[str] = []
     answering_nodes: list[NodeAccess] = []
-    async with aclosing(join_streams([chain.meet_node(node) for node in chain.nodes])) as answers:
+    async with aclosing(chain.meet_nodes()) as answers:
         async for node, height in answers:
             if height.height is None:
                 problems.append(f"{node.endpoint.release}: {height.problem}")
@@ -212,7 +218,7 @@ class ChainReader:
         async def read_time(number: int) -> float:
             header = (await request_batch(node, [("eth_getBlockByNumber", [hex(number), False])], required=True))[0]
             with _parsing(node):
-                return float(parse_quantity((header or {}).get("timestamp") or "0x0"))
+                return float(parse_quantity(JsonView(header).get("timestamp") or "0x0"))
 
         first = await find_first_block(read_time, newest, query.since)
         return first if await read_time(first) >= query.since else newest + 1
@@ -224,14 +230,14 @@ class ChainReader:
             for block in await _request_blocks(node, "eth_getBlockByNumber", numbers):
                 if block is None:
                     raise ProbeError("answer", "the node does not have it")
-                yield await self.complete_block(node, block)
+                yield await self.complete_block(node, JsonView(block))
 
     async def read_entry(self, node: NodeAccess, name: str) -> LedgerBlock | LedgerTransaction | None:
         """The block with this number or hash, or the transaction with this hash, if a node has it. Raises ProbeError."""
         method, key = ("eth_getBlockByNumber", hex(int(name))) if name.isdigit() else ("eth_getBlockByHash", name)
         (block,) = await _request_blocks(node, method, [key])
         if block is not None:
-            return await self.complete_block(node, block)
+            return await self.complete_block(node, JsonView(block))
         if name.isdigit():
             return None
         requests = [("eth_getTransactionByHash", [name]), ("eth_getTransactionReceipt", [name])]
@@ -242,7 +248,7 @@ class ChainReader:
             await self._look_up(list_contract_addresses([transaction], [receipt or {}]))
             return parse_transaction(transaction, receipt, quorum=self.is_quorum, known=self._known)
 
-    async def complete_block(self, node: NodeAccess, block: Mapping[str, Any]) -> LedgerBlock:
+    async def complete_block(self, node: NodeAccess, block: JsonView) -> LedgerBlock:
         """The block with the results of its transactions and its proposer. Raises ProbeError."""
         with _parsing(node):
             hashes = [str(entry["hash"]) for entry in block["transactions"] if isinstance(entry, Mapping)]
@@ -252,8 +258,11 @@ class ChainReader:
             await self._look_up(list_contract_addresses(block["transactions"], receipts.values()))
             return self.proposers.build_block(block, receipts, self._known)
 
-    async def meet_node(self, node: NodeAccess) -> AsyncGenerator[tuple[NodeAccess, NodeHeight]]:
-        """Yield the height of a node once, after it has told its key."""
+    def meet_nodes(self) -> AsyncGenerator[tuple[NodeAccess, NodeHeight]]:
+        """Yield the height of each node once, after it has told its key."""
+        return join_streams([self._meet_node(node) for node in self.nodes])
+
+    async def _meet_node(self, node: NodeAccess) -> AsyncGenerator[tuple[NodeAccess, NodeHeight]]:
         height = await _ask_height(node)
         if height.height is not None:
             await self.identify(node)

@@ -15,6 +15,7 @@ from bevel_tui.platforms.common.access.ledger_access import NodeAccess
 from bevel_tui.reachability.protocols.http import http, must_be_served, quote_response
 from bevel_tui.reachability.protocols.http_exchange import ResponseTooLongError
 from bevel_tui.reachability.protocols.streams import ProbeError
+from bevel_tui.records.objects import JsonView
 
 #: requests in one batch; Besu accepts 1024 (--rpc-http-max-batch-size)
 BATCH = 200
@@ -60,12 +61,12 @@ async def request_batch(node: NodeAccess, requests: Sequence[Request], *, requir
     return results
 
 
-def _describe_error(answer: Mapping[str, Any]) -> str:
+def _describe_error(answer: Mapping[str, object]) -> str:
     error = answer.get("error")
     return f"{error.get('message')} ({error.get('code')})" if isinstance(error, Mapping) else "no answer"
 
 
-async def send_batch(node: NodeAccess, batch: Sequence[Request]) -> list[Mapping[str, Any]]:
+async def send_batch(node: NodeAccess, batch: Sequence[Request]) -> list[JsonView]:
     """The answer to each request; empty if the node has left it out. Raises ProbeError."""
     if node.target is None:
         raise ProbeError("unreachable", f"only pods in {node.endpoint.cluster} can reach {node.endpoint.release}")
@@ -95,4 +96,4 @@ async def send_batch(node: NodeAccess, batch: Sequence[Request]) -> list[Mapping
     except (ValueError, TypeError, KeyError, RecursionError):
         message = f"{node.endpoint.release} is not responding as an Ethereum node"
         raise ProbeError("answer", message, evidence=quote_response(response, node.target)) from None
-    return [answers.get(number, {}) for number in range(len(calls))]
+    return [JsonView(answers.get(number)) for number in range(len(calls))]

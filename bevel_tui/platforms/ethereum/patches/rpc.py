@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable
-from pathlib import Path
 
 from bevel_tui.platforms import ethereum
+from bevel_tui.platforms.common.patches.replacements import with_script
 from bevel_tui.platforms.ethereum import rpc_interfaces
 from bevel_tui.platforms.ethereum.rpc_interfaces import BESU_ALL_APIS, IPC_FOLDER, IPC_PATH, TOKEN_PORT
 from bevel_tui.records.chart_files import (
@@ -53,7 +53,7 @@ def _add_proxy(tree: Tree, *, with_token: bool) -> Tree:
     tree = replace_in(
         tree, _SERVICE, r"^( +)- name: metrics\n", _format_items(entries) + r"\g<0>", what="a port for metrics"
     )
-    return {**tree, _SCRIPT: Path(ethereum.__file__).with_name("rpc_proxy.js").read_bytes()}
+    return with_script(tree, ethereum.__file__, "rpc_proxy.js")
 
 
 @define_patch(rpc_interfaces.RPC_PROXY, "besu-node", "quorum-node")

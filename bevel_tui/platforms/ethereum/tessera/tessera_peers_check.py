@@ -44,6 +44,10 @@ class Manager:
     keys: frozenset[str]
     known: frozenset[str]
 
+    def list_unknown(self, managers: Iterable[Manager]) -> list[Manager]:
+        """The managers with a key that this one does not know."""
+        return [other for other in managers if not other.keys <= self.known | self.keys]
+
 
 def questions(endpoints: Sequence[Endpoint]) -> list[HostQuestion]:
     """The requests of a pod in the endpoints' own cluster."""
@@ -98,28 +102,21 @@ def compare(
     problems = [
         _report_unknown_managers(manager, missing, certificate_names)
         for manager in cluster_managers
-        if (
-            missing := [
-                other_manager
-                for other_manager in answering_managers
-                if not other_manager.keys <= manager.known | manager.keys
-            ]
-        )
+        if (missing := manager.list_unknown(answering_managers))
     ]
-    if problems:
-        return problems
-    summary = (
-        f"the transaction managers in {only} are connected to all {len(answering_managers)} managers in the network"
+    return problems or [_report_connected(only, cluster_managers, len(answering_managers))]
+
+
+def _report_connected(cluster: str, managers: Sequence[Manager], total: int) -> CheckResult:
+    return CheckResult(
+        id=MANAGERS,
+        cluster=cluster,
+        target=f"the transaction managers of {cluster}",
+        status="ok",
+        summary=f"the transaction managers in {cluster} are connected to all {total} managers in the network",
+        evidence=tuple(f"{manager.endpoint.url}: {len(manager.known | manager.keys)} keys" for manager in managers),
+        vantage=cluster,
     )
-    evidence = tuple(
-        f"{manager.endpoint.url}: {len(manager.known | manager.keys)} keys" for manager in cluster_managers
-    )
-    target = f"the transaction managers of {only}"
-    return [
-        CheckResult(
-            id=MANAGERS, cluster=only, target=target, status="ok", summary=summary, evidence=evidence, vantage=only
-        )
-    ]
 
 
 def _find_uncertified_hosts(managers: Iterable[Manager], shown: Mapping[str, Sequence[str]]) -> list[str]:
@@ -187,4 +184,4 @@ def _read_answers(report: PodReport, endpoint: Endpoint) -> list[str]:
 
 
 def _split_keys(text: str) -> frozenset[str]:
-    return frozenset(filter(None, text.split(",")))
+    return frozenset(text.split(",")) - {""}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.platforms import indy
+from bevel_tui.platforms.common.patches.replacements import indent_lines
 from bevel_tui.platforms.indy.expected_objects import GENESIS_ONCE, KEYS_OF_ONE_RUN, REGISTERED_ONCE
 from bevel_tui.records.chart_files import Tree, replace_in_templates
 from bevel_tui.records.patches import define_patch
@@ -15,11 +16,6 @@ _KEY_FUNCTIONS = "namespace={{ .Release.Namespace }}\n" + read_script(indy.__fil
 _REGISTRATION = read_script(indy.__file__, "register_once.sh")
 
 
-def _indent_lines(text: str) -> str:
-    """A replacement text, with the indentation of the replaced line."""
-    return "\n".join(rf"\1{line}" for line in text.strip("\n").replace("\\", r"\\").split("\n"))
-
-
 @define_patch(KEYS_OF_ONE_RUN, "indy-key-mgmt")
 def keys_of_one_run(tree: Tree) -> Tree:
     """Let an interrupted keys Job continue with the keys of its first run.
@@ -30,7 +26,7 @@ def keys_of_one_run(tree: Tree) -> Tree:
     tree = replace_in_templates(
         tree,
         r'^( +)(echo "Generating the secrets for each identity")$',
-        rf"{_indent_lines(_KEY_FUNCTIONS)}\n\1\2",
+        rf"{indent_lines(_KEY_FUNCTIONS)}\n\1\2",
         what="the line before the first identity",
     )
     return replace_in_templates(
@@ -76,6 +72,6 @@ def registered_once(tree: Tree) -> Tree:
     return replace_in_templates(
         tree,
         r"^( +)(\./home/indy-ledger\.sh .*);$",
-        _indent_lines(_REGISTRATION).replace("CALL", r"\2"),
+        indent_lines(_REGISTRATION).replace("CALL", r"\2"),
         what="calls of indy-ledger.sh",
     )

@@ -8,7 +8,7 @@ from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import (
     TESSERA_TABLES,
     TLS_HOST,
 )
-from bevel_tui.records.chart_files import Tree, replace_in_templates
+from bevel_tui.records.chart_files import Tree, replace_in, replace_in_templates
 from bevel_tui.records.patches import define_patch
 
 
@@ -34,15 +34,14 @@ def tessera_script(tree: Tree) -> Tree:
     certificates-init always loads the script and fails if the file does not exist. With a Vault type other than
     hashicorp, the script's functions do nothing. [quorum-tessera-node/templates/statefulset.yaml]
     """
-    place = "charts/quorum-tessera-node/templates/statefulset.yaml"
-    part = replace_in_templates(
-        {path: content for path, content in tree.items() if path == place},
+    return replace_in(
+        tree,
+        "charts/quorum-tessera-node/templates/statefulset.yaml",
         r'^\{\{- if eq \.Values\.global\.vault\.type "hashicorp" \}\}\n((?:(?!\{\{-).*\n)+?)\{\{- end \}\}\n',
         r"\1",
         what="conditions on hashicorp in quorum-tessera-node's StatefulSet",
         times=3,
     )
-    return {**tree, **part}
 
 
 @define_patch(TESSERA_TABLES, "quorum-node")
