@@ -80,7 +80,7 @@ def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> 
     for broken in health.broken_links:
         if broken.link == "requests" and are_requests_explained:
             continue
-        if broken.state.is_only_unready:
+        if broken.state.is_only_unready and broken.state.node.organization in health.blocked:
             yield _report_lost_readiness(snapshot, broken.state)
         elif broken.link in {"pod", "program"} and broken.state.pod:
             yield from _report_hang(snapshot, network, broken.state)
@@ -127,7 +127,7 @@ def _quote_timeouts(snapshot: Snapshot, network: NetworkFacts, state: NodeState)
 
 
 def _report_lost_readiness(snapshot: Snapshot, state: NodeState) -> Finding:
-    """The node is not starting, so its log's newest complaint counts at once. The rule for all pods waits for a slow start."""
+    """The rule for all pods waits for a slow start. This node has worked and its clients fail, so its newest complaint counts at once."""
     namespace, complaints = state.node.namespace, _list_complaints(snapshot, state)[-3:]
     cause, remedy = f"Node {describe_failures([state])}, so it gets no requests.", ""
     if complaints:
