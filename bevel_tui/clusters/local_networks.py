@@ -16,6 +16,7 @@ from pydantic import BaseModel, ValidationError
 from bevel_tui import locations
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network
+from bevel_tui.records.text import text_files
 
 EngineName = Literal["docker", "podman"]
 
@@ -111,8 +112,8 @@ def read_local_network(name: str) -> LocalNetwork | None:
     if not re.fullmatch(_NAME, name) or not os.path.isfile(path):  # noqa: PTH113 - it accepts a name that is too long
         return None
     try:
-        return LocalNetwork.model_validate_json(path.read_bytes())
-    except ValidationError:
+        return LocalNetwork.model_validate_json(text_files.read_bytes(path, text_files.MIB))
+    except (ValidationError, text_files.TooLargeError):
         remedy = f"Delete the clusters that `kind get clusters` lists for {name}, and then the folder {path.parent}."
         raise BevelError(Code.LOCAL, f"{path} does not describe local clusters.", remedy=remedy) from None
 

@@ -9,6 +9,7 @@ from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.operations.deploy.install.wait_for_bundle import wait_for_content
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.plan.ownership import senders
 from bevel_tui.plan.private_material_filter import Material, extract, recode_data
 from bevel_tui.records.errors import BevelError, Code
@@ -54,7 +55,9 @@ def _is_in_place(ctx: RunContext, step: HandoffStep) -> bool:
     def is_as_planned(step_id: str) -> bool:
         return step_id in ctx.decisions and ctx.decisions[step_id].action == "none"
 
-    is_target_current = step.target_step is not None and is_as_planned(step.target_step)
+    # a release that may still be upgraded for one followed file needs all of its files
+    target = str(step.target_step)
+    is_target_current = is_as_planned(target) and not may_change(ctx.decisions[target])
     if is_target_current and (step.policy == "frozen" or not _has_source_changed(ctx, step)):
         return True
     return step.target_object is not None and is_as_planned(step.id) and not _has_source_changed(ctx, step)
