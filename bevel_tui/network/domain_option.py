@@ -39,9 +39,9 @@ def _parse_options(domains: Iterable[str], names: list[str]) -> tuple[dict[str, 
         elif cluster not in names:
             raise _usage_error(f"--domain {option}: cluster {cluster} is unknown.", names)
         elif cluster in chosen_domains:
-            raise _usage_error(f"--domain {option}: cluster {cluster} is twice.", names)
+            raise _usage_error(f"--domain {option}: cluster {cluster} is named twice.", names)
         elif not domain:
-            raise _usage_error(f"--domain {option}: cluster {cluster} is without a domain.", names)
+            raise _usage_error(f"--domain {option}: cluster {cluster} has no domain.", names)
         else:
             chosen_domains[cluster] = domain
     return chosen_domains, default_domain

@@ -194,7 +194,11 @@ def _join_by_operator(contents: Iterable[tuple[Iterable[str], str]]) -> dict[str
     for names, content in contents:
         for name in names:
             parts.setdefault(name, {})[content] = None
-    return {name: join_names(own, most=4) if len(own) > 4 else ", ".join(own) for name, own in parts.items()}
+    return {name: _abbreviate(own_parts) for name, own_parts in parts.items()}
+
+
+def _abbreviate(parts: Collection[str], most: int = 4) -> str:
+    return join_names(parts, most=most) if len(parts) > most else ", ".join(parts)
 
 
 def _content_of(step: Step) -> str:

@@ -100,7 +100,7 @@ def apply_pod_settings(network: Network, steps: Iterable[Step]) -> list[Step]:
 def _classify_pods(step: ReleaseStep, roles: Mapping[str, Role]) -> tuple[Role, bool]:
     """Return the role of a release's pods, and whether it also has a transaction manager."""
     if step.organization is None:
-        return "external-dns" if step.id == external_dns_id(step.cluster) else "gateway", False
+        return ("external-dns" if step.id == external_dns_id(step.cluster) else "gateway"), False
     role: Role = roles.get(step.id, "job") if list_rendered(step, *LONG_RUNNING) else "job"
     return role, role == "member" and any(ref.name.startswith(MANAGER_PREFIX) for ref in list_rendered(step))
 

@@ -79,7 +79,8 @@ def _read_port_range(reading: YamlReading, env: YamlValue) -> str:
     if read_single_ports(ports_node):
         opened = read_opened_ports(ports_node)
         bounds = low, high = min(opened), max(opened)
-        if len(opened) <= high - low:
+        has_gaps = len(opened) < high - low + 1
+        if has_gaps:
             ports_node.note("changed", f"a preset has only one port range: {low}-{high}")
     uses_node_ports = PLATFORMS[reading.network.text("type")].nodes_by_address and reading.gateway == "none"
     if uses_node_ports and (bounds is None or bounds[0] < 30000 or bounds[1] > 32767):

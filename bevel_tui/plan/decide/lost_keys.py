@@ -199,10 +199,8 @@ def _examine_organization(
     makes_genesis = organization.name == founder(past.founding).name and list_founder_ids(past.founding, "genesis")
     if makes_genesis and not has_genesis(past.founding, proposal.running):
         return [_describe_loss(proposal, past, organization, "the genesis is", "lacks its genesis")]
-    if (
-        proposal.network.vault is not None or organization.state != "new"
-    ):  # others may have keys with names of their own
-        return []
+    if proposal.network.vault is not None or organization.state != "new":
+        return []  # others may have keys with names of their own
     return _list_lost_secrets(proposal, past, organization, steps)
 
 

@@ -6,7 +6,7 @@ and from the labels and records that stay with it. `loss_gate` judges the effect
 
 from __future__ import annotations
 
-from collections.abc import Collection, Container, Iterable, Iterator, Sequence
+from collections.abc import Collection, Container, Iterable, Sequence
 from dataclasses import replace
 
 from bevel_tui.network.model import Organization
@@ -15,7 +15,7 @@ from bevel_tui.plan.decide.destructive_changes import list_moved
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.removal_order import cluster_of, is_kept_with_data, removal_order, step_object
 from bevel_tui.plan.running.questions import HasDnsRecords
-from bevel_tui.plan.running.running import Forbidden, collect_each, select_each
+from bevel_tui.plan.running.running import Forbidden, apply_to_each, select_each
 from bevel_tui.plan.step_queries import list_rendered, locate_release, select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.effects import Effect, make_effect
@@ -93,7 +93,8 @@ def list_for_deployment(proposal: Proposal, removed: Sequence[Step]) -> list[Eff
 def list_for_destroy(proposal: Proposal, present: Sequence[Step]) -> list[Effect]:
     """Return what `destroy` cannot undo. `present` are the steps whose objects exist."""
     steps, clusters, purge = proposal.all_steps, proposal.running.clusters, proposal.command.purge
-    effects = collect_each(lambda cluster: _list_shared_parts(proposal, cluster, steps), clusters)
+    shared_parts = apply_to_each(lambda cluster: _describe_shared_parts(proposal, cluster, steps), clusters)
+    effects = [effect for effect in shared_parts if effect is not None]
     unshared = [step for step in present if not any(step.id in effect.steps for effect in effects)]
     effects += _list_removals(proposal, steps, removal_order(steps), unshared, purge=purge)
     for organization in proposal.own_organizations if purge else ():
@@ -175,15 +176,15 @@ def _list_kept_data(
     return [replace(each, steps=(namespace.id,)) for each in destructive_changes.describe_deletions(holders, staying)]
 
 
-def _list_shared_parts(proposal: Proposal, cluster: str, steps: Sequence[Step]) -> Iterator[Effect]:
-    """Yield the removal of what all organizations of a cluster use, unless the removal includes all of them."""
+def _describe_shared_parts(proposal: Proposal, cluster: str, steps: Sequence[Step]) -> Effect | None:
+    """Return the removal of what all organizations of a cluster use. None if the removal includes all of them."""
     others = [org for org in proposal.network.organizations if not org.managed and org.cluster == cluster]
-    if users := [f"organization {org.name}" for org in others if _is_staying(proposal, steps, org)]:
-        shared_ids = [step.id for step in steps if step.organization is None and cluster_of(step) == cluster]
-        subject = f"the network's records and shared releases in cluster {cluster}"
-        yield Effect(
-            action="remove-shared", subject=subject, steps=(*shared_ids, records_id(cluster)), users=tuple(users)
-        )
+    users = tuple(f"organization {org.name}" for org in others if _is_staying(proposal, steps, org))
+    if not users:
+        return None
+    shared_ids = [step.id for step in steps if step.organization is None and cluster_of(step) == cluster]
+    subject = f"the network's records and shared releases in cluster {cluster}"
+    return Effect(action="remove-shared", subject=subject, steps=(*shared_ids, records_id(cluster)), users=users)
 
 
 def _is_staying(proposal: Proposal, steps: Sequence[Step], organization: Organization) -> bool:

@@ -174,18 +174,12 @@ def merge_ports_and_names(base: Mapping[str, object], more: Mapping[str, object]
             merged[key] = _merge_names(own, added)
         elif isinstance(own, Mapping) and isinstance(added, Mapping):
             merged[key] = merge_ports_and_names(own, added)
-        elif _is_port_list(added):
-            merged |= _merge_ports(key, base, added)
+        elif _is_port_list(own) and _is_port_list(added):
+            by_port = {entry["port"]: entry for entry in (*added, *own)}
+            merged[key] = [by_port[port] for port in sorted(by_port)]
+        elif key not in base and added and _is_port_list(added):
+            merged[key] = added
     return merged
-
-
-def _merge_ports(key: str, base: Mapping[str, object], added: Sequence[Mapping[str, int]]) -> dict[str, object]:
-    if key not in base:
-        return {key: added} if added else {}
-    if not _is_port_list(own := base[key]):
-        return {}
-    by_port = {entry["port"]: entry for entry in (*added, *own)}
-    return {key: [by_port[port] for port in sorted(by_port)]}
 
 
 def _is_port_list(value: object) -> TypeGuard[Sequence[Mapping[str, int]]]:

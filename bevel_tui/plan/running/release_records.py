@@ -111,6 +111,9 @@ def unpacked(secret: Object) -> dict[str, Any]:
         release = json.loads(decompress(packed, RECORD_SIZE))
         if not isinstance(release, dict):
             raise TypeError("it is not a JSON object")
+        parts = (release.get("chart") or {}, release.get("info") or {}, *(release.get("hooks") or ()))
+        if not all(isinstance(part, dict) for part in parts):
+            raise TypeError("its chart, its info or a hook is not a JSON object")
         return release
     except (KeyError, TypeError, AttributeError, binascii.Error, ValueError) as error:
         raise unreadable_record(secret, error) from None

@@ -93,10 +93,7 @@ def staying_releases(found: Iterable[tuple[ReleaseStep, ApplyingProgram]], *, pu
 def _removal_steps(program: str, releases: Sequence[tuple[ReleaseStep, ApplyingProgram]], purge: bool) -> str:
     """Return the steps that remove the releases of a program."""
     sources = sorted({applied.source for _, applied in releases} - {""})
-    values = sorted({path for step, _ in releases for path in deleting_values(step.values)})
-    switch = f"set {', '.join(values)} to false in their values" if values else "disable their pre-delete hooks"
     if program == FLUX:
-        switch = "set spec.uninstall.disableHooks to true in their HelmReleases"
         removal = f"their HelmReleases from the Git repository: {', '.join(sources)}"
     elif sources:
         removal = (
@@ -106,7 +103,15 @@ def _removal_steps(program: str, releases: Sequence[tuple[ReleaseStep, ApplyingP
         removal = "the releases with that program."
     if purge:
         return f"Remove {removal}"
+    switch = _describe_hook_switch(program, [step for step, _ in releases])
     return f"To keep the keys and genesis, first {switch}, and wait until {program} has applied the change. Then remove {removal}"
+
+
+def _describe_hook_switch(program: str, steps: Iterable[ReleaseStep]) -> str:
+    if program == FLUX:
+        return "set spec.uninstall.disableHooks to true in their HelmReleases"
+    paths = sorted({path for step in steps for path in deleting_values(step.values)})
+    return f"set {', '.join(paths)} to false in their values" if paths else "disable their pre-delete hooks"
 
 
 def deleting_values(values: Mapping[str, object], path: str = "") -> Iterator[str]:

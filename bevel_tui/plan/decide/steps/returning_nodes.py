@@ -146,14 +146,14 @@ def _judge_memory(running: Running, step: ReleaseStep, emptied: Container[tuple[
 
 def _has_lost_blocks(running: Running, step: ReleaseStep) -> bool:
     """Whether a node ended with the error that follows from lost blocks."""
-    node = find_consensus_container(step.chart)
-    if node is None or node.consensus is None or node.consensus.lost is None:
+    node, pattern = find_consensus_container(step.chart), lost_volumes.find_loss_pattern(step)
+    if node is None or pattern is None:
         return False
     for ref in list_consensus_sets(step):
         stateful_set = running.get(step.cluster, ref)
         if stateful_set is None or judge_readiness("StatefulSet", stateful_set).state == "ready":
             continue
         lines = running.answer(LastLogLines(step.cluster, str(step.namespace), f"{ref.name}-0", node.container))
-        if any(re.search(node.consensus.lost, line) for line in lines):
+        if any(re.search(pattern, line) for line in lines):
             return True
     return False

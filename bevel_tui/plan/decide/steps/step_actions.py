@@ -95,25 +95,25 @@ def _decide_release(
             return Decision(FOUND_AGAIN.action, FOUND_AGAIN.cause, False, FOUND_AGAIN, records, located)
         with contextlib.suppress(BevelError):  # asked early, so that the digests are not computed for each round
             cluster.find_all(list_rendered(step, with_hooks=False))
-    files = followed_files(proposal, observed, step) if records else None
-    return _decide_own_release(proposal, cluster, step, located, files)
+    return _decide_own_release(proposal, observed, step, records, located)
 
 
 def _decide_own_release(
     proposal: Proposal,
-    cluster: RunningCluster,
+    observed: Mapping[str, RunningCluster],
     step: ReleaseStep,
+    records: tuple[Record, ...],
     located: LocatedChart,
-    files: Mapping[str, bytes] | None,
 ) -> Decision:
-    """Return the decision for a release that bevel-tui has installed, or will. `files` are its followed files."""
-    records = cluster.records(str(step.namespace), step.release)
+    """Return the decision for a release that bevel-tui has installed, or will."""
+    cluster = observed[step.cluster]
+    files = followed_files(proposal, observed, step) if records else None
     compared = compare_release(proposal, cluster, step, records, located, files)
     network = proposal.shared.owner(step, proposal.plan.network_name)
     situation = find_situation(records, digest=compared.digest, network=network, now=proposal.running.time)
     cause, ready = "", False
     if situation == "same":
-        situation, cause, ready = _examine_unchanged(proposal, cluster, step, compared)
+        situation, cause, ready = _examine_unchanged(proposal, cluster, step, records, compared)
     own_repair = TABLE[situation, hooks_of(step.expects)]
     repair = foreign_releases.defer_to_gitops(cluster, step, own_repair)
     decision = Decision(repair.action, repair.cause, ready, repair, records, located, compared.digest, files=files)
@@ -128,10 +128,9 @@ def _decide_own_release(
 
 
 def _examine_unchanged(
-    proposal: Proposal, cluster: RunningCluster, step: ReleaseStep, compared: Comparison
+    proposal: Proposal, cluster: RunningCluster, step: ReleaseStep, records: Sequence[Record], compared: Comparison
 ) -> tuple[Situation, str, bool]:
     """Return the situation of a release that has the planned digest, its cause, and whether all objects are ready."""
-    records = cluster.records(str(step.namespace), step.release)
     damage, ready = inspect_objects(cluster, step, records)
     if damage := damage or changed_workload(cluster, step, records):
         return "damaged", f"it is installed, but {damage}", ready
