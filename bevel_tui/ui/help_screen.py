@@ -103,14 +103,17 @@ class HelpScreen(ModalScreen[None]):
         with VerticalScroll(id="help", classes="dialog"):
             is_about_field = "Wizard" in self._groups  # there, F1 asks what to answer
             text = [Static(Content(self._text), classes="prose")] if self._text else []
-            keys = Static(self._draw_keys(), id="help-keys", classes="prose")
+            keys = Static(id="help-keys", classes="prose")
             yield from (*text, keys) if is_about_field else (keys, *text)
 
     def on_mount(self) -> None:
         box = self.query_one("#help")
-        box.styles.width = self._choose_width()
         box.border_title = f"Help: {self._heading}" if self._heading else "Help"
         box.border_subtitle = link_keys(("n", "Names for the settings file"), ("escape", "Close"))
+
+    def on_resize(self) -> None:
+        self.query_one("#help").styles.width = self._choose_width()
+        self.query_one("#help-keys", Static).update(self._draw_keys())
 
     def _choose_width(self) -> int:
         room = self.app.size.width * 96 // 100
@@ -135,7 +138,7 @@ class HelpScreen(ModalScreen[None]):
     def action_names(self) -> None:
         """Show or hide the name of each key in the keymap."""
         self._shows_names = not self._shows_names
-        self.query_one("#help-keys", Static).update(self._draw_keys())
+        self.on_resize()
 
     def action_scroll(self, lines: int) -> None:
         self.query_one("#help").scroll_relative(y=lines, animate=False)

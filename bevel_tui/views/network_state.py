@@ -6,7 +6,7 @@ the user should do. Exit codes do not depend on it: they follow findings and che
 
 from __future__ import annotations
 
-from collections.abc import Container, Sequence
+from collections.abc import Container, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
@@ -145,6 +145,11 @@ def judge_networks(
         )
         for network in snapshot.networks
     }
+
+
+def list_unfinished(states: Mapping[str, NetworkState]) -> list[str]:
+    """The networks whose last run has not reached its end."""
+    return [name for name, state in states.items() if state.name in ("waiting", "unfinished")]
 
 
 def _judge_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bool, was_seen: bool) -> NetworkState:

@@ -6,7 +6,7 @@ A state is the worst one that is known. Objects that cannot be read are ``unknow
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Container, Iterable, Sequence
+from collections.abc import Collection, Container, Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal
 
@@ -16,6 +16,7 @@ from bevel_tui.diagnosis.relations.network_presence import is_stopped
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, LedgerFigures, NetworkFacts, Snapshot, SnapshotStep
 from bevel_tui.views import object_health
+from bevel_tui.views.one_network import find_network_name
 from bevel_tui.views.state_labels import plural
 
 State = Literal["ok", "waiting", "warning", "failed", "unknown", "absent", "stopped"]
@@ -98,10 +99,14 @@ def worst(states: Iterable[State]) -> State:
     return next((state for state in _ORDER if state in state_set), "ok")
 
 
-def overview(snapshot: Snapshot, diagnosis: Diagnosis) -> Overview:
-    """The rows for a snapshot. Clusters are in the snapshot's order, organizations in the plan's."""
+def overview(snapshot: Snapshot, diagnosis: Diagnosis, *, unfinished: Collection[str] = ()) -> Overview:
+    """The rows for a snapshot. Clusters are in the snapshot's order, organizations in the plan's.
+
+    In the `unfinished` networks, parts that no run has installed yet do not count as failed.
+    """
     stopped = tuple(network.name for network in snapshot.networks if is_stopped(snapshot, network))
-    rows = tuple(_cluster_row(snapshot, cluster, diagnosis, stopped) for cluster in snapshot.clusters)
+    findings = [f for f in diagnosis.findings if not _awaits_resumption(snapshot, diagnosis, f, unfinished)]
+    rows = tuple(_cluster_row(snapshot, cluster, findings, stopped, unfinished) for cluster in snapshot.clusters)
     rows += tuple(_missing_cluster(name, context) for name, context in snapshot.unseen.items())
     return Overview(
         tuple(network.name for network in snapshot.networks),
@@ -110,6 +115,13 @@ def overview(snapshot: Snapshot, diagnosis: Diagnosis) -> Overview:
         any(cluster.simulated for cluster in snapshot.clusters),
         stopped,
     )
+
+
+def _awaits_resumption(snapshot: Snapshot, diagnosis: Diagnosis, finding: Finding, unfinished: Collection[str]) -> bool:
+    if not unfinished:
+        return False
+    root = diagnosis.chain(finding)[-1]
+    return root.code == "HELM-MISSING" and find_network_name(snapshot, root.cluster, root.namespace) in unfinished
 
 
 def _missing_cluster(name: str, context: str) -> ClusterRow:
@@ -153,12 +165,18 @@ def belongs(finding: Finding, place: OverviewPlace) -> bool:
 
 
 def _cluster_row(
-    snapshot: Snapshot, cluster: ClusterSnapshot, diagnosis: Diagnosis, stopped: Container[str]
+    snapshot: Snapshot,
+    cluster: ClusterSnapshot,
+    findings: Sequence[Finding],
+    stopped: Container[str],
+    unfinished: Container[str],
 ) -> ClusterRow:
-    findings = [finding for finding in diagnosis.findings if finding.cluster == cluster.cluster]
+    findings = [finding for finding in findings if finding.cluster == cluster.cluster]
     rows = []
     for place in places(snapshot, cluster.cluster):
         row = _organization_row(snapshot, cluster, place, findings)
+        if place.network in unfinished and row.state == "failed" and not row.errors:
+            row = replace(row, state="waiting")
         rows.append(
             replace(row, state="stopped") if place.network in stopped and row.state in {"absent", "waiting"} else row
         )

@@ -16,6 +16,7 @@ from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.network.wizard.settings import find_lock, list_settings
 from bevel_tui.operations.deploy.plan_diff import Change, Preview
 from bevel_tui.records.effects import make_effect
+from bevel_tui.ui.widgets.choice import ChoiceList
 from bevel_tui.ui.wizard.settings import SettingsScreen
 from bevel_tui.ui.wizard.step import screen_of
 from tests.ui.snapshot import SIZES, picture, running, settle
@@ -141,6 +142,30 @@ async def test_advanced_settings_come_into_view(monkeypatch, tmp_path):
         await press(pilot, "ctrl+e")
         await settle(pilot)
         shows(pilot, "Chain ID")
+
+
+async def test_the_error_of_another_row_stays_on_the_screen(monkeypatch, tmp_path):
+    app, setup = wizard(monkeypatch, tmp_path)
+    setup.draft.pick(["a", "b"])
+    setup.draft.set(("organizations", 1, "name"), "No Name")
+    async with running(app, (80, 24)) as pilot:
+        app.push_screen(screen_of("organizations", setup))
+        await settle(pilot)
+        assert "✗ No Name: " in picture(app) and "Move up" not in picture(app)
+
+
+async def test_dialogs_follow_the_terminal_to_any_size(monkeypatch, tmp_path):
+    app, setup = edit_running_network(monkeypatch, tmp_path, "besu-haproxy")
+    setup.draft.set(("organizations", 1, "name"), "No Name")
+    async with running(app, (160, 24)) as pilot:
+        app.push_screen(screen_of("review", setup))
+        await press(pilot, "f1")
+        await pilot.resize_terminal(80, 24)
+        await settle(pilot)
+        assert app.screen.query_one("#help").region.right <= 80
+        app.push_screen(ChoiceList(["a long entry"], ""))
+        for width in range(12, 3, -1):
+            await pilot.resize_terminal(width, 5)
 
 
 async def test_a_message_does_not_cover_the_next_step(monkeypatch, tmp_path):

@@ -313,7 +313,7 @@ async def test_two_contexts_of_one_cluster_are_one(monkeypatch: pytest.MonkeyPat
         shows(pilot, "west-reader and west-admin are the same cluster")
         assert len(setup.draft.clusters) == 2
         await press(pilot, "end", "space")  # contexts that do not answer come last
-        shows(pilot, "Connection refused")
+        shows(pilot, "old-lab.example.com:6443: Connection", "must be reachable")
         assert setup.draft.contexts[2] == "old-lab"
         await press(pilot, "space")
         assert len(setup.draft.clusters) == 2

@@ -83,6 +83,12 @@ def test_nodes_that_were_never_installed_are_not_starting():
     assert {node.condition.state for node in summary.nodes} == {"absent"}
 
 
+def test_the_drawing_of_an_unfinished_network_is_not_red():
+    snapshot = recorded.unfinished()
+    (summary,) = summarize_networks(snapshot, api.diagnose(snapshot))
+    assert {cluster.state for cluster in summary.drawing.clusters} == {"absent"}
+
+
 def test_the_end_of_a_run_has_the_same_states():
     view = RunView.of(recording("besu-haproxy"))
     interrupted = RunFinished(time=0, outcome="interrupted", exit_code=130, duration=1, steps={"ok": 1})

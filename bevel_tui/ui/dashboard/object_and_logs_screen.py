@@ -189,7 +189,9 @@ class ObjectScreen(SourceScreen):
         self.app.search_commands(choices, placeholder="Choose a container")
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Offer the keys for logs only if there are some."""
+        """Offer the other tabs, and the keys for logs only if there are some."""
+        if action == "tab":
+            return parameters != (self._tab,)
         if action == "stamps":
             return self.is_mounted and self.query_one("#log", LogBox).has_times
         if action in ("previous", "container"):
@@ -207,6 +209,7 @@ class ObjectScreen(SourceScreen):
             return
         self.clear_filter()
         self._tab = name
+        self.refresh_bindings()
         self._show_tabs()
         inside = "log" if name == "logs" else name
         self.query_one("#tabs", ContentSwitcher).current = inside

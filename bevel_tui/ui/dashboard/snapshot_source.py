@@ -35,7 +35,7 @@ from bevel_tui.views import objects
 from bevel_tui.views.dashboard.changes import ChangeEntry, list_changes
 from bevel_tui.views.dashboard.pod_usage import UsageHistory
 from bevel_tui.views.local_findings import adapt_findings
-from bevel_tui.views.network_state import NetworkState, judge_networks
+from bevel_tui.views.network_state import NetworkState, judge_networks, list_unfinished
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import Overview, overview
 from bevel_tui.views.own_preset import read_verb, use_own_preset
@@ -219,8 +219,8 @@ class SnapshotSource:
         if snapshot.checks and (self.snapshot is None or snapshot.checks != self.snapshot.checks):
             self._checked_at = self._clock()
         self.snapshot, self.diagnosis = snapshot, diagnosis
-        self.overview = overview(snapshot, diagnosis)
         self.states = judge_networks(snapshot, diagnosis, is_asking=self._is_probing, seen=self._seen)
+        self.overview = overview(snapshot, diagnosis, unfinished=list_unfinished(self.states))
         self._seen.update(name for name, state in self.states.items() if state.name != "absent")
         self.revision += 1
         self._has_snapshot.set()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import ClassVar
 
 from rich.text import Text
@@ -142,9 +143,17 @@ class OrganizationsScreen(StepScreen):
             return
         shown_paths = {row.field.path for row in self.query(FieldRow)}  # the form hides advanced settings at first
         hidden_problems = [p for p in self.draft.judge().at(root) if place(p) not in shown_paths]
-        note.display = bool(hidden_problems)
-        if hidden_problems:
-            note.update(draw_complaint(hidden_problems[0]))
+        complaints = [*map(draw_complaint, hidden_problems), *self._list_other_errors(root)]
+        note.display = bool(complaints)
+        note.update(complaints[0] if complaints else "")
+        self.refresh_bindings()
+
+    def _list_other_errors(self, selected: YamlPath) -> Iterator[Content]:
+        """The table marks these rows, so the screen must have their cause."""
+        for root in tables.list_entries(self.draft, self._list):
+            for problem in self.draft.judge().at(root):
+                if root != selected and problem.severity == "error":
+                    yield draw_complaint(problem, f"{tables.name_entry(self.draft, root)}: ")
 
     def on_data_table_row_selected(self, _event: DataTable.RowSelected) -> None:
         self.query_one(Form).focus_first()
@@ -174,8 +183,12 @@ class OrganizationsScreen(StepScreen):
     # ------------------------------------------------------------ actions
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Only organizations have an order."""
-        return self._list == ORGANIZATIONS if action == "move" else super().check_action(action, parameters)
+        """Only organizations have an order, and none moves beyond the ends of the table."""
+        if action != "move":
+            return super().check_action(action, parameters)
+        if self._list != ORGANIZATIONS or not self.query(Table):
+            return False
+        return self.table.cursor_row != (0 if parameters == (-1,) else self.table.row_count - 1)
 
     def action_back(self) -> None:
         """Go from the form to the table, and from the table to the previous step."""

@@ -15,7 +15,7 @@ from bevel_tui.views.drawing import Drawing
 from bevel_tui.views.finding_groups import group_by_cause
 from bevel_tui.views.finding_subject import name_cause
 from bevel_tui.views.network_drawings import describe_snapshot
-from bevel_tui.views.network_state import RESUME, SHOW_CAUSE, NetworkState, judge_networks
+from bevel_tui.views.network_state import RESUME, SHOW_CAUSE, NetworkState, judge_networks, list_unfinished
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import Overview, overview
 from bevel_tui.views.state_labels import Line, Span, few, glyph, plural, style
@@ -67,7 +67,7 @@ def _summarize(facts: NetworkFacts, state: NetworkState, snapshot: Snapshot, dia
     snapshot = replace(
         snapshot, clusters=tuple(cluster for cluster in snapshot.clusters if cluster.cluster in facts.clusters)
     )
-    rows = overview(snapshot, diagnosis)
+    rows = overview(snapshot, diagnosis, unfinished=list_unfinished({facts.name: state}))
     problems = [root for root in diagnosis.roots if root.severity != "info" and root.cluster in facts.clusters]
     title = PLATFORMS[facts.platform].title if facts.platform in PLATFORMS else facts.platform
     nodes = list_node_rows(snapshot, rows, diagnosis) if state.has_nodes else []
