@@ -6,7 +6,7 @@ from datetime import datetime
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.reachability.probe_pod.job import ROLE
-from bevel_tui.records.objects import JsonView, MutableObject, Object, Pod, Workload
+from bevel_tui.records.objects import MutableObject, Object, Pod, Workload
 from bevel_tui.sandbox.clock import Clock, moment, timestamp
 from bevel_tui.sandbox.workloads.api_writes import ClusterWriter
 from bevel_tui.sandbox.workloads.pod_templates import Controller, dependents
@@ -161,15 +161,16 @@ def seconds_since(stamp: str) -> float:
 
 def phase(pod: Object) -> str:
     """A pod's phase (Pending if it has no status)."""
-    return Pod(pod).phase or "Pending"
+    status = pod.get("status") or {}  # a view takes six times as long, and the controllers call this for each pod
+    return str(status.get("phase") or "Pending")
 
 
 def is_ready(pod: Object) -> bool:
     """Whether a pod's Ready condition is true and the pod is not being deleted."""
     if pod["metadata"].get("deletionTimestamp"):
         return False
-    # without a view for each condition, because every change of a pod leads here many times
-    conditions = JsonView(pod).value("status", "conditions") or ()
+    status = pod.get("status") or {}  # without a view, as in `phase`
+    conditions = status.get("conditions") or ()
     return any(condition["type"] == "Ready" and condition["status"] == "True" for condition in conditions)
 
 

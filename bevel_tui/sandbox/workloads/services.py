@@ -26,8 +26,11 @@ def selected_pods(view: WatchCache, service: Object) -> list[MutableObject]:
     selector = service["spec"].get("selector")
     if not selector:
         return []
+    # without a view, which doubles the time of this frequent loop
     return [
-        pod for pod in view.all("Pod", service["metadata"]["namespace"]) if selector.items() <= Pod(pod).labels.items()
+        pod
+        for pod in view.all("Pod", service["metadata"]["namespace"])
+        if selector.items() <= (pod["metadata"].get("labels") or {}).items()
     ]
 
 
