@@ -18,7 +18,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import replace
-from typing import TYPE_CHECKING, ClassVar, cast
+from typing import ClassVar
 
 from textual import events, on
 from textual.app import ComposeResult
@@ -33,9 +33,6 @@ from bevel_tui.ui.palette import PaletteCommand, PlaceProvider
 from bevel_tui.ui.textual_internals import SteadyScreen
 from bevel_tui.ui.widgets.footer import KeyFooter
 from bevel_tui.ui.widgets.header import Header
-
-if TYPE_CHECKING:
-    from bevel_tui.ui.deployment.session import RunHost
 
 FILTER = Binding("slash", "open_filter", "Filter", id="filter", tooltip="Filter the list, or search the text")
 
@@ -89,11 +86,6 @@ class BaseScreen(SteadyScreen):
     def header(self) -> Header:
         """The first line."""
         return self.query_one(Header)
-
-    @property
-    def host(self) -> RunHost:
-        """The application, as the owner of the runs."""
-        return cast("RunHost", self.app)
 
     @on(events.ScreenResume)
     def _skip_first_restyle(self, event: events.ScreenResume) -> None:

@@ -14,6 +14,7 @@ from bevel_tui.records.text.shell import kubectl
 from bevel_tui.ui.base import FILTER, BaseScreen
 from bevel_tui.ui.dashboard.action_dialog import extend_run, offer_actions
 from bevel_tui.ui.dashboard.snapshot_source import REDRAW_PERIOD, SnapshotSource, Tab
+from bevel_tui.ui.deployment.session import get_host
 from bevel_tui.ui.help import Hint
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
@@ -147,7 +148,7 @@ class SourceScreen(BaseScreen):
 
     def more_time(self) -> None:
         """Ask how much more time the current run gets."""
-        extend_run(self, self.source, self.host.sessions)
+        extend_run(self, self.source, get_host(self.app).sessions)
 
     def action_checks(self) -> None:
         """Run the reachability checks of all networks again. Results appear one by one."""

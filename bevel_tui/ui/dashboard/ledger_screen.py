@@ -24,6 +24,7 @@ from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.base_screen import RowTable
 from bevel_tui.ui.dashboard.transaction_panel import TransactionPanel
+from bevel_tui.ui.deployment.session import get_host
 from bevel_tui.ui.filter_line import FilterLine
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import DialogQuestion, QuestionDialog, require, show_dialog
@@ -171,7 +172,7 @@ class LedgerScreen(BaseScreen):
             self._view = LedgerView(self._organization)
 
     def _draw(self) -> None:
-        now = self.host.clock()
+        now = get_host(self.app).clock()
         state = self._problem or ("Reading the ledger..." if not self._view.heights else self._view.describe_state(now))
         self.query_one("#ledger-state", Static).update(Content(clean(state)))
         self._sent.draw(self._view.heights.values())

@@ -12,6 +12,7 @@ from textual.binding import Binding, BindingType
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
+from bevel_tui.ui.deployment.session import get_host
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
@@ -168,7 +169,7 @@ class ReachScreen(_SessionScreen):
 
     def action_recheck(self) -> None:
         self._checked = self.session.checked_again()
-        self.host.sessions.append(self._checked)
+        get_host(self.app).sessions.append(self._checked)
         self.redraw()
 
     def action_connect(self) -> None:
@@ -180,7 +181,9 @@ class ReachScreen(_SessionScreen):
             deployment.watch(self.app)
 
     def commands(self) -> Iterable[PaletteCommand]:
-        yield PaletteCommand("Show the steps", "The deployment's steps", lambda: self.host.show_run(self.session))
+        yield PaletteCommand(
+            "Show the steps", "The deployment's steps", lambda: get_host(self.app).show_run(self.session)
+        )
 
 
 class EndpointsScreen(_SessionScreen):

@@ -22,7 +22,7 @@ from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.deployment.reachability_screen import ReachScreen
 from bevel_tui.ui.deployment.run_tree import RunTree
-from bevel_tui.ui.deployment.session import Deployment
+from bevel_tui.ui.deployment.session import Deployment, get_host
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
@@ -135,7 +135,7 @@ class DeployScreen(BaseScreen):
     def session(self) -> Session:
         """The run that this screen shows."""
         if isinstance(self._run, Deployment):
-            self._run = self.host.begin(self._run)
+            self._run = get_host(self.app).begin(self._run)
         return self._run
 
     def body(self) -> ComposeResult:
@@ -185,7 +185,7 @@ class DeployScreen(BaseScreen):
         """Draw the run, if it has changed or a second has passed."""
         if not self.is_current or not self.is_mounted:
             return
-        view, current_time = self.session.view, self.host.clock()
+        view, current_time = self.session.view, get_host(self.app).clock()
         tree = self.query_one(RunTree)
         second = int(current_time) if view.finished is None else 0
         state = (view.revision, second, self._tab, self._shows_steps, tree.chosen and tree.chosen.key)
@@ -273,7 +273,9 @@ class DeployScreen(BaseScreen):
         self.session.control.watched = None
         activity = self.query_one("#activity", Lines)
         if activity.region.area:
-            lines = list_activity(view, self.host.clock(), Canvas(activity.room, activity.content_region.height))
+            lines = list_activity(
+                view, get_host(self.app).clock(), Canvas(activity.room, activity.content_region.height)
+            )
             activity.show(lines)
 
     def action_steps(self) -> None:
@@ -315,7 +317,7 @@ class DeployScreen(BaseScreen):
         self.session.control.watched = step.id if step is not None and tab == "logs" else None
 
     def _detail_lines(self, step: StepView | None, tab: str, canvas: Canvas) -> list[Line]:
-        view, current_time = self.session.view, self.host.clock()
+        view, current_time = self.session.view, get_host(self.app).clock()
         if step is None:
             row = self.query_one(RunTree).chosen
             return run_panels.describe_cluster(row.cluster, canvas) if row is not None else []
@@ -458,7 +460,7 @@ class DeployScreen(BaseScreen):
 
     def action_send(self) -> None:
         """Open the explorer with the question for a transaction."""
-        self.host.offer_transaction(self.session)
+        get_host(self.app).offer_transaction(self.session)
 
     def action_reach(self) -> None:
         """Open the checks and the summary."""

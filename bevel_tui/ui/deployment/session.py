@@ -16,7 +16,7 @@ from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
 from contextlib import AbstractAsyncContextManager, AsyncExitStack, aclosing, suppress
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING, Protocol, cast
 
 from bevel_tui import api
 from bevel_tui.api.simulation import read_loopback_routes
@@ -261,6 +261,11 @@ class Session:
                 now = self._clock()
                 self.view.apply(make_last_event(code, message, remedy, time=now, duration=self.view.elapsed(now)))
             self.report = save(self.view)
+
+
+def get_host(app: App[int]) -> RunHost:
+    """The application, as the owner of the runs."""
+    return cast("RunHost", app)
 
 
 class RunHost(Protocol):

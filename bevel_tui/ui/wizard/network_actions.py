@@ -10,7 +10,7 @@ from contextlib import aclosing, suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Literal, cast
+from typing import TYPE_CHECKING, Literal
 
 from bevel_tui import api
 from bevel_tui.api import backup_files
@@ -21,7 +21,7 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.deployment.run_screen import DeployScreen
-from bevel_tui.ui.deployment.session import Deployment
+from bevel_tui.ui.deployment.session import Deployment, get_host
 from bevel_tui.ui.network_keys import MENU
 from bevel_tui.ui.typed_path import read_typed_path
 from bevel_tui.ui.widgets.choice import ChoiceList
@@ -52,7 +52,6 @@ if TYPE_CHECKING:
     from bevel_tui.network.model import Network
     from bevel_tui.operations.backup.backup_file import Backup
     from bevel_tui.records.renewal import Renewal
-    from bevel_tui.ui.deployment.session import RunHost
     from bevel_tui.ui.wizard.session import Setup
 
 _DAY = 86400
@@ -60,7 +59,7 @@ _DAY = 86400
 
 def confirm_discard(app: App[int], setup: Setup, go_on: Callable[[], None]) -> None:
     """Call `go_on`, which replaces the wizard's answers. Ask first if they are neither saved nor deployed."""
-    runs = [session.view for session in cast("RunHost", app).sessions if session.view.command == "deploy"]
+    runs = [session.view for session in get_host(app).sessions if session.view.command == "deploy"]
     has_failed = bool(runs) and (runs[-1].finished is None or runs[-1].finished.outcome not in ("ok", "unreachable"))
     if not setup.dirty or (setup.draft.judge().network in setup.deployed.values() and not has_failed):
         go_on()

@@ -11,16 +11,14 @@ from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.wizard.recent_presets import RecentPresets
 
 if TYPE_CHECKING:
-    from contextlib import AbstractAsyncContextManager
-
     from textual.app import App
 
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.network.model import Network
     from bevel_tui.network.wizard.answers import Draft
+    from bevel_tui.operations.watch.watch import Watching
     from bevel_tui.records.effects import ShownEffects
     from bevel_tui.records.survey import SurveyRow
-    from bevel_tui.ui.dashboard.snapshot_source import Watch
     from bevel_tui.ui.wizard.preset_file import PresetFile
 
 
@@ -43,7 +41,7 @@ class Hooks(NamedTuple):
     sandbox: Callable[[list[str]], Awaitable[SimulatedClusters]] | None = None
     deploy: Callable[[App[int], Network, Setup], None] | None = None
     dashboard: Callable[[App[int], Setup, Network | None], None] | None = None
-    watch: Callable[[str | None], AbstractAsyncContextManager[Watch]] | None = None
+    watch: Callable[[str | None], Watching] | None = None
     demo: Callable[[App[int]], None] | None = None
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import AbstractAsyncContextManager, contextmanager
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, ClassVar, cast
@@ -34,7 +34,8 @@ from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
-    from bevel_tui.ui.dashboard.snapshot_source import Watch
+    from bevel_tui.operations.watch.watch import Watching
+    from bevel_tui.ui.deployment.session import RunHost
     from bevel_tui.ui.widgets.lines import Lines
     from bevel_tui.ui.wizard.network_actions import NetworkActions
     from bevel_tui.views.dashboard.network_list import NetworkSummary
@@ -217,7 +218,7 @@ class StartScreen(BaseScreen):
         self.workers.cancel_group(self, "networks")
 
     @work(exclusive=True, group="networks")
-    async def _watch_networks(self, watch: Callable[[str | None], AbstractAsyncContextManager[Watch]]) -> None:
+    async def _watch_networks(self, watch: Callable[[str | None], Watching]) -> None:
         from bevel_tui import api
         from bevel_tui.views.dashboard.network_list import summarize_networks
 
@@ -328,7 +329,7 @@ class StartScreen(BaseScreen):
 
     def ends(self) -> str | None:
         """A sentence about simulated clusters, which stop when the program quits."""
-        if self.setup.simulated is None or not self.host.sessions:
+        if self.setup.simulated is None or not cast("RunHost", self.app).sessions:
             return None
         preset = quoted(self.setup.saved) if self.setup.saved is not None else "FILE"
         return (
