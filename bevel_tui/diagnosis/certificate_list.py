@@ -13,7 +13,8 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
-from bevel_tui.diagnosis.renewal_instructions import is_unused
+from bevel_tui.platforms.common.module_protocols import Certificates
+from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.certificate import Certificate
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, Snapshot
@@ -53,6 +54,11 @@ def format_day(moment: float) -> str:
     return datetime.fromtimestamp(moment, UTC).strftime("%Y-%m-%d")
 
 
+def find_certificate_rules(platform: str) -> Certificates | None:
+    """What a platform knows about its certificates. None for a platform without any, and for an unknown one."""
+    return PLATFORMS[platform].certificates() if platform in PLATFORMS else None
+
+
 def _in_secrets(snapshot: Snapshot) -> Iterator[Certificate]:
     places: dict[str, list[tuple[ClusterSnapshot, CertificateFacts]]] = {}
     for cluster in snapshot.clusters:
@@ -63,7 +69,8 @@ def _in_secrets(snapshot: Snapshot) -> Iterator[Certificate]:
         several.sort(key=lambda one: (one[1].key in _COPIES, one[0].cluster, one[1].namespace, one[1].name, one[1].key))
         cluster, fact = several[0]
         network, platform, organization = _owner_of_namespace(snapshot, cluster.cluster, fact.namespace)
-        if any(is_unused(platform, one.key) for _, one in several):
+        rules = find_certificate_rules(platform)
+        if rules is not None and any(copy.key in rules.UNUSED for _, copy in several):
             continue
         home = f"{cluster.cluster}: {fact.namespace}/{fact.name}"
         copies = dict.fromkeys(f"{other.cluster}: {copy.namespace}/{copy.name}" for other, copy in several)

@@ -17,7 +17,7 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.network.rules.load_balancers import AWS_SCHEME
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
-from bevel_tui.records.objects import KubeObject, get_annotations
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.services import BALANCER_ZONE
 from tests.cli.conftest import Run, bevel  # noqa: F401 - a fixture
@@ -83,7 +83,7 @@ async def test_eks_refuses_domain_auto_and_takes_an_own_domain(cloud: Cloud, tmp
     )
     await cloud.run(OWN_DOMAIN.replace("eks.yaml", shlex.quote(str(tmp_path / "eks.yaml"))), 0)
     services = await cloud.clients[0].list("v1", "Service", "ingress-controller")
-    assert "internet-facing" in [get_annotations(service).get(AWS_SCHEME) for service in services]
+    assert "internet-facing" in [KubeObject(service).annotations.get(AWS_SCHEME) for service in services]
     assert await cloud.list_balancers() == [("127-101-1-1.elb.example.net",), ("127-101-2-1.elb.example.net",)]
 
 

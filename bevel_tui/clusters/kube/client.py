@@ -30,7 +30,7 @@ from bevel_tui.records.steps import ObjectRef
 if TYPE_CHECKING:
     import aiohttp
 
-__all__ = ["ApiError", "KubeClient", "ref_of"]
+__all__ = ["ApiError", "KubeClient"]
 
 #: alias, because `list` is a method inside the client
 Objects = list[MutableObject]
@@ -47,10 +47,6 @@ _PATCH = {
 #: API servers can return only the metadata of objects, in lists and in watches (meta.k8s.io/v1)
 _METADATA = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json"
 _METADATA_LIST = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
-
-
-def ref_of(obj: Object) -> ObjectRef:
-    return KubeObject(obj).ref
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,13 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 
-from bevel_tui.diagnosis.certificate_list import SOON, expiry, format_day
+from bevel_tui.diagnosis.certificate_list import SOON, expiry, find_certificate_rules, format_day
 from bevel_tui.diagnosis.finding import Pending, bevel_tui_command, kubectl, make_finding, may_come
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN_EVENT
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy, is_known_error
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message
 from bevel_tui.diagnosis.object_fields import age, is_missing
-from bevel_tui.diagnosis.renewal_instructions import can_renew, describe_renewal, renewal_remedy
+from bevel_tui.platforms.common.renewal.certificates import RenewalAdvice
 from bevel_tui.records.certificate import Certificate
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import KubeEvent, KubeObject
@@ -48,10 +48,10 @@ def _certificate_finding(
     code: str, snapshot: Snapshot, certificate: Certificate, cause: str, certificates: Iterable[Certificate]
 ) -> Finding:
     secret_namespace, _, secret = certificate.place.partition("/")
-    document = next((network.document for network in snapshot.networks if network.name == certificate.network), "")
-    vault = _VAULT.search(document) is not None
+    network = next((network for network in snapshot.networks if network.name == certificate.network), NetworkFacts(""))
+    advice = _advise_renewal(network, secret, certificate.key, authority=certificate.authority)
     command = kubectl(secret_namespace, f"get secret {secret}")
-    if can_renew(certificate, vault=vault):
+    if not advice.is_manual:
         command = bevel_tui_command(certificate.network, "renew")
     lines = [f"{format_day(c.not_after)} {c.place.partition('/')[2]}, {c.key}: {c.subject}" for c in certificates]
     return make_finding(
@@ -60,7 +60,7 @@ def _certificate_finding(
         "Secret",
         secret,
         cause.format(secret=secret),
-        renewal_remedy(certificate, vault=vault),
+        advice.text,
         where=secret_namespace,
         command=command,
         evidence=lines[:_LISTED],
@@ -123,9 +123,14 @@ def _list_uncovered_hosts(fact: CertificateFacts, hosts: Iterable[str]) -> list[
 
 def _describe_replacement(snapshot: Snapshot, cluster: str, fact: CertificateFacts) -> str:
     owners = (network for network in snapshot.networks if fact.namespace in network.namespaces.get(cluster, ()))
-    network = next(owners, NetworkFacts(""))
-    vault = _VAULT.search(network.document) is not None
-    return describe_renewal(network.platform, fact.name, fact.key, authority=False, vault=vault)
+    return _advise_renewal(next(owners, NetworkFacts("")), fact.name, fact.key, authority=False).text
+
+
+def _advise_renewal(network: NetworkFacts, secret: str, key: str, *, authority: bool) -> RenewalAdvice:
+    rules = find_certificate_rules(network.platform)
+    if rules is None:
+        return RenewalAdvice("Request a new certificate, and store it in the Secret.", is_manual=True)
+    return rules.advise_renewal(secret, key, authority=authority, vault=_VAULT.search(network.document) is not None)
 
 
 #: objects that cert-manager creates for a certificate; a Certificate has the name of its Secret, and the names of the

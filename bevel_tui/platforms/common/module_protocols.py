@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.naming import NamedRelease, PortMap
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import BevelYaml
     from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
-    from bevel_tui.platforms.common.renewal.certificates import SelfSignedSecret
+    from bevel_tui.platforms.common.renewal.certificates import RenewalAdvice, SelfSignedSecret
     from bevel_tui.records.contracts import ClientIdentity, Contract, ContractCall, ContractResult, ContractSource
     from bevel_tui.records.effects import Effect
     from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
@@ -269,8 +269,8 @@ class Certificates(Protocol):
         Secrets."""
         ...
 
-    def renewal(self, secret: str, key: str, *, authority: bool, vault: bool) -> str:
-        """The instructions as sentences. `secret` and `key` are the certificate's place. `authority`: it belongs to a
+    def advise_renewal(self, secret: str, key: str, *, authority: bool, vault: bool) -> RenewalAdvice:
+        """How to replace a certificate. `secret` and `key` are its place. `authority`: it belongs to a
         CA. `vault`: the network also stores its keys in Vault."""
         ...
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bevel_tui.platforms.common.renewal.certificates import SelfSignedSecret
+from bevel_tui.platforms.common.renewal.certificates import RenewalAdvice, SelfSignedSecret
 from bevel_tui.platforms.corda.chart_parts import DOORMAN_TLS, NMS_TLS
 from bevel_tui.platforms.corda.names import is_enterprise, service_name
 from bevel_tui.records.network import Network, Organization
@@ -20,14 +20,17 @@ NOT_RENEWED = {
     "sslkeystore.jks": _NODE,
 }
 _TLS = "-tls-certs"
-_RENEW = "Run `bevel-tui renew` to sign a new certificate with the key in the Secret. The pods that trust the certificate restart one at a time."
-_DATABASE = (
+_RENEW = RenewalAdvice(
+    "Run `bevel-tui renew` to sign a new certificate with the key in the Secret. The pods that trust the certificate restart one at a time."
+)
+_DATABASE = RenewalAdvice(
     "Run `bevel-tui renew` to sign a new certificate with the database's key. The database, doorman and network map restart one "
     "after the other. Do not delete the Secret: it contains the network's root keys."
 )
-_KEYS = (
+_KEYS = RenewalAdvice(
     "Before they expire, renew the network's CA and node certificates with the same keys (see Corda CAs in "
-    "docs/certificates.md). A node cannot start or connect with an expired certificate. Do not delete the Secret: it contains ledger keys."
+    "docs/certificates.md). A node cannot start or connect with an expired certificate. Do not delete the Secret: it contains ledger keys.",
+    is_manual=True,
 )
 
 
@@ -54,7 +57,7 @@ def self_signed(network: Network, organization: Organization, secret: str) -> Se
     return None
 
 
-def renewal(secret: str, key: str, *, authority: bool, vault: bool) -> str:
+def advise_renewal(secret: str, key: str, *, authority: bool, vault: bool) -> RenewalAdvice:
     """See `platforms.common.module_protocols.Certificates`."""
     if secret.endswith(_TLS):
         return _RENEW

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from bevel_tui.platforms.common.organizations import domain_of
-from bevel_tui.platforms.common.renewal.certificates import SelfSignedSecret
+from bevel_tui.platforms.common.renewal.certificates import RenewalAdvice, SelfSignedSecret
 from bevel_tui.platforms.ethereum.names import list_managers
 from bevel_tui.platforms.ethereum.rpc_interfaces import TLS_SECRET
 from bevel_tui.records.network import Network, Organization
@@ -16,12 +16,15 @@ NOT_RENEWED: Mapping[str, str] = {}
 #: Tessera remembers the certificates of other organizations by their common names, and refuses another one with the
 #: same name (Consensys/tessera: TrustOnFirstUseManager)
 _TLS = SelfSignedSecret(vault="tlscerts", vault_readers="tessera-statefulset", remembered=True)
-_GATEWAY = "Run `bevel-tui renew` to sign a new certificate with the key in the Secret. No nodes are restarted."
-_RPC = (
-    "Delete the Secret and deploy again, then give the clients the new certificate from `bevel-tui connect`. If the "
-    "certificate is your own, replace it in the Secret. No nodes are restarted."
+_GATEWAY = RenewalAdvice(
+    "Run `bevel-tui renew` to sign a new certificate with the key in the Secret. No nodes are restarted."
 )
-_TESSERA = (
+_RPC = RenewalAdvice(
+    "Delete the Secret and deploy again, then give the clients the new certificate from `bevel-tui connect`. If the "
+    "certificate is your own, replace it in the Secret. No nodes are restarted.",
+    is_manual=True,
+)
+_TESSERA = RenewalAdvice(
     "Run `bevel-tui renew` to sign a new certificate with the key in the Secret. The certificate is also written to Vault. The Tessera "
     "pods restart one at a time. No ledger nodes are restarted."
 )
@@ -42,7 +45,7 @@ def self_signed(network: Network, organization: Organization, secret: str) -> Se
     return replace(_TLS, names=tuple(f"{release.name}.{domain}" for release in managers))
 
 
-def renewal(secret: str, key: str, *, authority: bool, vault: bool) -> str:
+def advise_renewal(secret: str, key: str, *, authority: bool, vault: bool) -> RenewalAdvice:
     """See `platforms.common.module_protocols.Certificates`."""
     if secret == TLS_SECRET:
         return _RPC

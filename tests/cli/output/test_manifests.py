@@ -14,7 +14,7 @@ from bevel_tui.cli.output.manifests import format_manifests, print_manifests
 from bevel_tui.clusters.helm.render_release import SECRET
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.objects import get_pod_spec
+from bevel_tui.records.objects import Workload
 from tests.platforms.networks import fabric
 
 
@@ -54,4 +54,4 @@ async def test_manifests_have_the_patched_pod_and_no_secret(
     assert "correct-horse" not in text
     assert SECRET in text
     (workload,) = (item for item in json.loads(text)["items"] if item["kind"] == "StatefulSet")
-    assert "securityContext" in get_pod_spec(workload)["containers"][0]
+    assert "securityContext" in Workload(workload).pod_spec["containers"][0]

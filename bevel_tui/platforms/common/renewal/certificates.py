@@ -37,6 +37,14 @@ class SelfSignedSecret:
         return (self.certificate, *((self.trusted,) if self.trusted else ()))
 
 
+@dataclass(frozen=True, slots=True)
+class RenewalAdvice:
+    """How to replace a certificate without damage to the ledger. `is_manual`: `bevel-tui renew` cannot do it."""
+
+    text: str
+    is_manual: bool = False
+
+
 def certificates_in(value: bytes) -> bytes:
     """The certificates (PEM) in a value of a Secret, with everything between them. Empty if it has none."""
     match = _CERTIFICATES.search(_decode_value(value))

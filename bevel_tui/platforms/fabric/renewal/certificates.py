@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from bevel_tui.platforms.common.renewal.certificates import SelfSignedSecret
+from bevel_tui.platforms.common.renewal.certificates import RenewalAdvice, SelfSignedSecret
 from bevel_tui.records.network import Network
 
 UNUSED = ()
 NOT_RENEWED: Mapping[str, str] = {}
-_CA = (
+_CA = RenewalAdvice(
     "Run `bevel-tui renew`, which keeps the CA's key, replaces the certificate in the channels, and renews the node "
     "certificates. Do not delete the Secret, because the chart would then create a new CA."
 )
-_NODE = (
+_NODE = RenewalAdvice(
     "Run `bevel-tui renew`, which keeps the keys and restarts one node at a time. Do not delete the Secret, because an orderer with a "
     "new key can no longer participate in its channels."
 )
@@ -24,6 +24,6 @@ def self_signed(network: Network, secret: str) -> SelfSignedSecret | None:
     return None
 
 
-def renewal(secret: str, key: str, *, authority: bool, vault: bool) -> str:
+def advise_renewal(secret: str, key: str, *, authority: bool, vault: bool) -> RenewalAdvice:
     """See `platforms.common.module_protocols.Certificates`."""
     return _CA if authority else _NODE
