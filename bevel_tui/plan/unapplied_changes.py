@@ -21,7 +21,6 @@ from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.network.permanent_facts import grown_ports, predict_facts
 from bevel_tui.plan.build import build
-from bevel_tui.plan.decide.destructive_changes import list_moved
 from bevel_tui.plan.graph import Plan
 from bevel_tui.platforms.common.chart_values import value
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
@@ -66,8 +65,9 @@ def list_unapplied_changes(
     for change in changes:
         if change.key in _OVERRULED and (reason := _OVERRULED[change.key](past, wanted, change)):
             yield _make_effect(change, reason, "risk")
+    moved = {effect.name for effect in effects if effect.kind == "move"}
     judged_paths = {effect.path for effect in effects if effect.is_guarded}
-    for effect in _compare_plans(planner, past, wanted, _select_losable(changes, wanted), list_moved(effects)):
+    for effect in _compare_plans(planner, past, wanted, _select_losable(changes, wanted), moved):
         if effect.path not in judged_paths:
             yield effect
 

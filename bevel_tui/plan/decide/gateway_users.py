@@ -10,8 +10,8 @@ from collections.abc import Collection, Iterable, Sequence
 
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.steps.gitops_releases import release_of
 from bevel_tui.plan.running.past import list_other_pasts
+from bevel_tui.plan.running.release_records import release_of
 from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each, collect_each
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.records.effects import Effect, Fact

@@ -9,8 +9,8 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.permanent_facts import predict_facts
 from bevel_tui.plan.decide.proposal import Planner
 from bevel_tui.plan.decide.shared_gateways import EDGE, Neighbour, OtherNetworks
-from bevel_tui.plan.decide.steps.gitops_releases import release_of
 from bevel_tui.plan.running import stored_records
+from bevel_tui.plan.running.release_records import release_of
 from bevel_tui.plan.running.running import Running, pair_each
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts

@@ -175,3 +175,10 @@ def _read_hook(hook: JsonView) -> Hook:
         phase=hook.text("last_run", "phase") or None,
         manifest=hook_objects[0] if hook_objects else {},
     )
+
+
+def release_of(obj: Object) -> tuple[str, str] | None:
+    """Return the namespace and name of the Helm release that an object belongs to."""
+    annotations = KubeObject(obj).annotations
+    name = annotations.get("meta.helm.sh/release-name")
+    return None if name is None else (str(annotations.get("meta.helm.sh/release-namespace")), name)

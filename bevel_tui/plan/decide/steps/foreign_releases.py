@@ -16,7 +16,8 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.repair_table import TABLE, TAKE_OVER, Repair, find_situation, hooks_of
-from bevel_tui.plan.decide.steps.gitops_releases import WORKLOADS, program_of, release_of
+from bevel_tui.plan.decide.steps.gitops_releases import WORKLOADS, program_of
+from bevel_tui.plan.running.release_records import release_of
 from bevel_tui.plan.running.running import apply_to_each, find_named
 from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.plan.step_queries import list_rendered, locate_release, select_releases

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.running.release_records import release_of
 from bevel_tui.plan.running.running import apply_to_each
 from bevel_tui.plan.running.running_values import FLUX, FLUX_NAME, merge_values, nest_value
 from bevel_tui.plan.step_queries import list_rendered
@@ -17,8 +18,6 @@ from bevel_tui.records.text.shell import quoted
 
 Get = Callable[[ObjectRef], Object | None]
 
-#: annotations that Helm writes on the objects of a release
-_HELM, _HELM_NAMESPACE = "meta.helm.sh/release-name", "meta.helm.sh/release-namespace"
 #: label with the name of the Kustomization [kustomize-controller: docs/spec/v1/kustomizations.md]
 _KUSTOMIZATION = "kustomize.toolkit.fluxcd.io/name"
 #: kinds whose objects run pods
@@ -45,12 +44,6 @@ def program_of(obj: Object) -> ApplyingProgram | None:
         if label in obj.labels:
             return ApplyingProgram(FLUX, obj.labels[label])
     return None
-
-
-def release_of(obj: Object) -> tuple[str, str] | None:
-    """Return the namespace and name of the Helm release that an object belongs to."""
-    annotations = KubeObject(obj).annotations
-    return (str(annotations.get(_HELM_NAMESPACE)), str(annotations[_HELM])) if _HELM in annotations else None
 
 
 def applied_by(step: ReleaseStep, get: Get, *, recorded: bool) -> ApplyingProgram | None:
