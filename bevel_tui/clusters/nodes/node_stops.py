@@ -21,6 +21,7 @@ from bevel_tui.plan.running.node_roles import find_endorser, plan_stop_lanes
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ReleaseStep, Step
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import gather_all
 
@@ -36,10 +37,14 @@ _AGAIN = 1.0
 
 @dataclass(frozen=True, slots=True)
 class StopReport:
-    """A sentence for the user: why a stop `waits`, what `pauses` with it, or what the count `assumes`."""
+    """A sentence for the user: why a stop `waits`, what `pauses` with it, or what the count `assumes`.
+
+    `awaited` names what a waiting stop waits for.
+    """
 
     kind: Literal["waits", "pauses", "assumes"]
     text: str
+    awaited: str = ""
 
 
 class NodeStops:
@@ -65,6 +70,10 @@ class NodeStops:
         """The node of a release, if the rule applies to it."""
         node = self._nodes.get(step_id)
         return node if node is not None and stop_rule.is_stoppable(node) else None
+
+    async def list_down(self, nodes: Sequence[LedgerNode]) -> set[LedgerNode]:
+        """Those of these nodes that do not work."""
+        return {node for node, state in (await self._reader.read_states(nodes)).items() if state == "down"}
 
     async def plan_lanes(self, nodes: Sequence[LedgerNode]) -> tuple[list[list[LedgerNode]], set[LedgerNode]]:
         """The order in which these nodes take turns (`plan_stop_lanes`), and those of them that are down."""
@@ -138,7 +147,8 @@ class NodeStops:
             if loop.time() >= deadline:
                 raise self._make_error(node, objection)
             if (text := f"{node} keeps running for now: {objection}.") != reported_text:
-                yield StopReport("waits", text)
+                minutes = f"{PATIENCE / 60:.0f} minutes"
+                yield StopReport("waits", text, f"{join_names(objection.missing, most=2)}, for up to {minutes}")
                 reported_text = text
             await asyncio.sleep(_AGAIN)
             check_stop()
@@ -163,7 +173,8 @@ class NodeStops:
             if all(counts.get(place, 0) >= count for place, count in former_counts.items()):
                 return
             if not is_reported:
-                yield StopReport("waits", f"{node} keeps running until the peers have found each other again.")
+                text = f"{node} keeps running until the peers have found each other again."
+                yield StopReport("waits", text, "the peers to find each other again")
                 is_reported = True
             await asyncio.sleep(_AGAIN)
             check_stop()

@@ -1,6 +1,7 @@
 """The wait for a node's turn, on simulated clusters, for an operator who reaches only one of two clusters."""
 
 import asyncio
+from dataclasses import replace
 
 import pytest
 
@@ -68,3 +69,24 @@ async def test_a_stop_waits_for_another_members_voter(document, own_id, foreign_
         async with asyncio.timeout(60):
             assert {report.kind async for report in reports} <= {"waits"}
         await close_connections(clusters.values())
+
+
+async def test_a_broken_leaving_peer_holds_back_no_other_peer(tmp_path, monkeypatch):
+    monkeypatch.setenv("B", "a-long-password")
+    before = network(change(FABRIC, ("organizations.0.fabric", {"orderers": 1, "peers": 2})))
+    fewer_peers = ("organizations.0.fabric", {"orderers": 1, "peers": 1})
+    after = network(change(FABRIC, fewer_peers, ("pods", {"roles": {"peer": {"labels": {"team": "ledger"}}}})))
+    specs, domains = [ClusterSpec(c.context) for c in before.clusters], [c.domain for c in before.clusters]
+    async with serve(specs, speed=50, state_dir=tmp_path, domains=domains) as running:
+        options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False, check=False)
+        assert [event async for event in api.deploy(before, options)][-1].exit_code == 0
+        clusters = await connect_all(before, {"east"}, str(running.kubeconfig))
+        await scale(
+            clusters["east"], ObjectRef("apps/v1", "StatefulSet", "fabric-peernode-peer1", "supplychain-net"), 0
+        )
+        await close_connections(clusters.values())
+
+        monkeypatch.setattr(node_stops, "PATIENCE", 0.0)
+        events = [event async for event in api.deploy(after, replace(options, allow_destructive=("peer1",)))]
+    assert events[-1].exit_code == 0, events[-1]
+    assert "east/supplychain-net/peer0" in [e.step for e in events if e.type == "step-finished" and e.outcome == "ok"]

@@ -38,12 +38,14 @@ async def order_node_changes(ctx: RunContext, needs: Needs) -> Needs:
     if not changing and not leaving:
         return needs
     steps = (*ctx.proposal.former_steps, *ctx.plan.steps)
-    lanes, down = await NodeStops(ctx.network, steps, ctx.clusters).plan_lanes(stoppable)
+    planned_stops = NodeStops(ctx.network, steps, ctx.clusters)
+    lanes, down = await planned_stops.plan_lanes(stoppable)
     for lane in lanes:
         if any(node in changing for node in lane):
             needs = _order_lane(ctx, needs, lane, down)
     ctx.schedule.in_turn = frozenset(node.id for node in changing if node not in down)
-    services = _list_guarded_services(ctx, nodes, leaving, _list_dependants(needs, ctx.schedule.in_turn))
+    blocked_ids = _list_dependants(needs, ctx.schedule.in_turn)
+    services = _list_guarded_services(ctx, nodes, leaving, await planned_stops.list_down(leaving), blocked_ids)
     ctx.schedule.stops = NodeStops(ctx.network, steps, ctx.clusters, services)
     return needs
 
@@ -78,12 +80,22 @@ def _order_lane(ctx: RunContext, needs: Needs, lane: Sequence[LedgerNode], down:
 
 
 def _list_guarded_services(
-    ctx: RunContext, nodes: Sequence[LedgerNode], leaving: Sequence[LedgerNode], blocked_ids: Collection[str]
+    ctx: RunContext,
+    nodes: Sequence[LedgerNode],
+    leaving: Sequence[LedgerNode],
+    down: Collection[LedgerNode],
+    blocked_ids: Collection[str],
 ) -> list[Service]:
-    """The services of the nodes that run now, and of those that may run during the turns. `blocked_ids` wait for a turn."""
+    """The services of the nodes that run now, and of those that may run during the turns. `blocked_ids` wait for a turn.
+
+    A `leaving` node that is `down` never returns, so no stop waits for it to serve clients. Its vote counts until it has left.
+    """
     now = [node for node in nodes if not _is_absent(ctx, node)]
     meanwhile = [node for node in nodes if node in now or node.id not in blocked_ids]
-    return list(dict.fromkeys([*list_services(ctx.network, [*now, *leaving]), *list_services(ctx.network, meanwhile)]))
+    serving = [*now, *(node for node in leaving if node not in down)]
+    services = [service for service in list_services(ctx.network, [*now, *leaving]) if service.kind == "consensus"]
+    services += [service for service in list_services(ctx.network, serving) if service.kind != "consensus"]
+    return list(dict.fromkeys([*services, *list_services(ctx.network, meanwhile)]))
 
 
 def _list_leaving_nodes(proposal: Proposal) -> list[LedgerNode]:
@@ -187,7 +199,5 @@ async def _report(
         if report.kind == "waits":
             reasons.append(report.text)
             if step_id is not None:
-                ctx.emit(
-                    StepWaiting(step=step_id, cluster=node.cluster, waiting_for=("enough other nodes to be ready",))
-                )
+                ctx.emit(StepWaiting(step=step_id, cluster=node.cluster, waiting_for=(report.awaited,)))
     return True
