@@ -191,8 +191,10 @@ def _read_pods(
 
 
 def _list_workloads(step: SnapshotStep) -> tuple[str, ...]:
-    keys = (key for key in step.renders if key.startswith(("StatefulSet/", "Deployment/")))
-    return tuple(key for key in keys if f"/{MANAGER_PREFIX}" not in key)
+    """The workloads that make up a node. Deployments beside a StatefulSet are tools, such as Fabric's CLI."""
+    keys = [key for key in step.renders if f"/{MANAGER_PREFIX}" not in key]
+    stateful_sets = tuple(key for key in keys if key.startswith("StatefulSet/"))
+    return stateful_sets or tuple(key for key in keys if key.startswith("Deployment/"))
 
 
 def _judge_missing_pod(cluster: ClusterSnapshot, namespace: str, step: SnapshotStep) -> State:
