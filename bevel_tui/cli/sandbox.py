@@ -40,7 +40,8 @@ def command() -> None:
     metavar="NAME[:TARGET]",
     multiple=True,
     help=(
-        "Inject a fault to practise troubleshooting. TARGET is a pattern that matches names, namespaces or clusters."
+        "A fault to practise troubleshooting with. It acts from the start, on the names, namespaces or clusters that match TARGET. "
+        "To break a running network, use kubectl."
     ),
 )
 @click.option(

@@ -169,6 +169,17 @@ def test_a_failed_job_is_terminal_and_quotes_its_last_words() -> None:
     assert "old words" not in " ".join(finding.evidence)
 
 
+def test_a_failed_job_names_the_memory_kill_of_its_pod() -> None:
+    failed = _job({"type": "Failed", "status": "True", "reason": "BackoffLimitExceeded"})
+    killed = pod("certs-a", owner=("Job", "certs"))
+    killed["metadata"]["labels"] = {"job-name": "certs"}
+    state = {"terminated": {"reason": "OOMKilled", "exitCode": 137}}
+    killed["spec"] = {"containers": [{"name": "main", "resources": {"limits": {"memory": "64Mi"}}}]}
+    killed["status"] = {"phase": "Failed", "containerStatuses": [{"name": "main", "state": state}]}
+    finding = only(diagnose(snapshot(Job=[failed], Pod=[killed])))
+    assert finding.code == "JOB-BACKOFF" and "pods.roles.job.resources.limits.memory" in finding.remedy
+
+
 def test_logs_of_a_jobs_deleted_pod_are_kept() -> None:
     failed = _job({"type": "Failed", "status": "True", "reason": "BackoffLimitExceeded"})
     logs = {"org/certs-admin-x1y2z/main": ("another job",), "org/certs-x1y2z/main": ("enroll: refused",)}

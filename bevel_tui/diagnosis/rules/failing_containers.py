@@ -95,7 +95,7 @@ def _report_container(
         return report_message("start", snapshot, pod, message, f"Container {container.name} cannot be started")
     fails_repeatedly = container.restarts >= TRIES and age(snapshot, ended.finished_at) < FRESH
     if ended.reason == "OOMKilled" and (not container.is_ready or fails_repeatedly):
-        return _report_memory_kill(snapshot, pod, container)
+        return report_memory_kill(snapshot, pod, container)
     return _report_crash(snapshot, pending, pod, container) if _keeps_crashing(snapshot, pod, container) else None
 
 
@@ -150,12 +150,13 @@ def _explain_crash(exit_code: int, lines: Sequence[str], warning: str) -> tuple[
     return " ".join(sentences) or reason, find_remedy(warning) or remedy
 
 
-def _report_memory_kill(snapshot: ClusterSnapshot, pod: Pod, status: ContainerStatus) -> Finding:
+def report_memory_kill(snapshot: ClusterSnapshot, pod: Pod, status: ContainerStatus) -> Finding:
+    """Report POD-OOM for a container whose last run was killed."""
     container, ended = status.name, _find_last_end(status)
     limit = _find_memory_limit(pod, container)
     reason = "it exceeded its memory limit"
     remedy = (
-        f"Raise the memory limit: set `{_name_memory_field(pod, container)}` in the preset, then deploy again. "
+        f"Raise the memory limit: set {_name_memory_field(pod, container)} in the preset, then deploy again. "
         "A limit that you set with kubectl lasts only until the next upgrade of the release."
     )
     arguments = _more_memory(snapshot, pod, container)
@@ -225,9 +226,9 @@ def _find_memory_limit(pod: Pod, container: str) -> str:
 
 def _name_memory_field(pod: Pod, container: str) -> str:
     """The preset's field for a container's memory limit. Pods with the old defaults have no label for their role."""
-    labels = pod.labels
-    role = labels.get(NODE_ROLE) or ("job" if "job-name" in labels else "ROLE")
-    return f"pods.roles.{role}.{RESOURCE_FIELDS[find_purpose(pod.pod_spec, container)]}.limits.memory"
+    role = pod.labels.get(NODE_ROLE) or ("job" if "job-name" in pod.labels else "")
+    field = f"{RESOURCE_FIELDS[find_purpose(pod.pod_spec, container)]}.limits.memory"
+    return f"`pods.roles.{role}.{field}`" if role else f"`{field}` for the node's role under `pods.roles`"
 
 
 def _more_memory(snapshot: ClusterSnapshot, pod: Pod, container: str) -> str:

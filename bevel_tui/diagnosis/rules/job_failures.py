@@ -11,6 +11,7 @@ from bevel_tui.diagnosis.logs.log_lines import select_error_lines
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.main_error import find_main_error
 from bevel_tui.diagnosis.object_fields import age, identify_object, list_job_pods, quote
+from bevel_tui.diagnosis.rules.failing_containers import report_memory_kill
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import Pod, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -35,8 +36,12 @@ def _report_failed_job(snapshot: ClusterSnapshot, job: Workload) -> Finding:
     last_error = quote(find_main_error(log))
     cause = f"Job {job.name} failed: {_REASONS.get(reason, reason)}."
     remedy: str = find_remedy(last_error) or UNKNOWN
-    if reason == "DeadlineExceeded" and not log:
+    if memory_kill := _find_memory_kill(snapshot, pods):
+        cause, remedy = f"{cause} {memory_kill.cause}", memory_kill.remedy
+    elif reason == "DeadlineExceeded" and not log:
         remedy = "Check the namespace's events to see whether the Job's pod started. If it only needed more time, raise activeDeadlineSeconds."
+    elif not log and not pods:
+        remedy = "Kubernetes has deleted the Job's pod with its log. Deploy again: the deployment repeats the Job, and shows why it fails."
     return make_finding(
         "JOB-BACKOFF",
         snapshot,
@@ -49,6 +54,15 @@ def _report_failed_job(snapshot: ClusterSnapshot, job: Workload) -> Finding:
         terminal=True,
         facts=Facts(quotation=last_error or reason),
     )
+
+
+def _find_memory_kill(snapshot: ClusterSnapshot, pods: list[Pod]) -> Finding | None:
+    """The rules for containers skip pods that have ended, and a killed program logs no reason."""
+    for pod in pods:
+        for container in pod.all_statuses:
+            if container.terminated.reason == "OOMKilled":
+                return report_memory_kill(snapshot, pod, container)
+    return None
 
 
 #: seconds for which other containers of a Job's pod may run after the first ones have finished

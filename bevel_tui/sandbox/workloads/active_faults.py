@@ -28,7 +28,7 @@ class FaultEffect:
     - `part` selects the affected containers of a pod. For "init", a pod without init containers is affected in its
       first container.
     - `address` is the wrong address in DNS records (empty: no record).
-    - `fills`: the trouble ends when the pod's volume has grown.
+    - `fills`: the trouble ends when the pod's volume has grown. Likewise, "OOMKilled" ends with a higher memory limit.
 
     With "answer", the programs at `ports` (empty: all) accept connections and never answer, as after SIGSTOP. The pod
     stays ready, because probes are not simulated. Its successor works. With "vote", a validator answers but waits in
@@ -62,6 +62,8 @@ class ActiveFaults:
     active: dict[str, tuple[FaultEffect, str]] = field(default_factory=dict)
     #: the sizes of a pod's volumes when it first found them full, by namespace and pod
     full: dict[tuple[str, str], list[str]] = field(default_factory=dict)
+    #: the memory limit in bytes with which a container was first killed, by namespace and container
+    exceeded_limits: dict[tuple[str, str], float] = field(default_factory=dict)
     #: the uid of the pod that hangs, by fault, cluster, namespace and owner
     hung_pods: dict[tuple[str, str, str, str], str] = field(default_factory=dict)
     #: called after every change

@@ -9,7 +9,8 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Protocol
 
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.records.objects import KubeObject, MutableObject, Object
+from bevel_tui.records.objects import ContainerSpec, KubeObject, MutableObject, Object
+from bevel_tui.records.text.quantities import number
 from bevel_tui.sandbox.apiserver.admission.mesh_injection import PROXIES
 from bevel_tui.sandbox.clock import timestamp
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
@@ -306,12 +307,19 @@ class ContainerRun:
         sizes = [claim.status.text("capacity", "storage") for claim in claims]
         return not trouble.fills or self.pod.world.active_faults.full.setdefault(key, sizes) == sizes
 
+    def _has_more_memory(self, trouble: FaultEffect) -> bool:
+        """Whether the container's memory limit has been raised since this trouble first killed it."""
+        if trouble.reason != "OOMKilled":
+            return False
+        limit = number(ContainerSpec(self.spec).limits.get("memory", "")) or 0
+        return limit > self.pod.world.active_faults.exceeded_limits.setdefault((self.pod.namespace, self.name), limit)
+
     def _find_trouble(self) -> FaultEffect | None:
         """The trouble that ends this container. It affects init containers or the others. If a pod has no init
         containers, a trouble for them affects its first container. Without access to the name service, the first
         container of a known chart also ends."""
         trouble = self.pod.world.active_faults.at("run", self.pod.site.name, self.pod.pod)
-        if trouble is not None and not self._is_volume_full(trouble):
+        if trouble is not None and (not self._is_volume_full(trouble) or self._has_more_memory(trouble)):
             return None
         if trouble is None and self._find_part() is not None and not resolves(self.pod.site.view, self.pod.pod):
             trouble = _NO_NAMES

@@ -78,6 +78,10 @@ def _describe_error(cluster: str, job: ObjectRef, error: _RepeatedError, missing
     is_terminal = error.times >= ATTEMPTS and not is_starting
     lacking = f" without creating {missing[0].kind} {missing[0].name}" if error.silent else ""
     often = f"{error.times} times with the same error" if error.times > 1 else "with an error"
+    kubectl = f"kubectl --context CONTEXT -n {job.namespace}"
+    remedy = f"Fix the error shown in the log, then deploy again. For details, run: {kubectl} logs job/{job.name} --all-containers"
+    if not error.evidence:
+        remedy = f"The state of its pod says why it ended: {kubectl} describe pod -l job-name={job.name}"
     return Finding(
         code="JOB-NO-RESULT" if error.silent else "JOB-BACKOFF",
         severity="error" if is_terminal else "warning",
@@ -87,7 +91,6 @@ def _describe_error(cluster: str, job: ObjectRef, error: _RepeatedError, missing
         name=job.name,
         cause=f"Job {job.name} ended{lacking} {often}: {error.line}",
         evidence=tuple(line.strip() for line in error.evidence),
-        remedy="Fix the error shown in the log, then deploy again. For details, run: "
-        f"kubectl --context CONTEXT -n {job.namespace} logs job/{job.name} --all-containers",
+        remedy=remedy,
         terminal=is_terminal,
     )
