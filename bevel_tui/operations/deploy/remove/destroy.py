@@ -37,7 +37,6 @@ from bevel_tui.operations.deploy.install.api_outage import (
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, TaskHold, execute
 from bevel_tui.plan.decide.removals import is_removable, records_id
-from bevel_tui.plan.decide.steps.gitops_releases import release_of
 from bevel_tui.plan.decide.steps.staying_releases import (
     InstalledReleases,
     find_applying_program,
@@ -45,6 +44,7 @@ from bevel_tui.plan.decide.steps.staying_releases import (
     list_installed_releases,
 )
 from bevel_tui.plan.removal_order import cluster_of, in_order, step_object
+from bevel_tui.plan.running.release_records import release_of
 from bevel_tui.plan.running.running import Forbidden, NoAnswer
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, ReleaseApplied, StepWaiting
