@@ -71,6 +71,7 @@ def list_roots(snapshot):
 
 COUNTERS = {
     "submits fail": (write_calls("Submit", OK=50), write_calls("Submit", OK=50, Unavailable=5), BLOCKED),
+    "clients give up their commits": ("", write_calls("CommitStatus", Canceled=2), BLOCKED),
     "commits time out": ("", write_calls("CommitStatus", DeadlineExceeded=2), BLOCKED),
     "the failures are old": (write_calls("Submit", OK=5, Unavailable=90), write_calls("Submit", OK=5, Unavailable=90), WELL),
     "another client gets through": ("", write_calls("Endorse", OK=1, DeadlineExceeded=40), WELL),

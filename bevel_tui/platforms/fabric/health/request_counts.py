@@ -19,7 +19,9 @@ _DURATIONS, _SECONDS = "grpc_server_unary_request_duration_count", "grpc_server_
 _FAILED, _ENDED = "endorser_proposal_simulation_failures", "endorser_proposal_duration_count"
 _SYSTEM_CHAINCODES = frozenset({"_lifecycle", "cscc", "lscc", "qscc"})
 _METHODS: dict[str, RequestStep] = {"Endorse": "endorsement", "Submit": "ordering", "CommitStatus": "commit"}
-_FAILURES_OF_THE_WAY = frozenset({"Unavailable", "DeadlineExceeded"})
+#: A client whose deadline passes cancels its call, and that usually reaches the peer before the peer's own timer ends
+_EXPIRED = frozenset({"DeadlineExceeded", "Canceled"})
+_FAILURES_OF_THE_WAY = frozenset({"Unavailable", *_EXPIRED})
 
 
 def read_requests(contracts: Iterable[tuple[str, str]], page: str) -> list[RequestCounts]:
@@ -42,7 +44,7 @@ def _count_calls(samples: Sequence[Sample], method: str) -> RequestCounts:
     # a client waits for its block for as long as the channel's batch timeout
     waiting = 0 if method == "CommitStatus" else _count_waiting(calls)
     counts = count_outcomes(_METHODS[method], passed, outcomes, _FAILURES_OF_THE_WAY, waiting)
-    expired = [call for call in calls if call.has_labels(code="DeadlineExceeded")]
+    expired = [call for call in calls if call.labels.get("code") in _EXPIRED]
     return replace(counts, expired=_add_up(expired, _DURATIONS), expired_seconds=_add_up(expired, _SECONDS))
 
 
