@@ -45,6 +45,10 @@ def read_edge(network, reason="Accepted"):
     )
 
 
+def find_object(edge, kind, *place):
+    return next(obj for obj in edge.of(kind) if (obj["metadata"]["namespace"], obj["metadata"]["name"]) == place)
+
+
 def judge_routes(network, edge):
     return [RouteChecker(edge).route(endpoint) for step in list_releases(network) for endpoint in step.endpoints]
 
@@ -66,7 +70,7 @@ def test_gateway_publishes_only_fabrics_health_and_metrics():
 @pytest.mark.parametrize(("rpc", "ports"), [("token", {8549, 30303}), ("none", {30303})])
 def test_routes_and_policy_open_only_the_chosen_ports(rpc, ports):
     edge = read_edge(make_pair("besu", "haproxy", ("exposure", {"rpc": rpc})))
-    (rule,) = edge.find("NetworkPolicy", "north-bes", "haproxy-access")["spec"]["ingress"]
+    (rule,) = find_object(edge, "NetworkPolicy", "north-bes", "haproxy-access")["spec"]["ingress"]
     assert {route.backend.port for route in edge.routes} == {entry["port"] for entry in rule["ports"]} == ports
     assert rule["from"][0]["namespaceSelector"]["matchExpressions"][0]["values"] == ["ingress-controller"]
 
@@ -74,7 +78,7 @@ def test_routes_and_policy_open_only_the_chosen_ports(rpc, ports):
 def test_ingress_to_the_administration_port_is_an_exposure():
     network = make_pair("besu", "haproxy")
     edge = read_edge(network)
-    edge.find("Ingress", "north-bes", "validator-1-p2p")["spec"]["defaultBackend"]["service"]["port"] = {
+    find_object(edge, "Ingress", "north-bes", "validator-1-p2p")["spec"]["defaultBackend"]["service"]["port"] = {
         "name": "administration"
     }
     exposures = find_exposures(network, network.organizations[0], NamespaceObjects(edge.objects))

@@ -14,7 +14,7 @@ from bevel_tui.plan.corrections import list_missing_corrections, list_revisions,
 from bevel_tui.platforms import besu
 from bevel_tui.platforms.besu.genesis import build_additions
 from bevel_tui.platforms.ethereum.besu_settings import Besu
-from bevel_tui.records.objects import matches_selector
+from bevel_tui.records.objects import matches_selector, view_object
 from bevel_tui.records.text.shell import read_script
 from bevel_tui.sandbox.workloads.nodes import find_node
 from tests.plan.test_pod_settings import find_objects, find_pods, list_releases, make_network
@@ -35,7 +35,8 @@ def schedule(steps):
     nodes = [{"metadata": {"name": name, "labels": {"kubernetes.io/hostname": name}}, "spec": {}} for name in "abc"]
     other = {"metadata": {"namespace": "other", "uid": ""}, "status": {"phase": "Running"}}
     pods = [{**other, "spec": {"nodeName": name}} for name in "bc" * 9]
-    view, places = SimpleNamespace(all={"Node": nodes, "Pod": pods}.get), []
+    objects, places = {"Node": nodes, "Pod": pods}, []
+    view = SimpleNamespace(all=objects.get, read_all=lambda kind: [view_object(kind, obj) for obj in objects[kind]])
     for step in steps:
         (workload,) = (one for one in manifests(step) if one["kind"] in {"StatefulSet", "Deployment"})
         for _ in range(workload["spec"].get("replicas", 1)):

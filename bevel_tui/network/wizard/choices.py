@@ -50,7 +50,7 @@ def name_gateway(gateway: str, edition: str | None = None) -> str:
 
 def group_platforms() -> dict[str, tuple[str, ...]]:
     """All platforms in the order of the wizard, by a heading that says how far they were tried."""
-    from bevel_tui.platforms.common.trials import TRIED_VERSIONS
+    from bevel_tui.platforms.common.versions.trials import TRIED_VERSIONS
     from bevel_tui.platforms.registry import PLATFORMS
 
     return {
@@ -61,7 +61,7 @@ def group_platforms() -> dict[str, tuple[str, ...]]:
 
 def describe_trials(platform: str, version: str) -> tuple[bool, str]:
     """Whether this version has run on real nodes, and a sentence about the versions that have."""
-    from bevel_tui.platforms.common.trials import TRIED_VERSIONS
+    from bevel_tui.platforms.common.versions.trials import TRIED_VERSIONS
 
     tried = TRIED_VERSIONS.get(platform, ())
     if not tried:

@@ -6,7 +6,7 @@ from bevel_tui.network.wizard.answers import SWITCH, Draft
 from bevel_tui.network.wizard.choices import describe_trials, name_gateway
 from bevel_tui.network.wizard.fields import field
 from bevel_tui.network.wizard.proposals import new_settings
-from bevel_tui.platforms.common.trials import TRIED_VERSIONS
+from bevel_tui.platforms.common.versions.trials import TRIED_VERSIONS
 from bevel_tui.platforms.registry import PLATFORMS
 
 _ACCESS = {"everyone": "open to everyone", "token": "clients need a token", "no-rpc": "no JSON-RPC from outside"}

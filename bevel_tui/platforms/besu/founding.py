@@ -15,10 +15,9 @@ from bevel_tui.platforms.besu import keys
 from bevel_tui.platforms.besu.names import releases
 from bevel_tui.platforms.besu.versions import read_settings
 from bevel_tui.platforms.common import release_steps
-from bevel_tui.platforms.common.organizations import founder, namespace_of
+from bevel_tui.platforms.common.organizations import founder, identify_release, namespace_of
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id, keys_id, namespace_id
-from bevel_tui.platforms.common.step_places import identify_release
 from bevel_tui.platforms.ethereum.names import besu_roles
 from bevel_tui.platforms.ethereum.patch_names import ALL_VALIDATORS
 from bevel_tui.records.network import Network, Organization

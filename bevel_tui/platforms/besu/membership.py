@@ -25,10 +25,16 @@ from bevel_tui.platforms.besu.names import releases
 from bevel_tui.platforms.besu.versions import read_settings
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
+from bevel_tui.platforms.common.organizations import (
+    domain_of,
+    founder,
+    identify_release,
+    namespace_of,
+    place_handoff,
+    place_release,
+)
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id
-from bevel_tui.platforms.common.step_places import identify_release, place_handoff, place_release
 from bevel_tui.platforms.ethereum.consensus_limits import idle_period
 from bevel_tui.platforms.ethereum.names import besu_roles
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, HTTP_PORT

@@ -19,10 +19,9 @@ from bevel_tui.platforms.besu.names import releases
 from bevel_tui.platforms.besu.patches import table
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import founder, is_joining, namespace_of
+from bevel_tui.platforms.common.organizations import Ports, founder, is_joining, name_account, namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.shared_names import full_name
-from bevel_tui.platforms.common.step_places import Ports, name_account
 from bevel_tui.platforms.ethereum import monitoring, passwords
 from bevel_tui.platforms.ethereum.besu_settings import HIGHEST_GAS_LIMIT, Besu
 from bevel_tui.platforms.ethereum.history import list_voters

@@ -7,19 +7,17 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from urllib.parse import urlsplit
 
-from bevel_tui.platforms.common.adopted_nodes import (
-    choose_version,
-    list_installed,
-    name_numbered,
-    name_single,
-    put_first,
-)
 from bevel_tui.platforms.common.adoption_records import (
     AdoptedMember,
     AdoptedNamespace,
     Description,
     InstalledRelease,
     as_planned,
+    choose_version,
+    list_installed,
+    name_numbered,
+    name_single,
+    put_first,
 )
 
 DECIDED = {"corda-node": ("image.corda.tag",)}

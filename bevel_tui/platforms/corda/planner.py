@@ -12,10 +12,16 @@ from dataclasses import replace
 
 from bevel_tui.platforms.common import release_steps
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import founder, is_joining, namespace_of
+from bevel_tui.platforms.common.organizations import (
+    Ports,
+    founder,
+    is_joining,
+    namespace_of,
+    place_handoff,
+    place_release,
+)
 from bevel_tui.platforms.common.shared_names import whole_name
 from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id
-from bevel_tui.platforms.common.step_places import Ports, place_handoff, place_release
 from bevel_tui.platforms.corda import expected_objects, names, notary_registration
 from bevel_tui.platforms.corda.chart_parts import AUTHORITY_DAYS, DOORMAN_TLS, NMS_TLS
 from bevel_tui.platforms.corda.corrections import correct_node

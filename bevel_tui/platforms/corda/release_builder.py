@@ -8,9 +8,15 @@ from typing import ClassVar, Literal
 
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
+from bevel_tui.platforms.common.organizations import (
+    Ports,
+    domain_of,
+    founder,
+    identify_release,
+    name_account,
+    namespace_of,
+)
 from bevel_tui.platforms.common.step_ids import dns_step_id
-from bevel_tui.platforms.common.step_places import Ports, identify_release, name_account
 from bevel_tui.platforms.corda import names as corda
 from bevel_tui.platforms.corda.chart_parts import DOORMAN_TLS, NMS_TLS
 from bevel_tui.platforms.corda.enterprise_settings import CordaEnterprise

@@ -14,10 +14,9 @@ from typing import Any, ClassVar, NamedTuple
 
 from bevel_tui.platforms.common import p2p_route_chart, release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.organizations import Ports, namespace_of, place_release
 from bevel_tui.platforms.common.pod_policy import PasswordVariable, apply_pod_policy
 from bevel_tui.platforms.common.step_ids import secret_id
-from bevel_tui.platforms.common.step_places import Ports, place_release
 from bevel_tui.platforms.corda import names
 from bevel_tui.platforms.corda.names import P2P_ROUTE
 from bevel_tui.platforms.corda.passwords import Passwords

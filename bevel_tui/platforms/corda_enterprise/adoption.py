@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from bevel_tui.platforms.common.adopted_nodes import list_installed
-from bevel_tui.platforms.common.adoption_records import AdoptedNamespace, Description, as_planned
+from bevel_tui.platforms.common.adoption_records import AdoptedNamespace, Description, as_planned, list_installed
 from bevel_tui.platforms.corda.adoption import CordaCharts
 from bevel_tui.platforms.corda.names import HTTPS_PORT
 

@@ -14,10 +14,9 @@ from urllib.parse import urlsplit
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.chart_values import value
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import founder, is_joining, namespace_of
+from bevel_tui.platforms.common.organizations import Ports, founder, is_joining, namespace_of, place_handoff
 from bevel_tui.platforms.common.pod_policy import PasswordVariable
 from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id
-from bevel_tui.platforms.common.step_places import Ports, place_handoff
 from bevel_tui.platforms.corda import names as corda
 from bevel_tui.platforms.corda.chart_parts import DOORMAN_TLS, NMS_TLS
 from bevel_tui.platforms.corda.enterprise_settings import CordaEnterprise

@@ -8,19 +8,17 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from bevel_tui.platforms.common.adopted_nodes import (
+from bevel_tui.platforms.common.adoption_records import (
+    AdoptedMember,
+    AdoptedNamespace,
+    Description,
+    InstalledRelease,
     choose_version,
     find_founder,
     list_installed,
     name_numbered,
     name_single,
     put_first,
-)
-from bevel_tui.platforms.common.adoption_records import (
-    AdoptedMember,
-    AdoptedNamespace,
-    Description,
-    InstalledRelease,
 )
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum.consensus_limits import quorum

@@ -6,9 +6,8 @@ import json
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
-from bevel_tui.platforms.common.organizations import founder
+from bevel_tui.platforms.common.organizations import founder, identify_release
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
-from bevel_tui.platforms.common.step_places import identify_release
 from bevel_tui.platforms.ethereum.consensus_limits import count_validators
 from bevel_tui.platforms.ethereum.names import ethereum_roles
 from bevel_tui.records.network import Network

@@ -14,13 +14,21 @@ from typing import Any, ClassVar
 
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import domain_of, founder, is_joining, namespace_of
+from bevel_tui.platforms.common.organizations import (
+    Ports,
+    domain_of,
+    founder,
+    identify_release,
+    is_joining,
+    namespace_of,
+    place_handoff,
+    place_release,
+)
 from bevel_tui.platforms.common.passwords import plan_passwords
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.pod_policy import apply_pod_policy
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id
-from bevel_tui.platforms.common.step_places import Ports, identify_release, place_handoff, place_release
 from bevel_tui.platforms.ethereum import monitoring, passwords
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.expected.expected_objects import PEERS_AT_ONCE, ROUTE_TIMEOUT

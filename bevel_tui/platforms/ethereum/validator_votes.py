@@ -18,10 +18,9 @@ from bevel_tui.platforms.common import manifest_builders, release_steps, shared_
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.common.ledger_manifests import HOOKS_IMAGE
 from bevel_tui.platforms.common.naming import PortMap
-from bevel_tui.platforms.common.organizations import founder, namespace_of
+from bevel_tui.platforms.common.organizations import founder, identify_release, namespace_of, place_release
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.shared_names import full_name
-from bevel_tui.platforms.common.step_places import identify_release, place_release
 from bevel_tui.platforms.ethereum.expected.expected_pods import VERSION
 from bevel_tui.platforms.ethereum.history import most_validators, validators_of
 from bevel_tui.platforms.ethereum.names import ethereum_roles

@@ -6,13 +6,17 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import get_args
 
-from bevel_tui.platforms.common.adopted_nodes import find_founder, list_installed, name_numbered, name_single, put_first
 from bevel_tui.platforms.common.adoption_records import (
     AdoptedMember,
     AdoptedNamespace,
     Description,
     InstalledRelease,
     as_planned,
+    find_founder,
+    list_installed,
+    name_numbered,
+    name_single,
+    put_first,
 )
 from bevel_tui.platforms.indy.expected_objects import GENESIS
 from bevel_tui.platforms.indy.settings import Indy

@@ -6,9 +6,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.organizations import Ports, identify_release, namespace_of
 from bevel_tui.platforms.common.step_ids import address_step_id
-from bevel_tui.platforms.common.step_places import Ports, identify_release
 from bevel_tui.platforms.indy.expected_objects import GENESIS
 from bevel_tui.platforms.indy.names import indy_roles
 from bevel_tui.records.network import Network, Organization

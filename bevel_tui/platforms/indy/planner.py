@@ -20,10 +20,18 @@ from bevel_tui.platforms.common.container_changes import (
     upgrade_containers,
 )
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import founder, is_joining, namespace_of
+from bevel_tui.platforms.common.organizations import (
+    Ports,
+    founder,
+    identify_release,
+    is_joining,
+    name_account,
+    namespace_of,
+    place_handoff,
+    place_release,
+)
 from bevel_tui.platforms.common.pod_policy import apply_pod_policy
 from bevel_tui.platforms.common.step_ids import handoff_id
-from bevel_tui.platforms.common.step_places import Ports, identify_release, name_account, place_handoff, place_release
 from bevel_tui.platforms.indy import expected_objects
 from bevel_tui.platforms.indy.expected_objects import GENESIS, KEYS_OF_ONE_RUN, REGISTERED_ONCE
 from bevel_tui.platforms.indy.expected_pods import BEHAVIOURS, VERSION

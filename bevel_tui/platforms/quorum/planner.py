@@ -10,9 +10,8 @@ from typing import cast
 from bevel_tui.platforms.common import release_steps
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import is_joining, namespace_of
+from bevel_tui.platforms.common.organizations import Ports, is_joining, namespace_of
 from bevel_tui.platforms.common.step_ids import keys_id, namespace_id
-from bevel_tui.platforms.common.step_places import Ports
 from bevel_tui.platforms.ethereum import monitoring, passwords
 from bevel_tui.platforms.ethereum.expected.expected_objects import QUORUM_KEYS
 from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING

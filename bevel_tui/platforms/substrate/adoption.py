@@ -5,19 +5,17 @@ from __future__ import annotations
 import hashlib
 from collections.abc import Sequence
 
-from bevel_tui.platforms.common.adopted_nodes import (
-    choose_version,
-    list_installed,
-    name_numbered,
-    name_single,
-    put_first,
-)
 from bevel_tui.platforms.common.adoption_records import (
     AdoptedMember,
     AdoptedNamespace,
     Description,
     InstalledRelease,
     as_planned,
+    choose_version,
+    list_installed,
+    name_numbered,
+    name_single,
+    put_first,
 )
 
 DECIDED = {"substrate-node": ("image.tag",)}

@@ -15,9 +15,8 @@ from __future__ import annotations
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import founder, namespace_of
+from bevel_tui.platforms.common.organizations import Ports, founder, identify_release, namespace_of
 from bevel_tui.platforms.common.step_ids import handoff_id, release_id
-from bevel_tui.platforms.common.step_places import Ports, identify_release
 from bevel_tui.platforms.names_and_ports import p2p_ports
 from bevel_tui.platforms.substrate import expected_objects, monitoring, names
 from bevel_tui.platforms.substrate.expected_objects import GENESIS, IMAGE, KEYS_KEY, SUDO_KEY, keys_secret

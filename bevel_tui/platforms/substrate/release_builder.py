@@ -14,10 +14,9 @@ from bevel_tui.platforms.common.container_changes import (
     upgrade_containers,
 )
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import domain_of, namespace_of
+from bevel_tui.platforms.common.organizations import Ports, domain_of, namespace_of, place_handoff, place_release
 from bevel_tui.platforms.common.pod_policy import apply_pod_policy
 from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id, release_id
-from bevel_tui.platforms.common.step_places import Ports, place_handoff, place_release
 from bevel_tui.platforms.substrate import names
 from bevel_tui.platforms.substrate.expected_objects import IMAGE, INIT, MOUNTED_KEYS, manifests
 from bevel_tui.platforms.substrate.expected_pods import BEHAVIOURS, VERSION

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from bevel_tui.network.wizard import choices as platforms
-from bevel_tui.platforms.common.trials import TRIED_VERSIONS
+from bevel_tui.platforms.common.versions.trials import TRIED_VERSIONS
 from bevel_tui.platforms.registry import PLATFORMS
 
 

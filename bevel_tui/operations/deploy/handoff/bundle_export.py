@@ -67,7 +67,7 @@ async def make_bundle(
     options, parts = options or RunOptions(), parts or Backends()
     async with open_clusters(network, needed_material.clusters, options.kubeconfig, parts.connect) as clusters:
         with explain_api_errors(next(iter(clusters.values())).client):
-            reader = _ClusterReader(plan, clusters, parts.reach(network, options))
+            reader = _BundleReader(plan, clusters, parts.reach(network, options))
             ready_material = await reader.read_material(needed_material)
     if not ready_material.items and not ready_material.done and not ready_material.addresses:
         raise BevelError(
@@ -191,7 +191,7 @@ def _is_ready(running: Running, name: str, step: ReleaseStep | NamespaceStep | S
 
 
 @dataclass(frozen=True, slots=True)
-class _ClusterReader:
+class _BundleReader:
     """Reads the state of this operator's clusters."""
 
     plan: Plan
