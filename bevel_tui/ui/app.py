@@ -26,6 +26,7 @@ from textual.screen import Screen
 from bevel_tui.key_bindings import DEFAULTS, complete_keymap
 from bevel_tui.records.errors import ExitCode
 from bevel_tui.ui import login_room, signals
+from bevel_tui.ui.base import close_screens_above
 from bevel_tui.ui.chosen_theme import read_theme, save_theme
 from bevel_tui.ui.key_order import OrderedKeys
 from bevel_tui.ui.line_filters import ControlCharacterFilter, FailureMarker
@@ -221,8 +222,7 @@ class BevelApp(OrderedKeys):
 
     def return_to(self, screen: Screen[None]) -> None:
         """Close the screens above this one."""
-        while self.screen is not screen:
-            self.pop_screen()
+        close_screens_above(self, screen)
 
     def save_picture(self) -> None:
         """Save a picture of the screen to the current folder. Servers often have no Downloads folder."""
@@ -243,6 +243,10 @@ class BevelApp(OrderedKeys):
                 self.return_to(screen)
                 return
         self.push_screen(DeployScreen(session))
+
+    def find_dashboard(self) -> Screen[None] | None:
+        """The newest of the open dashboards."""
+        return next((each for each in reversed(self.screen_stack) if getattr(each, "heading", "") == "Dashboard"), None)
 
     def offer_transaction(self, session: Session) -> None:
         """Show the ledger that a run has deployed, with the question for a transaction."""
@@ -266,6 +270,8 @@ class BevelApp(OrderedKeys):
     def begin(self, deployment: Deployment) -> Session:
         """Start a run that outlives its screen."""
         session = deployment.session(self.clock)
+        for earlier in self.sessions:
+            earlier.is_past |= not earlier.running and earlier.network == session.network
         self.sessions.append(session)
         return session
 

@@ -18,13 +18,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import replace
-from typing import ClassVar
+from typing import Any, ClassVar
 
 from textual import events, on
-from textual.app import ComposeResult
+from textual.app import App, ComposeResult
 from textual.binding import Binding, BindingType
 from textual.command import CommandPalette
 from textual.containers import Vertical
+from textual.screen import Screen
 from textual.widget import Widget
 from textual.widgets import Input
 
@@ -35,6 +36,15 @@ from bevel_tui.ui.widgets.footer import KeyFooter
 from bevel_tui.ui.widgets.header import Header
 
 FILTER = Binding("slash", "open_filter", "Filter", id="filter", tooltip="Filter the list, or search the text")
+
+
+def close_screens_above(app: App[Any], screen: Screen[Any]) -> None:
+    """The screens in between do not resume, so they begin no work while they close."""
+    stack = app.screen_stack
+    for closing in stack[stack.index(screen) + 1 : -1]:
+        closing.disable_messages(events.ScreenResume)
+    while app.screen is not screen:
+        app.pop_screen()
 
 
 class BaseScreen(SteadyScreen):
@@ -81,6 +91,11 @@ class BaseScreen(SteadyScreen):
     def unsaved(self) -> str | None:
         """A sentence that names what quitting would lose; None if nothing is lost."""
         return None
+
+    @property
+    def is_outdated(self) -> bool:
+        """Whether later screens have replaced what this one shows. Going back then skips it."""
+        return False
 
     @property
     def header(self) -> Header:
@@ -141,8 +156,10 @@ class BaseScreen(SteadyScreen):
         """Remove the filter. Without one, go back to the previous screen. The first screen has none."""
         if self.clear_filter():
             return
-        if self.app.screen_stack[0] is not self:
-            self.app.pop_screen()
+        stack = self.app.screen_stack
+        if stack[0] is not self:
+            valid = [screen for screen in stack[:-1] if not getattr(screen, "is_outdated", False)]
+            close_screens_above(self.app, valid[-1] if valid else stack[0])
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Hide the key Back on the first screen."""

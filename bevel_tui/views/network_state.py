@@ -128,6 +128,8 @@ _ASKING = NetworkState("asking", "Asking the nodes")
 _DEPLOYING = NetworkState("deploying", "A run of bevel-tui is changing the network")
 _UNFINISHED = NetworkState("unfinished", "The deployment is not complete")
 _UNFINISHED_CHANGE = NetworkState("unfinished", "The network is deployed, but its last change is not complete")
+#: the clusters do not tell a first deployment from a change
+_UNFINISHED_SERVING = NetworkState("unfinished", "Ledger takes transactions, but the last deployment is not complete")
 _STOPPED = NetworkState("stopped", "Nothing is deployed, but the ledger's data is kept")
 _REMOVED = NetworkState("removed", "The network and its data are deleted")
 
@@ -165,10 +167,19 @@ def _judge_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bool,
     if (lacks_releases or was_cut_short) and (domains := _list_missing_domains(network, diagnosis)):
         return _await_records(domains)
     if lacks_releases:
-        return _UNFINISHED_CHANGE if health.answer == "yes" else _UNFINISHED
+        return _describe_unfinished(health)
     state = _judge_deployed(snapshot, diagnosis, health, is_asking=is_asking)
     # a fault comes first, because its cause would stop the next run, too
-    return _UNFINISHED_CHANGE if was_cut_short and state.name == "running" else state
+    return _UNFINISHED_SERVING if was_cut_short and state.name == "running" else state
+
+
+def _describe_unfinished(health: Health) -> NetworkState:
+    if health.answer != "yes":
+        return _UNFINISHED
+    if not health.blocked:
+        return _UNFINISHED_SERVING
+    reason = f"the ledger takes transactions, but not from {join_names(health.blocked, most=3)}"
+    return NetworkState("unfinished", "The last deployment is not complete", reason)
 
 
 def _was_cut_short(snapshot: Snapshot, network: NetworkFacts) -> bool:

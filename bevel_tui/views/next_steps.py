@@ -10,6 +10,7 @@ from bevel_tui.records.errors import Code, ExitCode
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.views.checks import is_closable
+from bevel_tui.views.run_parts import refused
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
@@ -111,7 +112,7 @@ def _after_rehearsal(preset: str | None, flags: str) -> Iterator[NextStep]:
 
 
 def _after_failure(finished: RunFinished, options: _Options, *, records_missing: bool) -> Iterator[NextStep]:
-    preset, kubeconfig, _ = options
+    preset, kubeconfig, running = options
     if finished.exit_code == ExitCode.CLUSTER:
         yield NextStep("Check the kubeconfig and its credential plugins", f"bevel-tui doctor{kubeconfig}")
         if preset:
@@ -125,6 +126,8 @@ def _after_failure(finished: RunFinished, options: _Options, *, records_missing:
         yield NextStep("Find the causes", f"bevel-tui diagnose{preset}{kubeconfig}")
     if preset:
         yield NextStep("Continue where this run stopped", f"bevel-tui deploy{preset}{kubeconfig}")
+    elif running and not refused(finished):  # the clusters have stored the answers
+        yield NextStep("Continue where this run stopped", f"bevel-tui deploy{running}")
 
 
 def _after_deployment(options: _Options) -> Iterator[NextStep]:

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from textual.pilot import Pilot
 
+from bevel_tui import api
 from bevel_tui.records import events as ev
 from bevel_tui.records.checks import HOST_FACT, CheckResult
 from bevel_tui.ui.app import BevelApp
@@ -19,6 +20,7 @@ from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
 from bevel_tui.ui.deployment.reachability_screen import ReachScreen
 from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.deployment.run_tree import RunTree
+from bevel_tui.ui.deployment.session import Deployment
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.lines import Lines
@@ -493,3 +495,27 @@ async def test_one_key_retries_all_failed_steps():
     async with Shown([*held(), failure], (80, 24)) as shown:
         await shown.press("t")
         assert {order.step for order in await ordered(shown)} == {f"east/{ORG}/validator-1", "west/gateway"}
+
+
+class Dashboard(BaseScreen):
+    heading = "Dashboard"
+
+
+async def test_a_result_is_dated_after_the_dashboard_and_skipped_after_another_run() -> None:
+    async with Shown(STATES["done"](), (80, 24)) as shown:
+        app = shown.app
+        shown.session.deployment = Deployment(
+            network=api.load("besu-haproxy"), options=api.RunOptions(), watch=lambda app: app.push_screen(Dashboard())
+        )
+        await shown.press("w", "escape")
+        assert "RESULT OF" in shown.text and "HEALTHY" not in shown.text
+
+        await shown.press("w")
+        dashboard, later = app.screen, Played(shown.events)
+        app.sessions.append(later)
+        await later.ended()
+        await app.push_screen(DeployScreen(later))
+        await shown.press("w")
+        assert app.screen is dashboard
+        await shown.press("escape")
+        assert isinstance(app.screen, Home)

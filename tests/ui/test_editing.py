@@ -16,6 +16,7 @@ from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.network.wizard.settings import find_lock, list_settings
 from bevel_tui.operations.deploy.plan_diff import Change, Preview
 from bevel_tui.records.effects import make_effect
+from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.widgets.choice import ChoiceList
 from bevel_tui.ui.wizard.settings import SettingsScreen
 from bevel_tui.ui.wizard.step import screen_of
@@ -212,3 +213,29 @@ async def test_many_contexts_get_room_and_dead_ones_come_last(size, least, monke
         await settle(pilot)
         assert picture(app).count("]  live-") >= least and "gone-" not in picture(app)
         shows(pilot, "/ Filter")
+
+
+@pytest.mark.parametrize("keys", [("left", "space"), ("left",), ("space",)])
+async def test_space_confirms_the_answer_that_an_arrow_key_has_chosen(keys, monkeypatch, tmp_path):
+    app, setup = edit_running_network(monkeypatch, tmp_path, "fabric-two-clusters")
+    async with running(app, (80, 24)) as pilot:
+        app.push_screen(SettingsScreen(setup))
+        await settle(pilot)
+        table = app.screen.table
+        table.move_cursor(row=next(n for n in range(table.row_count) if str(table.get_row_at(n)[1]).strip() == "CLI"))
+        await press(pilot, "enter", *keys)
+        assert picture(app).count("Whether to run a pod") == 1
+        await press(pilot, "enter")
+        assert "1 change" in picture(app)
+
+
+async def test_going_back_skips_the_screens_of_replaced_answers(monkeypatch, tmp_path):
+    app, setup = edit_running_network(monkeypatch, tmp_path)
+    async with running(app, (80, 24)) as pilot:
+        app.push_screen(SettingsScreen(setup))
+        await settle(pilot)
+        await press(pilot, "ctrl+n")
+        await app.push_screen(BaseScreen())
+        setup.begin()
+        await press(pilot, "escape")
+        assert len(app.screen_stack) == 1

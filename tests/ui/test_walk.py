@@ -18,6 +18,7 @@ from bevel_tui.operations.deploy.read_running_network import read_past
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.ui.app import BevelApp
+from bevel_tui.ui.wizard.existing_networks import open_preset
 from bevel_tui.ui.wizard.start import StartScreen
 from bevel_tui.ui.wizard.task_screen import TaskScreen
 from tests.platforms.ethereum.networks import as_open
@@ -185,7 +186,7 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
             await ann.steps("escape", "escape")
 
             # its file, opened like any other preset
-            app.screen._open_preset(preset)
+            open_preset(app, setup, preset)
             await ann.sees("Nothing would change")
             setup.draft.add_organization()
             await ann.sees("+ organization", "installs")

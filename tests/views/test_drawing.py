@@ -12,6 +12,7 @@ from bevel_tui.operations.deploy.plan_diff import Change, Preview
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import CheckDone
 from bevel_tui.views.deployment.run_drawing import describe_run
+from bevel_tui.views.deployment.run_outline import list_activity
 from bevel_tui.views.deployment.run_panels import draw_needs
 from bevel_tui.views.drawing import ClusterBox, Drawing, DrawingPart, DrawnNode, OrganizationBox, Phase, draw, name_role
 from bevel_tui.views.network_drawings import describe_snapshot
@@ -22,6 +23,7 @@ from bevel_tui.views.review_changes import PresetComparison, list_cluster_change
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas
+from tests.stories import Story
 from tests.ui.dashboard.recorded import image_gone
 from tests.ui.runs import recording, until
 
@@ -162,3 +164,18 @@ def test_changes_are_named_as_the_user_made_them() -> None:
         ("+", "carrier", "installs peer6"),
         ("~", "carrier", "updates peer0"),
     ]
+
+
+def test_a_removal_waits_for_what_was_installed_later() -> None:
+    view = RunView.of(until(recording("besu-haproxy"), "run-started"))
+    view.command = "destroy"
+    row = next(line for line in plain(list_activity(view, 0, Canvas(120, 60))) if "  validator-1 of" in line)
+    assert "genesis" not in row and "its turn" not in row
+
+
+def test_records_that_the_sandbox_does_not_create_name_the_fault() -> None:
+    events = Story().healthy_start
+    view, now = RunView.of(events), events[-1].time
+    assert "sandbox creates" in "".join(plain(draw_needs(view, Canvas(100), now)))
+    late = "".join(plain(draw_needs(view, Canvas(100), now + 60)))
+    assert "record-missing" in late and "sandbox creates" not in late

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bevel_tui import api
 from bevel_tui.records.events import RunFinished
 from bevel_tui.views.next_steps import after
 
@@ -31,3 +32,8 @@ def test_no_command_needs_simulated_clusters_that_end() -> None:
         "bevel-tui deploy --preset my.yaml --sandbox"
     ]
     assert "dashboard" not in commands("ok", 0, rehearsal=True)
+
+
+def test_an_interrupted_run_without_a_file_is_resumed_by_its_name() -> None:
+    steps = after(finished("interrupted", 130), None, network=api.load("besu-haproxy"))
+    assert [step.command for step in steps] == ["bevel-tui deploy besu-haproxy"]

@@ -40,7 +40,7 @@ def frame(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     subject = f"{view.command} {view.network}" + (f" ({view.platform})" if view.platform else "")
     lines = [canvas.fit(("bevel-tui ", "bold"), subject, ("  simulated" if view.simulated else "", "yellow"))]
     lines += draw_progress(view, now, within(2))
-    needs = draw_needs(view, within(0))
+    needs = draw_needs(view, within(0), now)
     if (room := canvas.height - len(lines) - max(len(needs), 3)) >= 2:
         lines += draw(describe_run(view), within(room)).lines
     lines += needs

@@ -10,7 +10,7 @@ from bevel_tui.records.actions import Action, Subject
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Finding
 from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource
-from bevel_tui.ui.widgets.dialog import NOT_NOW, DialogButton, ask_minutes, offer_answers
+from bevel_tui.ui.widgets.dialog import NOT_NOW, DialogButton, ask_minutes, offer_answers, show_waiting
 from bevel_tui.views.dashboard.network_list import RENEWABLE
 from bevel_tui.views.own_preset import read_verb, shorten_command
 from bevel_tui.views.state_labels import clean
@@ -73,14 +73,14 @@ def _begin_action(screen: Screen[None], source: SnapshotSource, action: Action) 
 
     async def preview(list_effects: Callable[[str], Awaitable[list[str]]]) -> None:
         try:
-            effects = await list_effects(str(action.network))
+            with show_waiting(screen.app, clean(f"Comparing network {action.network} with its deployed preset...")):
+                effects = await list_effects(str(action.network))
         except BevelError as error:
             effects = [f"What the run would change is not known: {error.message}"]
         if screen.is_current:
             _confirm_action(screen, source, action, effects)
 
     if action.kind == "retry-release" and action.network is not None and source.preview is not None:
-        screen.notify(clean(f"Comparing network {action.network} with its deployed preset..."), timeout=2)
         screen.run_worker(preview(source.preview), name="preview", group="preview", exclusive=True)
     else:
         _confirm_action(screen, source, action)

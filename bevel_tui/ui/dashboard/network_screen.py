@@ -48,7 +48,8 @@ class NetworkScreen(SourceScreen):
             return self.source.has_nodes and self._tools is not None
         if action in ("menu", "manage"):
             exists = any(state.has_nodes or state.name == "stopped" for state in self.source.states.values())
-            return exists and self.source.manage is not None and not self.source.readonly
+            explains_absence = action == "manage" and not self.source.states
+            return (exists or explains_absence) and self.source.manage is not None and not self.source.readonly
         if action == "adopt":
             return self._tools is not None
         return super().check_action(action, parameters)
@@ -73,7 +74,9 @@ class NetworkScreen(SourceScreen):
 
     def action_manage(self, verb: str, name: str | None = None) -> None:
         """Begin an action on the selected network, or on the one of this name."""
-        if (actions := self._make_actions(name)) is not None:
+        if not self.source.states:
+            self.notify("No network has been found yet.")
+        elif (actions := self._make_actions(name)) is not None:
             getattr(actions, verb)()
 
     def _make_actions(self, name: str | None) -> NetworkActions | None:

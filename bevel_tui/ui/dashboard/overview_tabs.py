@@ -64,7 +64,7 @@ class OverviewTabs(TabbedBox):
         has_failed = any(check.status == "failed" and check.id != "ledger-works" for check in snapshot.checks)
         titles = self._titles_by_tab = dict(TABS)
         titles["findings"] += f" ({causes})" if causes else ""
-        titles["checks"] += f" {glyph('failed')}" if has_failed else ""
+        titles["checks"] += f" {glyph('failed')}" if has_failed and self._source.has_nodes else ""
         self._draw_titles()
 
     def _draw_titles(self) -> None:

@@ -39,7 +39,7 @@ from bevel_tui.views.deployment.run_problems import (
     list_record_texts,
     list_run_problems,
 )
-from bevel_tui.views.deployment.run_progress import draw_progress
+from bevel_tui.views.deployment.run_progress import draw_past_result, draw_progress
 from bevel_tui.views.deployment.run_topics import name_place
 from bevel_tui.views.endpoint_commands import call
 from bevel_tui.views.problems import format_error, format_problem
@@ -130,6 +130,12 @@ class DeployScreen(BaseScreen):
         self._drawn: tuple[object, ...] = ()
         self._can: tuple[object, ...] = ()
         self._rest = 0.0
+        self._known_runs = 0
+
+    @property
+    def is_outdated(self) -> bool:
+        later = get_host(self.app).sessions[self._known_runs :]
+        return not self.session.running and any(run.network == self.session.network for run in later)
 
     @property
     def session(self) -> Session:
@@ -152,6 +158,7 @@ class DeployScreen(BaseScreen):
         self.query_one(NetworkMap).focus()
         if self.session.deployment is not None and self.session.deployment.destroy:
             self.heading = "Destroy"
+        self._known_runs = len(get_host(self.app).sessions)
         self.set_interval(REDRAW_EVERY, self._redraw_in_time)
         self.redraw()
 
@@ -198,7 +205,10 @@ class DeployScreen(BaseScreen):
         progress = self.query_one("#progress", Lines)
         purges = self.session.deployment is not None and self.session.deployment.options.purge_data
         canvas = Canvas(max(20, self.app.size.width - 2))
-        lines = draw_progress(view, current_time, canvas, has_badge=True, purges=purges)
+        if self.session.is_past and view.finished is not None:
+            lines = draw_past_result(view, view.finished, canvas, self._zone)
+        else:
+            lines = draw_progress(view, current_time, canvas, has_badge=True, purges=purges)
         progress.styles.height = len(lines)
         progress.show(lines)
         needed_lines = self._draw_needs()
@@ -229,7 +239,7 @@ class DeployScreen(BaseScreen):
         view, needs = self.session.view, self.query_one("#needs", Lines)
         width = needs.room if needs.size.width else self.app.size.width - 2  # the box has no width before it is shown
         canvas = Canvas(width, 0 if self._shows_steps else self.app.size.height - 12)  # 0: without evidence
-        problems = run_panels.draw_needs(view, canvas)
+        problems = run_panels.draw_needs(view, canvas, get_host(self.app).clock())
         result = run_panels.draw_result(view, canvas, example=self._write_example_call())
         is_deployed = view.finished is not None and view.finished.outcome == "ok"
         lines = [*result, *problems] if is_deployed else [*problems, *result]
@@ -371,11 +381,10 @@ class DeployScreen(BaseScreen):
         session = self.session
         if action == "send":
             return session.deployed is not None and has_contracts(session.deployed[0])
-        return (
-            action in ("practise", "watch")
-            and session.has_succeeded
-            and bool(getattr(session.deployment, action, None))
-        )
+        if action == "watch" and get_host(self.app).find_dashboard() is not None:
+            return True
+        is_offered = action in ("practise", "watch") and bool(getattr(session.deployment, action, None))
+        return is_offered and session.has_succeeded
 
     def action_pause(self) -> None:
         control = self.session.control
@@ -450,12 +459,17 @@ class DeployScreen(BaseScreen):
     async def _run_practice(self, practise: Callable[[App[int]], Awaitable[None]]) -> None:
         try:
             await practise(self.app)
+            self.session.is_past = True
         except BevelError as error:
             self.notify(format_error(error), severity="error")
 
     def action_watch(self) -> None:
-        deployment = self.session.deployment
-        if deployment is not None and deployment.watch is not None:
+        """Return to the dashboard from which the run began, or else open one."""
+        host, deployment = get_host(self.app), self.session.deployment
+        self.session.is_past = True
+        if (dashboard := host.find_dashboard()) is not None:
+            host.return_to(dashboard)
+        elif deployment is not None and deployment.watch is not None:
             deployment.watch(self.app)
 
     def action_send(self) -> None:

@@ -32,6 +32,7 @@ from bevel_tui.views.state import RunView
 
 if TYPE_CHECKING:
     from textual.app import App
+    from textual.screen import Screen
 
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.clusters.stop_pause_retry import RunControl
@@ -143,6 +144,8 @@ class Session:
         self.report: Path | None = None
         #: where this machine reaches the endpoints of simulated clusters, by their URLs
         self.loopbacks: dict[str, str] = {}
+        #: whether the user has gone on to the dashboard or to another run. The result may then be true no longer
+        self.is_past = False
         self._used = used if used is not None else []
         self._planned_hosts: list[tuple[str, str]] | None = None
         self._clock = clock
@@ -281,6 +284,12 @@ class RunHost(Protocol):
 
     def show_run(self, session: Session) -> None:
         """Show the deployment screen of a run: the open one if it exists, else a new one."""
+
+    def find_dashboard(self) -> Screen[None] | None:
+        """The newest of the open dashboards."""
+
+    def return_to(self, screen: Screen[None]) -> None:
+        """Close the screens above this one."""
 
     def offer_transaction(self, session: Session) -> None:
         """Show the ledger that a run has deployed, with the question for a transaction."""

@@ -78,6 +78,7 @@ class Choice(Widget, can_focus=True):
         self.value = value
         self._optional = optional
         self._spans: list[tuple[int, int, str]] = []
+        self._last_key = ""
 
     def show(self, value: str) -> None:
         """Show another value without posting a message."""
@@ -102,6 +103,12 @@ class Choice(Widget, can_focus=True):
             return line
         self._spans = []
         return Content.styled(f"{self.describe(self.value).title or 'Choose'} ▾", chosen_style)
+
+    def on_key(self, event: events.Key) -> None:
+        """Space confirms the value to which Left or Right has led. Only otherwise does it choose the next one."""
+        if event.key == "space" and self._last_key in ("left", "right"):
+            event.stop()
+        self._last_key = event.key
 
     def on_click(self, event: events.Click) -> None:
         for start, end, choice in self._spans:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
-from typing import ClassVar, NamedTuple, TypeVar
+from typing import Any, ClassVar, NamedTuple, TypeVar
 
 from textual import events
 from textual.app import App, ComposeResult
@@ -134,6 +134,16 @@ def ask_minutes(app: App[int], text: str, then: Callable[[int], object], until: 
     """Ask for a number of minutes by which a run or step may take longer. `until` waits for the end of the run."""
     answers = (DialogButton(str(count)[0], f"{count} minutes", partial(then, count)) for count in (5, 15, 60))
     offer_answers(app, "More time", text, *answers, until=until)
+
+
+@contextmanager
+def show_waiting(app: App[Any], text: str) -> Iterator[None]:
+    """Show a message for as long as the block runs."""
+    app.notify(text, timeout=3600)
+    try:
+        yield
+    finally:
+        app.clear_notifications()
 
 
 @contextmanager

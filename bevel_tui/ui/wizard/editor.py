@@ -64,7 +64,7 @@ def _run_editor(screen: StepScreen, path: Path, folder: tempfile.TemporaryDirect
         )
         return
     if folder is None:
-        screen.setup.begin(edited.network, path)
+        screen.setup.load(edited.network, path)
     else:
         screen.setup.file = edited
         screen.draft.load(edited.network)

@@ -35,6 +35,7 @@ from bevel_tui.ui.widgets.dialog import (
     require,
     show_dialog,
     show_errors,
+    show_waiting,
 )
 from bevel_tui.ui.wizard.settings import SettingsScreen
 from bevel_tui.ui.wizard.step import screen_of
@@ -93,7 +94,7 @@ class NetworkActions:
 
     def edit(self) -> None:
         """Open the network's settings."""
-        self._load_answers(lambda: self._app.push_screen(SettingsScreen(self._setup)))
+        self._load_answers(lambda: self._app.push_screen(SettingsScreen(self._setup, simulated=self._simulated)))
 
     def review(self) -> None:
         """Open the review with the network's preset."""
@@ -173,7 +174,8 @@ class NetworkActions:
         self._app.run_worker(run(), name=group, group=group, exclusive=True)
 
     async def _list_renewals(self, days: int) -> None:
-        renewals = await api.due_renewals(self._network, days * _DAY, kubeconfig=self._setup.kubeconfig)
+        with show_waiting(self._app, "Reading the certificates..."):
+            renewals = await api.due_renewals(self._network, days * _DAY, kubeconfig=self._setup.kubeconfig)
         others = "\n".join(strip_styles(describe_renewal(renewal)) for renewal in renewals if renewal.state != "due")
         if due := [renewal for renewal in renewals if renewal.state == "due"]:
             self._confirm_renewal(days, due, others)
@@ -283,18 +285,21 @@ class NetworkActions:
         self._deploy_stored("Resume", self._setup.make_options())
 
     def _deploy_stored(self, verb: str, options: RunOptions, text: str = "") -> None:
-        self._app.notify(f"Comparing {self._network.name} with its preset...", timeout=2)
         self._start(self._confirm_deployment(verb, options, text), "preview")
 
     async def _confirm_deployment(self, verb: str, options: RunOptions, text: str) -> None:
         """Without a text and without effects, there is nothing to confirm."""
-        deployed = await read_deployed(self._network, kubeconfig=self._setup.kubeconfig)
-        if deployed is None:
+        with show_waiting(self._app, f"Comparing {self._network.name} with its preset..."):
+            deployed = await read_deployed(self._network, kubeconfig=self._setup.kubeconfig)
+            preview = None if deployed is None else await api.preview(deployed, replace(options, journal=False))
+        if deployed is None or preview is None:
             self._app.notify("The clusters store only the first preset. Add later changes to it.", severity="warning")
             self.review()
             return
-        preview = await api.preview(deployed, replace(options, journal=False))
-        start = partial(self._open_run, Deployment(network=deployed, options=replace(options, shown=preview.shown)))
+        dashboard = self._setup.hooks.dashboard
+        watch = None if dashboard is None else lambda app: dashboard(app, self._setup, deployed)
+        run = Deployment(network=deployed, options=replace(options, shown=preview.shown), watch=watch)
+        start = partial(self._open_run, run)
         if text or preview.effects:
             effects = "\n".join(map(clean, list_effect_lines(preview)))
             yes = DialogButton(verb[0].lower(), f"{verb} it", start, danger=True)
@@ -320,7 +325,8 @@ class NetworkActions:
 
     async def _preview_removal(self, options: RunOptions) -> None:
         """Organizations of other operators remain, so the question says what they lose."""
-        preview = await preview_removal(self._network, options)
+        with show_waiting(self._app, "Asking the clusters what the other organizations lose..."):
+            preview = await preview_removal(self._network, options)
         needs = tuple(dict.fromkeys(change.needs for change in preview.changes if change.needs))
         losses = [f"! {clean(str(effect))}" for effect in preview.effects]
         self._ask_for_name(replace(options, shown=preview.shown, allow_destructive=needs), losses)

@@ -74,6 +74,8 @@ class Setup:
     consent: tuple[str, ...] = ()
     #: the effects that the review has shown for the next deployment. The run does no more
     shown: ShownEffects | None = None
+    #: how often the wizard has begun with other answers. Screens of earlier ones are outdated
+    beginnings: int = 0
     _draft: Draft | None = None
     _saved_text: str | None = None
     #: contexts of the preset that no kubeconfig has
@@ -100,6 +102,11 @@ class Setup:
 
     def begin(self, network: Network | None = None, saved: Path | None = None) -> None:
         """Start with the answers of a Network, or with none. `saved` is its file. Raises BevelError if that is invalid."""
+        self.load(network, saved)
+        self.beginnings += 1
+
+    def load(self, network: Network | None, saved: Path | None) -> None:
+        """Like `begin`, for a new version of the same answers."""
         from bevel_tui.ui.wizard.preset_file import PresetFile
 
         self.file = PresetFile.read(saved) if saved is not None else None
@@ -113,7 +120,7 @@ class Setup:
         """Replace the answers with those of the saved file. Raises BevelError if it is invalid now."""
         from bevel_tui import api
 
-        self.begin(api.load(str(self.saved)), self.saved)
+        self.load(api.load(str(self.saved)), self.saved)
 
     def learn(self, row: SurveyRow) -> None:
         """Store what is known of a context. All contexts of the sandbox are simulated, even before they answer."""

@@ -85,9 +85,10 @@ class SettingsScreen(BaseScreen):
         Binding("ctrl+o", "jump", show=False, id="jump"),
     ]
 
-    def __init__(self, setup: Setup) -> None:
+    def __init__(self, setup: Setup, *, simulated: bool = False) -> None:
         super().__init__()
-        self.setup = setup
+        self.setup, self._beginning = setup, setup.beginnings
+        self._simulated = simulated or setup.is_simulated
         self._network_name = str(setup.draft.get(("name",)))
         self._edit: _Edit | None = None
         self._start_from_running()
@@ -116,7 +117,7 @@ class SettingsScreen(BaseScreen):
         return self.query_one(SettingsTable)
 
     def on_mount(self) -> None:
-        self.header.network, self.header.simulated = self._network_name, self.setup.is_simulated
+        self.header.network, self.header.simulated = self._network_name, self._simulated
         self.set_focus(self.table)
         self._draw()
         self.table.move_cursor(row=next(row for row, key in enumerate(self._settings) if not self._is_locked(key)))
@@ -127,6 +128,10 @@ class SettingsScreen(BaseScreen):
             self._start_from_running()
         self._show_answers()
         self._find_locks()
+
+    @property
+    def is_outdated(self) -> bool:
+        return self._beginning != self.setup.beginnings or self._network_name not in self.setup.deployed
 
     def unsaved(self) -> str | None:
         return self.setup.unsaved()
@@ -191,6 +196,8 @@ class SettingsScreen(BaseScreen):
                 lines = []  # the field shows its problem
             elif notes := self._list_notes(key):
                 lines = [Content.styled(clean(f"{sign} {text}"), theme_style(_STYLES[sign])) for sign, text in notes]
+            elif self._edit is not None:
+                lines = []  # the line above the keys has the help of an open field
         self.query_one("#setting").border_title = Content(title)
         self.query_one("#about", Static).update(Content("\n").join(lines))
         self.refresh_bindings()
@@ -207,8 +214,11 @@ class SettingsScreen(BaseScreen):
 
     @work(exclusive=True, group="locks")
     async def _find_locks(self) -> None:
-        for key in list(self._settings):
+        visible_rows = self.app.size.height
+        for count, key in enumerate(list(self._settings), 1):
             self._is_locked(key)
+            if count == visible_rows:
+                self._draw()
             await asyncio.sleep(0)  # each one validates the preset, and keys must not wait for all
         self._draw()
 

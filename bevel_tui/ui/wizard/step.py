@@ -107,6 +107,11 @@ class StepScreen(BaseScreen):
         self._focus = focus
         self._shown_before = False
         self._due: set[YamlPath] = set()
+        self._beginning = setup.beginnings
+
+    @property
+    def is_outdated(self) -> bool:
+        return self._beginning != self.setup.beginnings
 
     # ------------------------------------------------------------ what a step has
 

@@ -157,8 +157,10 @@ def _describe_activity(view: RunView, step: StepView) -> tuple[str, str]:
         return "running", _describe_wait(view, step)
     if step.state in BAD:
         return step.state, name_state(step)
-    needs = (need for need in view.list_needs(step) if need.state not in DONE)
-    return "planned", next((_name_need(need, step) for need in needs), "its turn")
+    earlier = view.list_needs(step)
+    if view.command == "destroy":  # a removal runs backwards
+        earlier = [other for other in view.steps.values() if step.id in other.needs]
+    return "planned", next((_name_need(need, step) for need in earlier if need.state not in DONE), "its turn")
 
 
 def _describe_wait(view: RunView, step: StepView) -> str:

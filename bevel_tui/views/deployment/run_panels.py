@@ -33,14 +33,14 @@ from bevel_tui.views.time_formats import clock, duration, time_of_day
 _TALL = 14
 
 
-def draw_needs(view: RunView, canvas: Canvas) -> list[Line]:
+def draw_needs(view: RunView, canvas: Canvas, now: float = 0.0) -> list[Line]:
     """A frame for each problem and for the DNS records to create. Empty if the user has nothing to do."""
     titled = [*(("", problem) for problem in list_run_problems(view)), *list_failed_checks(view)[:3]]
     evidence = len(titled) == 1 and canvas.height > _TALL
     lines = [
         line for title, each in titled for line in draw_problem_frame(each, canvas, evidence=evidence, title=title)
     ]
-    return lines + draw_records(view, canvas)
+    return lines + draw_records(view, canvas, now)
 
 
 def draw_result(view: RunView, canvas: Canvas, *, example: str = "") -> list[Line]:

@@ -21,6 +21,9 @@ from bevel_tui.views.time_formats import duration
 
 #: who creates the records of a DNS mode, if the user does not
 _CREATORS = {"external-dns": "external-dns creates", "rfc2136": "bevel-tui sends", "sandbox": "The sandbox creates"}
+#: seconds after which a sandbox has created the records, unless a fault prevents it
+_SANDBOX_DELAY = 30.0
+_HELD_BACK = "The sandbox has not created them, as with the fault record-missing. Its name server accepts nsupdate."
 _CHECK_TITLES = {"error": "A check has failed", "warning": "A check warns"}
 
 
@@ -111,25 +114,27 @@ def list_record_texts(domains: Sequence[DnsWaiting]) -> list[tuple[str, str]]:
     return texts
 
 
-def draw_records(view: RunView, canvas: Canvas) -> list[Line]:
+def draw_records(view: RunView, canvas: Canvas, now: float) -> list[Line]:
     """The records that a run waits for, in one frame for each party that creates them, and the answers so far."""
     by_actor: dict[str, list[DnsWaiting]] = {}
     for event in list_open_domains(view):
         is_rehearsed = event.mode == "manual" and event.cluster in view.simulated
         by_actor.setdefault("sandbox" if is_rehearsed else event.mode, []).append(event)
-    return [line for actor, events in by_actor.items() for line in _frame_records(view, actor, events, canvas)]
+    return [line for actor, events in by_actor.items() for line in _frame_records(view, actor, events, canvas, now)]
 
 
-def _frame_records(view: RunView, actor: str, events: Sequence[DnsWaiting], canvas: Canvas) -> list[Line]:
+def _frame_records(view: RunView, actor: str, events: Sequence[DnsWaiting], canvas: Canvas, now: float) -> list[Line]:
     steps = [view.steps[event.step] for event in events if event.step in view.steps]
     count = plural(sum(len(event.records) for event in events), "DNS record")
     state, title, note = "warning", f"Still missing: {count}", ""
-    if view.finished is None:
+    is_overdue = actor == "sandbox" and any(step.elapsed(now) > _SANDBOX_DELAY for step in steps)
+    if view.finished is None and not is_overdue:
         state, title = ("running", f"{_CREATORS[actor]} {count}") if actor in _CREATORS else (state, f"Create {count}")
         if budgets := [step.budget for step in steps if step.budget]:
             note = f"time limit: {duration(min(budgets))}"
     heading = (f"{glyph(state, unicode=canvas.unicode)} {title}", style(state))
     lines = _list_records(events, steps, Canvas(canvas.width - 4))
+    lines += wrap(Canvas(canvas.width - 4), _HELD_BACK) if is_overdue else []
     return draw_frame(lines, canvas, [heading], edge=style(state), note=note)
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from datetime import tzinfo
 
 from bevel_tui.records.effects import OTHERS_STAY
 from bevel_tui.records.events import RunFinished
@@ -21,7 +22,7 @@ from bevel_tui.views.run_parts import BAD, DONE, StepView, refused
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line, Span, glyph, plural, style, word
 from bevel_tui.views.text_width import Canvas, draw_headline, measure, wrap
-from bevel_tui.views.time_formats import clock, duration
+from bevel_tui.views.time_formats import clock, duration, time_of_day
 
 _DONE = {"deploy": "deployed", "destroy": "removed", "check": "checked"}
 _NOUNS = {"deploy": "Deployment", "destroy": "Removal", "check": "Check"}
@@ -151,6 +152,13 @@ def draw_progress(
     return [*lines, canvas.fit(*left, " " * max(2, canvas.width - measure(left) - len(time)), (time, "dim"))]
 
 
+def draw_past_result(view: RunView, finished: RunFinished, canvas: Canvas, zone: tzinfo | None) -> list[Line]:
+    """The result of a run with its time, and without a state: the network may have changed since."""
+    badge = f" RESULT OF {time_of_day(finished.time, zone)} ", "reverse"
+    sentence = state_result(view, finished, names_network=False)[1]
+    return wrap(canvas, badge, f"  {sentence}", hang=len(badge[0]) + 2)
+
+
 def _describe_time(view: RunView, now: float) -> str:
     if retries := view.list_failing_links():
         return f"retrying for {clock(max(0.0, *(each.time + each.seconds_left - now for each in retries)))} more"
@@ -168,6 +176,8 @@ def _draw_with_badge(view: RunView, canvas: Canvas, *, purges: bool) -> list[Lin
         badge = network.draw_badge()
         if view.finished is not None and view.finished.outcome in _REASONS and network.action == RESUME:
             sentence = f"{network.sentence}: {_REASONS[view.finished.outcome]}"
+        elif network.name == "stopped":
+            sentence = network.sentence
     return wrap(canvas, badge, (f"  {sentence}", "bold"), hang=len(badge[0]) + 2)
 
 

@@ -40,6 +40,7 @@ def assign_topics(view: RunView) -> dict[str, RunTopic]:
     for step in view.steps.values():
         if step.id not in topics:  # such as a copy for another cluster: it belongs to what it copies
             needs = [need for need in _list_local_needs(view, step) if need in topics]
+            needs.sort(key=lambda need: topics[need].title not in _FIRST)  # nearly everything needs the first topics
             topics[step.id] = RunTopic(topics[needs[-1]].title, is_counted=False) if needs else RunTopic(SETUP)
     return topics
 
