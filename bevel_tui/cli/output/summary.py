@@ -74,7 +74,7 @@ def _print_missing_records(printer: TextStream, view: RunView) -> None:
     for event in view.list_missing_domains():
         if event.mode == "manual":
             printer.line("")
-            note = " (simulated: you do not need to create them)" if view.simulated else ""
+            note = " (the sandbox creates them, except with the fault record-missing)" if view.simulated else ""
             printer.line(("DNS", "bold"), f"  {event.domain} needs these records{note}:")
             for record in event.records:
                 printer.line(f"  {record.name}.  {record.ttl}  IN {record.type}  {record.value}")

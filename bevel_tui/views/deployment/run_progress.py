@@ -104,7 +104,7 @@ def _describe_outcome(view: RunView, finished: RunFinished, done: str) -> str:
     reason = f"{_REASONS[finished.outcome]} after {took}"
     if finished.was_deployed:
         return f"was not fully updated, but it is still deployed: {reason}"
-    had_nodes = any(step.existed and step.is_node for step in view.steps.values())
+    had_nodes = any(step.is_node and (step.existed or step.state in DONE) for step in view.steps.values())
     return f"is not {'fully ' if had_nodes else ''}{done}: {reason}"
 
 

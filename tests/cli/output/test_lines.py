@@ -82,7 +82,7 @@ def test_summary_marks_the_records_of_simulated_clusters(story, simulated):
     view, out = RunView.of([*story.healthy_start, finished]), io.StringIO()
     view.simulated = simulated
     write(TextStream(out), view)
-    assert ("you do not need to create them" in out.getvalue()) == bool(simulated)
+    assert ("the sandbox creates them" in out.getvalue()) == bool(simulated)
 
 
 def test_lines_have_no_escape_unless_colour_is_wanted(story):
