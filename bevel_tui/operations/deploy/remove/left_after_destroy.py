@@ -24,6 +24,8 @@ async def report(run: Run, steps: tuple[Step, ...], kept: frozenset[str]) -> Non
                 f"DNS: delete the records for {step.domain} that point to this network. "
                 "Otherwise, the next owner of the address could receive their traffic."
             )
+            if not run.options.purge_data:
+                text += " A deployment that resumes the network shows the records for its new address."
             run.emit(Notice(cluster=step.cluster, text=text))
 
 
