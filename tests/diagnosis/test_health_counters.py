@@ -44,3 +44,9 @@ def test_a_channel_of_only_followers_has_no_leader():
     leads = 'is_leader{channel="allchannel"} 1'
     snapshot = take(describe(*TWO), lambda node: HEALTHY(node).replace(leads, leads[:-1] + "0"))
     assert judge_health(snapshot, snapshot.networks[0]).lacks_consensus
+
+
+def test_one_failure_counts_beside_those_of_another_organization():
+    snapshot = count(take(describe(*TWO), HEALTHY), "peer0 of carrier", "", write_calls("CommitStatus", Canceled=2))
+    snapshot = count(snapshot, "peer0 of maker", "", write_calls("CommitStatus", Canceled=1))
+    assert judge_health(snapshot, snapshot.networks[0]).answer == "unknown"

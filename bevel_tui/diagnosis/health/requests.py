@@ -28,7 +28,7 @@ _STEPS = {
     "chaincode": ("calls of {contract}", {"chaincode"}),
     "endorsement": ("requests for endorsement", {"chaincode", "peer"}),
     "ordering": ("transactions for the orderers", {"orderer"}),
-    "commit": ("waits for a commit", {"orderer"}),
+    "commit": ("the commits of clients", {"orderer"}),
     "pool": ("transactions", set()),
     "block": ("transactions in the pool", {"validator"}),
 }
@@ -53,7 +53,7 @@ def _judge_counts(
     subject, roles = _STEPS[counts.step]
     others = _list_far_ends(state, states, roles, counts.contract, is_local=counts.step == "chaincode")
     is_changed = any(_is_changed(snapshot, end) for end in (state, *others))
-    failure = _weigh_failures(counts, timeout)
+    failure = _weigh_failures(counts, states, timeout)
     if failure is not None:
         weight, outcome = failure
         if is_changed:
@@ -82,11 +82,13 @@ def _has_down_end(link: BrokenLink) -> bool:
     return any(end.state == "down" for end in link.far_ends)
 
 
-def _weigh_failures(counts: RequestCounts, timeout: float) -> tuple[int, str] | None:
+def _weigh_failures(counts: RequestCounts, states: Sequence[NodeState], timeout: float) -> tuple[int, str] | None:
     if counts.recent_failed - counts.recent_hasty > 1:
         return _PROOF, "fail"
     if counts.recent_failed > 1:  # a tiny timeout looks the same in a client and in the node
         return _HINT, "time out at once"
+    if counts.recent_failed and any(one.recent_failed > 1 for one in _list_counts(states, counts.step)):
+        return _HINT, "fail"  # one failure is no accident while the same step fails at another node
     if counts.waited >= timeout and counts.step == "block":
         return _HINT, "get into no block"
     if counts.waited >= timeout:
@@ -94,6 +96,10 @@ def _weigh_failures(counts: RequestCounts, timeout: float) -> tuple[int, str] | 
     if is_frequent(counts.failed, counts) and not counts.is_passing and counts.recent_refused < REFUSALS:
         return _TRACE, "have often failed" if counts.passed else "have all failed"
     return None
+
+
+def _list_counts(states: Iterable[NodeState], step: str) -> list[RequestCounts]:
+    return [counts for state in states for counts in state.requests if counts.step == step]
 
 
 def is_frequent(errors: int, counts: RequestCounts) -> bool:

@@ -43,9 +43,10 @@ _LINKS = {
     "blocks": ("LEDGER-BEHIND", f"Check whether its pod can connect to the nodes that make the blocks. {_TEST}", "check"),
     "download": ("LEDGER-BEHIND", "Wait until it has caught up. If its height stays, read its log.", ""),
 }  # fmt: skip
-#: by the step at which requests are refused, also by the orderers: the remedy, and the command of bevel-tui
+#: by the step at which requests fail or are refused: the remedy, and the command of bevel-tui
 _STEP_REMEDIES = {
     "endorsement": (f"Read the error that a client gets. If its requests are right: {CHECK_CHAINCODE} This command asks each chaincode:", "check"),
+    "commit": ("Blocks come late. Check the channel's batch timeout and the node's load. This command sends a transaction:", "check --transaction"),
     "ordering": ("Read the orderers' logs, and check the channel's state and policies. This command sends a transaction:", "check --transaction"),
 }  # fmt: skip
 #: by step: the logger of a peer that writes its errors [hyperledger/fabric: internal/pkg/gateway, core/endorser]
@@ -180,7 +181,7 @@ def _report_unreached_pod(broken: BrokenLink) -> Finding:
 def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, broken: BrokenLink) -> Finding:
     state, (code, remedy, words) = broken.state, _LINKS[broken.link]
     clause = broken.reason if code == "LEDGER-REQUESTS" else f"Node {broken.reason}"
-    if broken.is_refusal or broken.step == "ordering":
+    if broken.is_refusal or broken.step in {"ordering", "commit"}:
         remedy, words = _STEP_REMEDIES.get(broken.step, (remedy, words))
     if error := _find_request_error(snapshot, broken):
         clause, remedy = f"{clause}: {error.rstrip('.')}", f"{find_remedy(error)} {remedy}".lstrip()

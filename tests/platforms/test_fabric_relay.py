@@ -1,0 +1,15 @@
+"""What the errors of a relayed read say about the way of clients."""
+
+import pytest
+
+from bevel_tui.platforms.common.node_metrics import RelayedRead
+from bevel_tui.platforms.fabric.health.relay import _judge_error
+from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
+
+
+@pytest.mark.parametrize(
+    ("status", "state"),
+    [(Status.UNKNOWN, "answers"), (Status.DEADLINE_EXCEEDED, "silent"), (Status.UNIMPLEMENTED, "unasked")],
+)
+def test_only_an_answer_of_the_chaincode_proves_the_way(status, state):
+    assert _judge_error(RelayedRead("carrier", "trade"), GrpcError(status, "text"), "", is_own=False).state == state
