@@ -18,6 +18,8 @@ _ADVICE = re.compile(r"^\s*(?:remedy[^:]*:|run:|\$|Fix |Run |Inspect ) +(.*)$", 
 _COMMAND = re.compile(r"\b(?:bevel-tui|kubectl|helm) .*")
 #: what ends a command inside a sentence
 _END = re.compile(r"(?:\)|[.,;:](?= |$)|,? (?:then|and|if|or|which|deletes|shows|brings)\b| \().*$")
+#: options that a refusal asks for in addition to those of the one before: for a lost cluster, and for a foreign release
+_ONE_MORE = re.compile(r"--forget-cluster |--allow-destructive [\w-]+/[\w-]+/[\w-]+$")
 _ROLLS_BACK = re.compile(r" rollback | delete pod ")
 _READS = re.compile(
     r"kubectl .*\b(get|describe|logs|events)\b|bevel-tui (diagnose|check|plan|status|logs|dns|doctor|report)"
@@ -72,7 +74,7 @@ async def recover(operator: Operator, judge: Judge) -> bool:
         goes_on_without = "that node cannot start again" in advice
         if goes_on_without and accepted == tried and _NEW_LEDGER in advice:  # the preset adds a node that needs the key
             accepted, goes_on_without = (_NEW_LEDGER,), False
-        if accepted and any("--forget-cluster" in option for option in (*tried, *accepted)):
+        if accepted and any(_ONE_MORE.match(option) for option in (*tried, *accepted)):
             accepted = tuple(dict.fromkeys((*tried, *accepted)))  # each refusal asks for one more option
         if accepted or await _readmit(operator, judge, advice):
             continue

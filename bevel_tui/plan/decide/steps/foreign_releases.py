@@ -221,7 +221,7 @@ def _how_to_use(proposal: Proposal, observed: RunningCluster, step: ReleaseStep)
     """Return the setting of the preset that uses what exists, as a sentence without its full stop."""
     if step.id == external_dns_id(step.cluster):
         return "To use that external-dns instance, remove dns.external_dns from the preset"
-    if step.origin == "ledger":
+    if step.origin == "ledger" or step.organization is not None:
         return (
             f"To manage that network, generate a preset for it: bevel-tui adopt --context {quoted(proposal.running.clusters[step.cluster].context)}. "
             "To deploy a second network, use a different name for the organization"
