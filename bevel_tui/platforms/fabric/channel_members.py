@@ -17,7 +17,6 @@ from typing import Literal
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.common.shared_names import HELM_RELEASE, shorten_name
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel, orderer_name
-from bevel_tui.platforms.fabric.settings import Channel
 from bevel_tui.records.network import Network
 
 #: participants or orderers of each channel at its creation
@@ -166,16 +165,14 @@ class UpdatePlanner:
         for channel in channels(self._network):
             if channel.name not in made:
                 continue
-            for name, joins in self._list_member_changes(channel, made):
+            wanted = [name for name in channel.participants if name in self._staying]
+            present = members_of_channel(channel.name, made, self.updates)
+            changes = [(name, False) for name in present if name not in wanted]
+            changes += [(name, True) for name in wanted if name not in present or name in self._returning]
+            for name, joins in changes:
                 others = [member for member in members_of_channel(channel.name, made, self.updates) if member != name]
                 # an organization that leaves signs last, so that others decide if possible
                 self._add(Update(channel.name, 0, name, joins, ()), others if joins else [*others, name])
-
-    def _list_member_changes(self, channel: Channel, made: NamesByChannel) -> list[tuple[str, bool]]:
-        wanted = [name for name in channel.participants if name in self._staying]
-        present = members_of_channel(channel.name, made, self.updates)
-        removals = [(name, False) for name in present if name not in wanted]
-        return removals + [(name, True) for name in wanted if name not in present or name in self._returning]
 
     def plan_orderers(self, made: NamesByChannel) -> None:
         """Change one consenter at a time, as Raft requires.

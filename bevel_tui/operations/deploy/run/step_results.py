@@ -88,17 +88,18 @@ class Progress:
         cached_ids, cached_refs = self._pending.get(cluster, (None, frozenset()))
         if cached_ids == self.results.keys():
             return cached_refs
-        unfinished = [step for step in plan_steps if step.id not in self.results]
-        refs = frozenset(ref for step in unfinished for ref in _list_created_objects(step, cluster))
-        self._pending[cluster] = (frozenset(self.results), refs)
-        return refs
-
-
-def _list_created_objects(step: Step, cluster: str) -> list[ObjectRef]:
-    if isinstance(step, HandoffStep) and step.target_object is not None and step.target_cluster == cluster:
-        return [step.target_object]
-    if step.cluster != cluster:
-        return []
-    if isinstance(step, ReleaseStep):
-        return [*(product.ref for product in step.produces), *(item.ref for item in step.expects)]
-    return [ObjectRef("v1", "Secret", step.name, step.namespace)] if isinstance(step, SecretStep | KeysStep) else []
+        refs: set[ObjectRef] = set()
+        for step in plan_steps:
+            if step.id in self.results:
+                continue
+            if isinstance(step, HandoffStep) and step.target_object is not None and step.target_cluster == cluster:
+                refs.add(step.target_object)
+            if step.cluster != cluster:
+                continue
+            if isinstance(step, ReleaseStep):
+                refs.update(product.ref for product in step.produces)
+                refs.update(item.ref for item in step.expects)
+            elif isinstance(step, SecretStep | KeysStep):
+                refs.add(ObjectRef("v1", "Secret", step.name, step.namespace))
+        self._pending[cluster] = (frozenset(self.results), frozenset(refs))
+        return self._pending[cluster][1]
