@@ -19,9 +19,11 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from textual import constants
 from textual.app import App, SystemCommand
 from textual.binding import Binding, BindingType
+from textual.dom import DOMNode
 from textual.driver import Driver
 from textual.filter import ANSIToTruecolor, LineFilter
 from textual.screen import Screen
+from textual.widgets import OptionList
 
 from bevel_tui.key_bindings import DEFAULTS, complete_keymap
 from bevel_tui.records.errors import ExitCode
@@ -212,6 +214,15 @@ class BevelApp(OrderedKeys):
         for session in self.sessions:
             yield PaletteCommand(session.title.capitalize(), "run", partial(self.show_run, session))
         yield PaletteCommand("Quit", "q", self.action_quit)
+
+    async def run_action(
+        self, action: Any, default_namespace: DOMNode | None = None, namespaces: Mapping[str, DOMNode] | None = None
+    ) -> bool:
+        """Textual's lists crash when they turn a page in a terminal so small that they have no cell."""
+        has_no_cell = isinstance(default_namespace, OptionList) and not default_namespace.scrollable_content_region
+        if has_no_cell and action in ("page_up", "page_down"):
+            return True
+        return await super().run_action(action, default_namespace, namespaces)
 
     def action_press_key(self, key: str) -> None:
         """Press a key that a dialog names in its border. The click has taken the focus, so its last field gets it back."""

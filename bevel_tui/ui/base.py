@@ -162,7 +162,9 @@ class BaseScreen(SteadyScreen):
             close_screens_above(self.app, valid[-1] if valid else stack[0])
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Hide the key Back on the first screen."""
+        """Hide the key Back on the first screen, and the filter's key while it would be typed into a field."""
+        if action == "open_filter" and isinstance(self.focused, Input):
+            return False
         if action == "back":
             return bool(self.is_mounted and self.query("FilterLine")) or self.app.screen_stack[0] is not self
         return super().check_action(action, parameters)

@@ -18,6 +18,7 @@ from bevel_tui.operations.deploy.plan_diff import Change, Preview
 from bevel_tui.records.effects import make_effect
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.widgets.choice import ChoiceList
+from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.wizard.settings import SettingsScreen
 from bevel_tui.ui.wizard.step import screen_of
 from tests.ui.snapshot import SIZES, picture, running, settle
@@ -239,3 +240,23 @@ async def test_going_back_skips_the_screens_of_replaced_answers(monkeypatch, tmp
         setup.begin()
         await press(pilot, "escape")
         assert len(app.screen_stack) == 1
+
+
+async def test_turning_pages_keeps_a_selection_and_needs_no_room(monkeypatch, tmp_path):
+    app, _ = edit_running_network(monkeypatch, tmp_path)
+    async with running(app, (140, 40)) as pilot:
+        await press(pilot, "down", "pageup")
+        assert app.focused.highlighted is not None
+        app.push_screen(CopyDialog(("One", "1"), ("Two", "2")))
+        await settle(pilot)
+        await pilot.resize_terminal(12, 5)
+        await press(pilot, "pageup", "pagedown")
+        assert not app.focused.scrollable_content_region
+
+
+async def test_the_footer_offers_no_search_while_a_field_takes_its_key(monkeypatch, tmp_path):
+    app, setup = edit_running_network(monkeypatch, tmp_path)
+    async with running(app, (80, 24)) as pilot:
+        app.push_screen(SettingsScreen(setup))
+        await press(pilot, "enter")
+        assert "/ Search" not in picture(app)

@@ -80,6 +80,12 @@ class DescribedOptions(OptionList):
             event.prevent_default()
         self._was_resized = True
 
+    def action_page_up(self) -> None:
+        """Textual selects nothing if the page begins with a heading."""
+        super().action_page_up()  # type: ignore[no-untyped-call]
+        if self.highlighted is None:
+            self.action_first()
+
     def filter_by(self, pattern: str) -> str:
         """Go to the first entry that matches. The list stays whole, because it is short."""
         matching = [
