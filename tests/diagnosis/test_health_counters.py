@@ -46,7 +46,8 @@ def test_a_channel_of_only_followers_has_no_leader():
     assert judge_health(snapshot, snapshot.networks[0]).lacks_consensus
 
 
-def test_one_failure_counts_beside_those_of_another_organization():
+@pytest.mark.parametrize("calls", [write_calls("CommitStatus", Canceled=1), write_calls("Endorse", Aborted=2)])
+def test_few_errors_count_beside_those_of_another_organization(calls):
     snapshot = count(take(describe(*TWO), HEALTHY), "peer0 of carrier", "", write_calls("CommitStatus", Canceled=2))
-    snapshot = count(snapshot, "peer0 of maker", "", write_calls("CommitStatus", Canceled=1))
+    snapshot = count(snapshot, "peer0 of maker", "", calls)
     assert judge_health(snapshot, snapshot.networks[0]).answer == "unknown"

@@ -13,3 +13,15 @@ from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
 )
 def test_only_an_answer_of_the_chaincode_proves_the_way(status, state):
     assert _judge_error(RelayedRead("carrier", "trade"), GrpcError(status, "text"), "", is_own=False).state == state
+
+
+@pytest.mark.parametrize(
+    ("refusal", "state"),
+    [
+        ("rpc error: code = Unknown desc = error validating proposal: access denied", "unasked"),
+        ("rpc error: code = Unavailable desc = dial tcp 192.0.2.7:443: connect: connection refused", "silent"),
+    ],
+)
+def test_a_peer_that_refuses_a_read_was_reached(refusal, state):
+    error = GrpcError(Status.UNAVAILABLE, "text")
+    assert _judge_error(RelayedRead("carrier", "trade"), error, refusal, is_own=False).state == state

@@ -112,7 +112,8 @@ def _weigh_refusals(counts: RequestCounts, states: Sequence[NodeState], *, is_ch
     if counts.recent_refused > 1 and _is_refused_everywhere(counts.step, states):
         return _PROOF
     is_suspect = counts.recent_failed or counts.recent_refused > 1
-    return _HINT if counts.recent_refused >= REFUSALS or (is_suspect and is_changed) else _TRACE
+    has_other_evidence = is_changed or any(one.recent_failed > 1 for state in states for one in state.requests)
+    return _HINT if counts.recent_refused >= REFUSALS or (is_suspect and has_other_evidence) else _TRACE
 
 
 def _is_refused_everywhere(step: str, states: Sequence[NodeState]) -> bool:

@@ -25,6 +25,8 @@ GET_METADATA = "org.hyperledger.fabric:GetMetadata"
 #: a peer's words for a chaincode that an organization lacks, and for one that waits for its Init
 #: [hyperledger/fabric: internal/pkg/gateway/registry.go, core/chaincode/chaincode_support.go]
 _NOT_INSTALLED, _NOT_INITIALIZED = "no peers available to evaluate", "has not been initialized"
+#: in the error of another peer that was reached and has refused, as for a revoked certificate [grpc-go: status]
+_ANSWERED = "rpc error: code = Unknown"
 
 
 def describe_relay(network: Network) -> Relay | None:
@@ -83,7 +85,7 @@ def _judge_error(read: RelayedRead, error: GrpcError, refusal: str, *, is_own: b
     if error.status == Status.DEADLINE_EXCEEDED:
         return ReadOutcome("silent", error.message)
     if error.status == Status.UNAVAILABLE and refusal and not read.contract:
-        return ReadOutcome("silent", refusal)
+        return ReadOutcome("unasked" if _ANSWERED in refusal else "silent", refusal)
     if error.status == Status.ABORTED and _NOT_INITIALIZED not in refusal:  # the peer was reached, and has failed
         return ReadOutcome("silent" if read.contract else "unasked", refusal or error.message)
     if (
