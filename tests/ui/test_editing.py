@@ -19,8 +19,11 @@ from bevel_tui.records.effects import make_effect
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.widgets.choice import ChoiceList
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
+from bevel_tui.ui.wizard import start
 from bevel_tui.ui.wizard.settings import SettingsScreen
 from bevel_tui.ui.wizard.step import screen_of
+from bevel_tui.views.dashboard.network_list import summarize_networks
+from tests.ui.dashboard.recorded import healthy
 from tests.ui.snapshot import SIZES, picture, running, settle
 from tests.ui.test_wizard import here, press, shows
 from tests.ui.wizard import DEAD, ready, wizard
@@ -260,3 +263,18 @@ async def test_the_footer_offers_no_search_while_a_field_takes_its_key(monkeypat
         app.push_screen(SettingsScreen(setup))
         await press(pilot, "enter")
         assert "/ Search" not in picture(app)
+
+
+@pytest.mark.parametrize("size", SIZES)
+async def test_the_start_screen_shows_no_old_state_on_return(size, monkeypatch, tmp_path):
+    app, setup = edit_running_network(monkeypatch, tmp_path)
+    recorded = healthy()
+    monkeypatch.setattr(start, "_FRESH_FOR", 0)
+    monkeypatch.setattr(start.StartScreen, "_watch_networks", lambda *_: None)
+    setup.hooks = setup.hooks._replace(watch=print)
+    async with running(app, size) as pilot:
+        await settle(pilot)
+        app.screen._show_networks(summarize_networks(recorded, api.diagnose(recorded)))
+        await app.push_screen(BaseScreen())
+        await press(pilot, "escape", "home")
+        assert "Reading the clusters" in picture(app) and "nodes ·" not in picture(app)

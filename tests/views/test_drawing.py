@@ -10,10 +10,11 @@ from bevel_tui.network.wizard import tables
 from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.operations.deploy.plan_diff import Change, Preview
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.events import CheckDone
+from bevel_tui.records.events import CheckDone, DnsWaiting
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_outline import list_activity
 from bevel_tui.views.deployment.run_panels import draw_needs
+from bevel_tui.views.deployment.run_problems import write_sandbox_update
 from bevel_tui.views.drawing import ClusterBox, Drawing, DrawingPart, DrawnNode, OrganizationBox, Phase, draw, name_role
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.next_steps import after
@@ -179,3 +180,12 @@ def test_records_that_the_sandbox_does_not_create_name_the_fault() -> None:
     assert "sandbox creates" in "".join(plain(draw_needs(view, Canvas(100), now)))
     late = "".join(plain(draw_needs(view, Canvas(100), now + 60)))
     assert "record-missing" in late and "sandbox creates" not in late
+
+
+@pytest.mark.parametrize("simulated", [(), ("east",)])
+def test_only_simulated_clusters_get_a_command_with_their_name_server(simulated: tuple[str, ...]) -> None:
+    answers = {"servers": {"127.0.0.1:42589": "no such name"}}
+    view = RunView.of(e.model_copy(update=answers) if isinstance(e, DnsWaiting) else e for e in Story().healthy_start)
+    view.simulated = simulated
+    command = write_sandbox_update(view)
+    assert ("\nserver 127.0.0.1 42589\n" in command and command.endswith("send\nEND")) == bool(simulated)

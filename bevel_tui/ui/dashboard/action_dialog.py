@@ -35,7 +35,9 @@ A headless run stops at its time limit. To resume the run with a longer time lim
 def name_action(action: Action) -> str:
     """Such as ``Restart the pod: peer0-0``."""
     is_whole_network = action.kind == "retry-release" and action.namespace is None
-    return f"{'Deploy the network again' if is_whole_network else ACTION_KINDS[action.kind][1]}: {action.name}"
+    # a button has one line, and would drop a longer name altogether
+    name = action.name if len(action.name) <= 36 else f"…{action.name[-35:]}"
+    return f"{'Deploy the network again' if is_whole_network else ACTION_KINDS[action.kind][1]}: {name}"
 
 
 def find_managed_verb(finding: Finding) -> str:

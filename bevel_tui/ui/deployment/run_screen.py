@@ -38,6 +38,7 @@ from bevel_tui.views.deployment.run_problems import (
     list_open_domains,
     list_record_texts,
     list_run_problems,
+    write_sandbox_update,
 )
 from bevel_tui.views.deployment.run_progress import draw_past_result, draw_progress
 from bevel_tui.views.deployment.run_topics import name_place
@@ -216,7 +217,8 @@ class DeployScreen(BaseScreen):
             self._draw_step()
         else:
             self._draw_network(len(lines) + needed_lines)
-        can = tuple(self.check_action(action, ()) for action in _RUN_ACTIONS)
+        has_answers = any(domain.servers for domain in view.list_awaited_domains())  # the hint depends on them
+        can = (has_answers, *(self.check_action(action, ()) for action in _RUN_ACTIONS))
         if can != self._can:  # drawing the footer is slow: only do it after a change
             self._can = can
             self.refresh_bindings()
@@ -228,6 +230,8 @@ class DeployScreen(BaseScreen):
         offers = {"retry": "After you have fixed the cause, press {} to retry."}
         if view.list_awaited_domains():
             offers["copy"] = "Press {} to copy the records, also in the format of your DNS provider."
+            if write_sandbox_update(view):
+                offers["copy"] = "The sandbox should create them. If not, press {} for a command that does."
         if view.finished is not None and view.finished.outcome not in ("ok", "unreachable") and self._from_wizard:
             offers["back"] = "To resume, press {} and deploy again."
         hints = [text.format(key) for action, text in offers.items() if (key := self._name_key(action))]
@@ -443,6 +447,8 @@ class DeployScreen(BaseScreen):
 
     def action_copy(self) -> None:
         texts = list_record_texts(list_open_domains(self.session.view))
+        if update := write_sandbox_update(self.session.view):
+            texts.insert(0, ("Command that creates the records in the sandbox", update))
         if example := self._write_example_call():
             texts.append(("Example call", example))
         if problems := self._list_problems():

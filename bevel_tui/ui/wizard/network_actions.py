@@ -345,7 +345,8 @@ class NetworkActions:
             self._open_run(Deployment(network=self._network, options=options, destroy=True))
 
         names = [name, *options.allow_destructive]
-        show_dialog(self._app, ask_consent(f"Destroy {name}", text, names, verb="destroys"), start)
+        title, verb = ("Destroy", "destroys") if options.purge_data else ("Stop", "stops")
+        show_dialog(self._app, ask_consent(f"{title} {name}", text, names, verb=verb), start)
 
     def purge(self) -> None:
         """Delete the network with its data, after a confirmation."""

@@ -277,6 +277,7 @@ class SettingsScreen(BaseScreen):
         self.query_one("#setting").add_class("-editing")
         await form.show([FieldGroup("", (replace(setting.field, advanced=False),))])
         form.focus_first()
+        self._describe_selected()
         self.table.call_after_refresh(self.table.show_cursor_row)
 
     def action_undo(self) -> None:

@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
+from time import monotonic
 from typing import TYPE_CHECKING, ClassVar, cast
 
 from textual import events, on, work
@@ -40,6 +41,8 @@ if TYPE_CHECKING:
     from bevel_tui.ui.wizard.network_actions import NetworkActions
     from bevel_tui.views.dashboard.network_list import NetworkSummary
 
+#: seconds for which the states of the networks are shown again after the user has left the screen
+_FRESH_FOR = 5.0
 _WELCOME = "Deploy a ledger network across Kubernetes clusters, and keep it running."
 _LOGO = """\
 ┏┓ ┏━╸╻ ╻┏━╸╻     ╺┳╸╻ ╻╻
@@ -84,6 +87,7 @@ class StartScreen(BaseScreen):
         self._is_warm = False
         #: whether the user has pressed a key. Until then, the cursor goes to the first network that is found
         self._has_moved = False
+        self._left_at = 0.0
 
     def body(self) -> ComposeResult:
         if self.has_class("-tall"):
@@ -210,11 +214,16 @@ class StartScreen(BaseScreen):
     def on_screen_resume(self) -> None:
         """Watch the clusters while this screen is visible."""
         if self._is_warm and self.is_current and self.setup.hooks.watch and (self._clusters or self.setup.simulated):
+            from bevel_tui.views.dashboard.network_list import forget_state
+
+            if monotonic() - self._left_at > _FRESH_FOR:
+                self._show_networks([forget_state(network) for network in self._networks])
             self._watch_networks(self.setup.hooks.watch)
 
     def on_screen_suspend(self) -> None:
         """Stop watching: the next screen has its own connections."""
         self._has_moved = True
+        self._left_at = monotonic()
         self.workers.cancel_group(self, "networks")
 
     @work(exclusive=True, group="networks")

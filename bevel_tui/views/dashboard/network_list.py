@@ -52,6 +52,12 @@ class NetworkSummary:
         return self.state.action.label if self.state.action in (RESUME, SHOW_CAUSE) else "Dashboard"
 
 
+def forget_state(summary: NetworkSummary) -> NetworkSummary:
+    """The summary of a network that was not watched for a while: only its name is still known."""
+    state = NetworkState("asking", "Reading the clusters")
+    return replace(summary, state=state, attention="", details="", drawing=Drawing(()), nodes=())
+
+
 def summarize_networks(snapshot: Snapshot, diagnosis: Diagnosis) -> list[NetworkSummary]:
     """A summary of each network that is in the clusters, by name."""
     states = judge_networks(snapshot, diagnosis, is_asking=True)

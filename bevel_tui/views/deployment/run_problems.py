@@ -114,6 +114,18 @@ def list_record_texts(domains: Sequence[DnsWaiting]) -> list[tuple[str, str]]:
     return texts
 
 
+def write_sandbox_update(view: RunView) -> str:
+    """A command that sends the missing records to the name server of simulated clusters. Empty for other clusters."""
+    from bevel_tui.reachability.dns import record_formats
+
+    domains = [each for each in list_open_domains(view) if each.mode == "manual" and each.cluster in view.simulated]
+    host, _, port = next((server for each in domains for server in each.servers), "").rpartition(":")
+    if not host.startswith("127."):
+        return ""
+    changes = [change for domain in domains for change in record_formats.get_changes(domain)]
+    return f"nsupdate <<'END'\nserver {host} {port}\n{record_formats.render_changes(changes, 'nsupdate')}\nEND"
+
+
 def draw_records(view: RunView, canvas: Canvas, now: float) -> list[Line]:
     """The records that a run waits for, in one frame for each party that creates them, and the answers so far."""
     by_actor: dict[str, list[DnsWaiting]] = {}
