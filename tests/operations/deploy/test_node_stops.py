@@ -90,3 +90,24 @@ async def test_a_broken_leaving_peer_holds_back_no_other_peer(tmp_path, monkeypa
         events = [event async for event in api.deploy(after, replace(options, allow_destructive=("peer1",)))]
     assert events[-1].exit_code == 0, events[-1]
     assert "east/supplychain-net/peer0" in [e.step for e in events if e.type == "step-finished" and e.outcome == "ok"]
+
+
+async def test_a_members_broken_validator_changes_before_the_founders(tmp_path, monkeypatch):
+    two_each = [(f"organizations.{number}.besu", {"validators": 2, "members": 0}) for number in (0, 1)]
+    document = change(BESU, ("gateway", {"type": "haproxy"}), *two_each)
+    before, after = network(document), network(change(document, ("pods", {"labels": {"team": "ledger"}})))
+    specs, domains = [ClusterSpec(c.context) for c in before.clusters], [c.domain for c in before.clusters]
+    async with serve(specs, speed=50, state_dir=tmp_path, domains=domains) as running:
+        options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False, check=False)
+        assert [event async for event in api.deploy(before, options)][-1].exit_code == 0
+        clusters = await connect_all(before, {"west"}, str(running.kubeconfig))
+        await scale(
+            clusters["west"], ObjectRef("apps/v1", "StatefulSet", "besu-node-validator-carrier-2", "carrier-bes"), 0
+        )
+        await close_connections(clusters.values())
+
+        monkeypatch.setattr(node_stops, "PATIENCE", 20.0)
+        events = [event async for event in api.deploy(after, options)]
+    assert events[-1].exit_code == 0
+    finished = [e.step for e in events if e.type == "step-finished" and e.outcome == "ok"]
+    assert finished.index("west/carrier-bes/validator-carrier-2") < finished.index("east/supplychain-bes/validator-1")

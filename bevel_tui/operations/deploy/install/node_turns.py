@@ -71,7 +71,11 @@ def _order_lane(ctx: RunContext, needs: Needs, lane: Sequence[LedgerNode], down:
     installed_ids = {node.id for node in lane if not _is_absent(ctx, node)}
     # validators without their ledger have an order of their own
     free_ids = {node.id for node in lane} - ctx.proposal.returning.after.keys()
-    needs, after = chain_lane(_remove_needs(needs, free_ids, installed_ids), [node.id for node in first], turns)
+    needs = _remove_needs(needs, free_ids, installed_ids)
+    # a down node can also need the working ones through other steps, such as the copy of the founder's genesis
+    broken_ids = {node.id for node in first} & installed_ids & free_ids
+    needs = _remove_needs(needs, _list_prerequisites(needs, broken_ids) - {node.id for node in lane}, turns)
+    needs, after = chain_lane(needs, [node.id for node in first], turns)
     ctx.schedule.after |= after
     if turns and (installed := [node for node in first if node.id in installed_ids]):
         text = f"Down, and therefore changed first: {join_names(installed)}. The others restart only while a quorum remains."
@@ -150,6 +154,15 @@ def _put_needs_first(needs: Needs) -> Needs:
     for step_id in needs:
         add_step(step_id)
     return ordered_needs
+
+
+def _list_prerequisites(needs: Needs, step_ids: Collection[str]) -> set[str]:
+    """The steps that one of these needs, directly or indirectly."""
+    prerequisites: set[str] = set()
+    for step_id in reversed(list(needs)):
+        if step_id in step_ids or step_id in prerequisites:
+            prerequisites.update(needs[step_id])
+    return prerequisites
 
 
 def _list_dependants(needs: Needs, step_ids: Collection[str]) -> set[str]:
