@@ -127,7 +127,7 @@ def _decide_deployment(proposal: Proposal) -> Proposal:
 def _is_existing(running: Running, step: Step) -> bool:
     """Only screens use this, so nothing is read for it: other steps than the ledger's releases exist if the network runs."""
     if isinstance(step, ReleaseStep) and step.origin == "ledger" and step.managed and step.cluster in running.clusters:
-        return bool(running.revisions(step))
+        return any(record.status in ("deployed", "superseded") for record in running.revisions(step))
     return running.has_inventory
 
 
