@@ -103,3 +103,10 @@ def test_failed_requests_are_reported_with_the_nodes_error():
     roots = diagnose(load(REAL / "fabric-maintenance-mode.json.gz")).roots
     assert roots[0].code == "LEDGER-REQUESTS"
     assert "maintenance mode" in roots[0].cause[:300]
+
+
+@pytest.mark.parametrize(
+    ("name", "code"), [("besu-wrong-load-balancer", "NET-ANSWER"), ("besu-deleted-class-slow-api", "HELM-GONE")]
+)
+def test_old_logs_and_a_slow_api_hide_no_cause(name, code):
+    assert diagnose(load(REAL / f"{name}.json.gz")).roots[0].code == code

@@ -10,6 +10,7 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
+from bevel_tui.diagnosis.check_outcomes import is_unreached_backend
 from bevel_tui.diagnosis.finding import extend_cause
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.logs.access_logs import FAILED_REQUEST, LOST_BACKEND
@@ -81,7 +82,8 @@ def _is_contradicted(needs: DependencyGraph, log: Finding, failure: Finding) -> 
     if code in _EXPLAINING_LOGS:
         topic = _EXPLAINING_LOGS[code]
         return topic is None or not any(map(topic.search, log.evidence))
-    if failure.kind == "Ledger":
+    was_answered = failure.facts.http_status is not None and not is_unreached_backend(failure)
+    if failure.kind == "Ledger" or was_answered:
         return is_about_lost_backend(log)
     return failure.code == "NET-CLOSED" and needs.is_ledger_pod(locate_finding(log))
 

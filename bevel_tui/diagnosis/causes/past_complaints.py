@@ -8,10 +8,11 @@ from bevel_tui.diagnosis.causes.ledger_causes import belongs_to
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.logs.log_lines import find_age
+from bevel_tui.diagnosis.object_fields import age
 from bevel_tui.platforms.common.block_lag import LATENESS
 from bevel_tui.records.checks import split_target
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
 #: the id of the check that tests the same thing, by the code of a finding
 _CHECKS = {"CERT-ADDRESS": "tls-handshake", "POD-RESOLVE": "dns-resolves", "LEDGER-GENESIS": "ledger-agrees"}
@@ -31,7 +32,7 @@ def is_past_complaint(snapshot: Snapshot, finding: Finding) -> bool:
         return False
     health = judge_health(snapshot, network)
     if finding.code == "POD-LOG":
-        return _precedes_halt(finding, health, cluster.now)
+        return _precedes_halt(finding, health, cluster.now) or _precedes_readiness(finding, health, cluster)
     if finding.code.endswith("-LEADER"):  # a node logs the refusal during an election, but not the end of that election
         return _has_leader(health)
     ages = [find_age(line, cluster.now) or 0.0 for line in finding.evidence]
@@ -42,8 +43,21 @@ def _precedes_halt(finding: Finding, health: Health, now: float) -> bool:
     """Whether a chain that has stopped still made blocks after all the lines of a finding."""
     all_figures = (figures for state in health.nodes for figures in state.figures)
     halt_ages = [figures.block_age for figures in all_figures if figures.block_age is not None]
-    line_ages = [age for line in finding.evidence if (age := find_age(line, now)) is not None]
-    return health.lacks_consensus and min(line_ages, default=0.0) > min(halt_ages, default=inf) + LATENESS
+    return health.lacks_consensus and _find_newest_age(finding, now) > min(halt_ages, default=inf) + LATENESS
+
+
+def _precedes_readiness(finding: Finding, health: Health, cluster: ClusterSnapshot) -> bool:
+    """Whether a node that answers has logged all the lines of a finding before it became ready."""
+    pod = cluster.find("Pod", finding.namespace, finding.name)
+    if pod is None or not any(state.pod == pod.name and state.has_answered for state in health.nodes):
+        return False
+    ready_for = age(cluster, pod.condition("Ready").changed_at)
+    return _find_newest_age(finding, cluster.now) > ready_for
+
+
+def _find_newest_age(finding: Finding, now: float) -> float:
+    """Seconds since the last line of a finding that has a time. 0 if none has."""
+    return min((seconds for line in finding.evidence if (seconds := find_age(line, now)) is not None), default=0.0)
 
 
 def _has_leader(health: Health) -> bool:
