@@ -5,7 +5,12 @@ from __future__ import annotations
 import re
 
 #: By fault, a pattern for ``PLATFORM STEP,STEP RULE: FACT``.
-OPEN: dict[str, str] = {}
+OPEN: dict[str, str] = {
+    # found-consortium,backup,set:channel.batch.timeout,wait-for-rules,delete-records,delete-namespace/56,recover
+    "after the consent to orderers without volumes, other peers keep the former ledger": (
+        r"(?s)^fabric \S*delete-namespace\S* what was deployed is healthy.*stays \d+ blocks? behind"
+    ),
+}
 
 
 def is_open(platform: str, steps: tuple[str, ...], rule: str, fact: str) -> bool:
