@@ -94,6 +94,19 @@ class PresetCluster(MemoryCluster):
             if self._key(obj) not in self.objects:
                 self.put(obj)
 
+    async def list(self, api_version: str, kind: str, namespace: str | None = None, **selectors: str | None) -> Any:
+        """Each workload that its controller has made ready has one ready pod, for the verdict on the ledger."""
+        objects = await super().list(api_version, kind, namespace, **selectors)
+        if kind != "Pod" or any(selectors.values()):
+            return objects
+        for (_, owner_kind, owner_namespace, name), workload in self.objects.items():
+            if owner_kind in {"StatefulSet", "Deployment"} and owner_namespace == namespace and workload.get("status"):
+                pod = _object(ObjectRef("v1", "Pod", f"{name}-0", namespace))
+                pod["metadata"]["ownerReferences"] = [{"kind": owner_kind, "name": name, "controller": True}]
+                pod["status"] = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
+                objects.append(pod)
+        return objects
+
     def work_on(self) -> None:
         """Everything whose controller or pod had not come to an end yet goes on."""
         for key, obj in list(self.objects.items()):

@@ -45,7 +45,8 @@ async def judge_ledger(
 
     `holds_lease`: the caller is the run that changes the network.
     """
-    deadline, attempts = time.monotonic() + retry, 0
+    loop = asyncio.get_running_loop()
+    deadline, attempts = loop.time() + retry, 0
     worst_other = max((_SEVERITY.get(result.status, 0) for result in results), default=0)
     # the other operators may deploy later
     is_shared = holds_lease and not all(organization.managed for organization in proposal.network.organizations)
@@ -54,7 +55,7 @@ async def judge_ledger(
         (line,) = list_ledger_lines(snapshot)
         attempts += 1
         is_final = is_shared if line.status == "failed" else attempts > 1
-        if _SEVERITY.get(line.status, 0) <= worst_other or is_final or time.monotonic() + _AGAIN > deadline:
+        if _SEVERITY.get(line.status, 0) <= worst_other or is_final or loop.time() + _AGAIN > deadline:
             break
         await asyncio.sleep(_AGAIN)
     (line,) = list_ledger_lines(await _add_contract_answers(snapshot, clusters))
