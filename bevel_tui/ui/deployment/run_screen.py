@@ -231,7 +231,7 @@ class DeployScreen(BaseScreen):
         if view.list_awaited_domains():
             offers["copy"] = "Press {} to copy the records, also in the format of your DNS provider."
             if write_sandbox_update(view):
-                offers["copy"] = "The sandbox should create them. If not, press {} for a command that does."
+                offers["copy"] = "If they do not appear, press {} for a command that creates them."
         if view.finished is not None and view.finished.outcome not in ("ok", "unreachable") and self._from_wizard:
             offers["back"] = "To resume, press {} and deploy again."
         hints = [text.format(key) for action, text in offers.items() if (key := self._name_key(action))]
