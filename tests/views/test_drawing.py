@@ -179,7 +179,7 @@ def test_records_that_the_sandbox_does_not_create_name_the_fault() -> None:
     view, now = RunView.of(events), events[-1].time
     assert "sandbox should create" in "".join(plain(draw_needs(view, Canvas(100), now)))
     late = "".join(plain(draw_needs(view, Canvas(100), now + 60)))
-    assert "record-missing" in late and "sandbox creates" not in late
+    assert "record-missing" in late and "should create" not in late
 
 
 @pytest.mark.parametrize("simulated", [(), ("east",)])

@@ -20,7 +20,11 @@ from bevel_tui.views.text_width import Canvas, draw_frame, wrap
 from bevel_tui.views.time_formats import duration
 
 #: who creates the records of a DNS mode, if the user does not
-_CREATORS = {"external-dns": "external-dns creates", "rfc2136": "bevel-tui sends", "sandbox": "The sandbox should create"}
+_CREATORS = {
+    "external-dns": "external-dns creates",
+    "rfc2136": "bevel-tui sends",
+    "sandbox": "The sandbox should create",
+}
 #: seconds after which a sandbox has created the records, unless a fault prevents it
 _SANDBOX_DELAY = 15.0
 _HELD_BACK = "The sandbox has not created them, as with the fault record-missing. Its name server accepts nsupdate."
