@@ -23,8 +23,8 @@ def locate_release(step: ReleaseStep) -> tuple[str, str, str]:
 
 def list_rendered(step: ReleaseStep, *kinds: str, with_hooks: bool = True) -> list[ObjectRef]:
     """Return the objects that a release's chart renders: all, or those of these kinds."""
-    refs = [item.ref for item in step.expects if with_hooks or not item.hook]
-    return [ref for ref in refs if ref.kind in kinds] if kinds else refs
+    items = step.expects if with_hooks else [item for item in step.expects if not item.hook]
+    return [item.ref for item in items if not kinds or item.ref.kind in kinds]
 
 
 def add_needed_ids(steps: Sequence[Step], ids: Iterable[str]) -> set[str]:

@@ -7,7 +7,7 @@ empty and false. Fields that many modules read have a name here; all others are 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, KeysView, Mapping
 from datetime import datetime
 from typing import Any, Generic, Literal, Self, TypeVar, get_args
 
@@ -33,7 +33,9 @@ class JsonView(Mapping[str, Any]):  # noqa: PLW1641 - like its JSON, a view has 
     """A JSON object that is read by paths. `json` is the wrapped value, for code that stores or sends it."""
 
     def __init__(self, json: Object | None = None) -> None:
-        self.json: Object = json.json if isinstance(json, JsonView) else json or {}
+        if json and not isinstance(json, dict) and isinstance(json, JsonView):  # a test for an abstract class is slow
+            json = json.json
+        self.json: Object = json or {}
 
     def __getitem__(self, key: str) -> Any:
         return self.json[key]
@@ -52,6 +54,10 @@ class JsonView(Mapping[str, Any]):  # noqa: PLW1641 - like its JSON, a view has 
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({self.json!r})"
+
+    def keys(self) -> KeysView[str]:
+        """Those of the JSON itself, so that ``{**view}`` needs no call for each."""
+        return self.json.keys()
 
     def value(self, *path: str) -> Any:
         """The plain value at a path. None if a part of the path is missing or is no object."""
@@ -100,7 +106,7 @@ class JsonView(Mapping[str, Any]):  # noqa: PLW1641 - like its JSON, a view has 
     def part_as(self, view: type[View], *path: str) -> View:
         """Like `part`, with a more specific view."""
         value = self.value(*path)
-        return view(value if isinstance(value, Mapping) else None)
+        return view(value if value and isinstance(value, (dict, Mapping)) else None)
 
     def parts_as(self, view: type[View], *path: str) -> tuple[View, ...]:
         """Like `parts`, with a more specific view."""
