@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import takewhile
 
-from bevel_tui.platforms.fabric.health.node_figures import read_facts
+from bevel_tui.reachability.channel_facts import read_facts
 from bevel_tui.records.checks import HOST_FACT, CheckResult, split_target
 from bevel_tui.records.snapshot import LedgerFigures
 from bevel_tui.views.checks import CELL, about, place

@@ -21,6 +21,7 @@ def _list_notes(network: Network) -> tuple[str, ...]:
 PLATFORM = Platform(
     name="besu",
     title="Hyperledger Besu",
+    purpose="Ethereum for organizations that know each other",
     sentence="Ethereum for organizations that know each other. Blocks are final within seconds; applications use JSON-RPC.",
     needs="four validators (one can fail), one member node per organization",
     tried_on="real nodes and gateways",

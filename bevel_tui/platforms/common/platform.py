@@ -68,6 +68,8 @@ class Platform(PlatformNaming):
     title: str
     sentence: str
     """Its purpose, for newcomers."""
+    purpose: str = ""
+    """The same in a few words, if `sentence` does not fit beside its title in a list."""
     needs: str
     """The smallest possible set of nodes, as text."""
     tried_on: str = "simulated clusters"

@@ -10,6 +10,7 @@ from bevel_tui.platforms.corda.settings import Corda, CordaRoles
 PLATFORM = Platform(
     name="corda",
     title="R3 Corda",
+    purpose="Contracts between known parties",
     sentence="Contracts between known parties. Only the parties to a transaction can see it.",
     needs="doorman, network map and notary in the founding organization, one node per organization",
     tried_on="real nodes and gateways",

@@ -11,6 +11,7 @@ from bevel_tui.platforms.corda.settings import CordaRoles
 PLATFORM = Platform(
     name="corda-enterprise",
     title="R3 Corda Enterprise",
+    purpose="Corda with R3's network manager (CENM)",
     sentence="Corda with R3's network manager (CENM).",
     needs="R3's licensed images in your own registry; network manager and notary in the founding organization",
     tried_on="simulated clusters",

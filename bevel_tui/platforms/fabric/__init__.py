@@ -32,6 +32,7 @@ def _list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterable[Se
 PLATFORM = Platform(
     name="fabric",
     title="Hyperledger Fabric",
+    purpose="Several ledgers (channels) in one network",
     sentence="Several ledgers (channels) in one network. Each is visible only to its members.",
     needs="three orderers in the founding organization (one can fail), a CA and a peer per organization",
     tried_on="real nodes and gateways",

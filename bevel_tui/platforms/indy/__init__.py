@@ -25,6 +25,7 @@ def _list_job_images(network: object) -> tuple[str]:
 PLATFORM = Platform(
     name="indy",
     title="Hyperledger Indy",
+    purpose="A ledger for digital identities",
     sentence="A ledger for digital identities. Stewards run it; trustees and endorsers write to it.",
     needs="four stewards, a trustee in the founding organization, a fixed IPv4 address for every cluster",
     tried_on="real nodes and gateways",

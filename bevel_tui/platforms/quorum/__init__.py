@@ -28,6 +28,7 @@ def _refuse_genesis(data: Mapping[str, str]) -> str | None:
 PLATFORM = Platform(
     name="quorum",
     title="GoQuorum",
+    purpose="Ethereum with private transactions",
     sentence="Ethereum with private transactions, which only chosen members can read.",
     needs="at least four validators in the founding organization, one member node per organization",
     tried_on="real nodes and gateways",

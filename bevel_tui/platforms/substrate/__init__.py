@@ -26,6 +26,7 @@ def _refuse_genesis(data: Mapping[str, str]) -> str | None:
 PLATFORM = Platform(
     name="substrate",
     title="Substrate",
+    purpose="The Inteli project's ledger for supply chains",
     sentence="The Inteli project's ledger for supply chains. It stores files in IPFS.",
     needs="four validators in the first organizations, one member node per organization",
     tried_on="simulated clusters",

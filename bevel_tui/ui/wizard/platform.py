@@ -19,16 +19,6 @@ from bevel_tui.ui.widgets.options import FactList
 from bevel_tui.ui.wizard.step import StepScreen
 
 _TYPE: YamlPath = ("platform", "type")
-#: what fits beside a name in the list. A ledger without an entry has its sentence there
-_PURPOSES = {
-    "besu": "Ethereum for organizations that know each other",
-    "corda": "Contracts between known parties",
-    "corda-enterprise": "Corda with R3's network manager (CENM)",
-    "fabric": "Several ledgers (channels) in one network",
-    "indy": "A ledger for digital identities",
-    "quorum": "Ethereum with private transactions",
-    "substrate": "The Inteli project's ledger for supply chains",
-}
 
 
 class PlatformScreen(StepScreen):
@@ -42,7 +32,7 @@ class PlatformScreen(StepScreen):
         ledgers = ListedChoice(
             [name for names in groups.values() for name in names],
             self.draft.platform,
-            describe=lambda name: Label(PLATFORMS[name].title, _PURPOSES.get(name, PLATFORMS[name].sentence)),
+            describe=lambda name: Label(PLATFORMS[name].title, PLATFORMS[name].purpose or PLATFORMS[name].sentence),
             headings={names[0]: heading for heading, names in groups.items() if names},
             id="platforms",
         )

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from bevel_tui.platforms.common.block_lag import find_lag
-from bevel_tui.platforms.fabric.health.node_figures import read_facts
+from bevel_tui.reachability.channel_facts import read_facts
 from bevel_tui.reachability.ledger_agreement import list_node_answers
 from bevel_tui.reachability.ledger_voters import count_voters, find_voter_problem
 from bevel_tui.records.checks import CheckResult

@@ -16,6 +16,7 @@ from bevel_tui.platforms.fabric.health.relay import describe_relay
 from bevel_tui.platforms.fabric.health.request_counts import read_requests
 from bevel_tui.platforms.fabric.health.transaction import prove
 from bevel_tui.platforms.fabric.names import chaincodes, channels, split_by_channel
+from bevel_tui.reachability.channel_facts import read_facts
 from bevel_tui.reachability.ledger_questions import ProtocolProbe
 from bevel_tui.reachability.probe_pod.services import AnswerVerdict, PodProbe, unhealthy_component
 from bevel_tui.reachability.protocols.streams import ProbeResult, Target
@@ -70,7 +71,7 @@ def _describe_metrics(network: Network) -> NodeMetrics:
         port=9443,
         roles=frozenset({"peer", "orderer"}),
         read_page=node_figures.read_page,
-        read_facts=node_figures.read_facts,
+        read_facts=read_facts,
         read_requests=partial(read_requests, [(one.channel or "", one.name) for one in definitions]),
         list_channels=partial(_list_channels, network),
         foreign_contracts=frozenset(one.name for one in definitions if one.external and one.external.address),

@@ -1,7 +1,5 @@
 """The state of a peer or an orderer in each of its channels, from its metrics. Pure.
 
-The facts of the check `protocol` are texts, in events and in stored snapshots. Only this module writes and reads them.
-
 A peer forgets another one 25 seconds after its last sign of life, and updates its count every 5 seconds
 [hyperledger/fabric: gossip/gossip/channel/channel.go]. An orderer without a leader reports 0 active consenters, and a follower
 repeats its leader's number [orderer/consensus/etcdraft/tracker.go].
@@ -9,18 +7,9 @@ repeats its leader's number [orderer/consensus/etcdraft/tracker.go].
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from dataclasses import replace
-
 from bevel_tui.platforms.common.node_metrics import read_samples
+from bevel_tui.reachability.channel_facts import UNNAMED, make_figures
 from bevel_tui.records.snapshot import LedgerFigures
-
-#: a reading whose node the caller knows
-UNNAMED = LedgerFigures("", "", "")
-#: facts: "channel:length" of a peer, read twice, and the times of these readings on this machine's clock
-_FIRST, _LAST, _FIRST_AT, _LAST_AT = "first-heights", "last-heights", "first-read-at", "last-read-at"
-#: facts: "channel:number" of the other peers that a peer knows, and "channel:leader/active/all" of an orderer
-_KNOWN_PEERS, _CONSENTERS = "known-peers", "consenters"
 
 _LENGTH, _PEERS = "ledger_blockchain_height", "gossip_membership_total_peers_known"
 _RAFT = tuple(f"consensus_etcdraft_{name}" for name in ("is_leader", "active_nodes", "cluster_size"))
@@ -37,51 +26,5 @@ def read_page(page: str, node: LedgerFigures = UNNAMED) -> list[LedgerFigures]:
     for channel, numbers in sorted(by_channel.items()):
         raft = [numbers[name] for name in _RAFT if name in numbers and numbers.get(_RELATION) != _FOLLOWER]
         if _LENGTH in numbers or raft:
-            all_figures.append(_make_figures(node, channel, numbers.get(_LENGTH), numbers.get(_PEERS), raft))
+            all_figures.append(make_figures(node, channel, numbers.get(_LENGTH), numbers.get(_PEERS), raft))
     return all_figures
-
-
-def _make_figures(
-    node: LedgerFigures, channel: str, length: int | None, peers: int | None, raft: Sequence[int]
-) -> LedgerFigures:
-    figures = replace(node, channel=channel, height=None if length is None else length - 1, peers=peers)
-    if len(raft) != len(_RAFT):
-        return figures
-    leads, active, size = raft
-    others = max(active - 1, 0) if size > 1 else None
-    figures = replace(figures, has_leader=bool(leads or active), peers=others)
-    return replace(figures, is_leader=bool(leads), active_voters=active, voters=size)
-
-
-def write_facts(first: Sequence[LedgerFigures], last: Sequence[LedgerFigures]) -> dict[str, str]:
-    """The facts for two readings of a node. Those of a voter have no heights."""
-    if voting := [one for one in last if one.voters is not None]:
-        return {_CONSENTERS: " ".join(f"{f.channel}:{f.is_leader:d}/{f.active_voters}/{f.voters}" for f in voting)}
-    if not (first and last):
-        return {}
-    facts = {_FIRST: _write_lengths(first), _FIRST_AT: f"{first[0].asked:.1f}"}
-    facts |= {_LAST: _write_lengths(last), _LAST_AT: f"{last[0].asked:.1f}"}
-    if known_peers := " ".join(f"{one.channel}:{one.peers}" for one in last if one.peers is not None):
-        facts[_KNOWN_PEERS] = known_peers
-    return facts
-
-
-def _write_lengths(reading: Sequence[LedgerFigures]) -> str:
-    return " ".join(f"{figures.channel}:{figures.height + 1}" for figures in reading if figures.height is not None)
-
-
-def read_facts(facts: Mapping[str, str], node: LedgerFigures = UNNAMED) -> list[LedgerFigures]:
-    """The last reading in the facts of `write_facts`."""
-    first, last, peers, consenters = (_split_fact(facts, name) for name in (_FIRST, _LAST, _KNOWN_PEERS, _CONSENTERS))
-    node = replace(node, asked=float(facts.get(_LAST_AT, node.asked)))
-    all_figures = [_make_figures(node, channel, None, None, raft) for channel, raft in consenters.items()]
-    for channel, (length,) in last.items():
-        figures = _make_figures(node, channel, length, peers[channel][0] if channel in peers else None, ())
-        is_unchanged = first.get(channel) == [length]
-        all_figures.append(replace(figures, since=node.asked - float(facts[_FIRST_AT])) if is_unchanged else figures)
-    return all_figures
-
-
-def _split_fact(facts: Mapping[str, str], name: str) -> dict[str, list[int]]:
-    entries = (entry.rpartition(":") for entry in facts.get(name, "").split())
-    return {channel: [int(number) for number in numbers.split("/")] for channel, _, numbers in entries}

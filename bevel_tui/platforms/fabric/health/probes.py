@@ -9,7 +9,8 @@ import time
 from collections.abc import Collection
 from dataclasses import replace
 
-from bevel_tui.platforms.fabric.health.node_figures import UNNAMED, read_page, write_facts
+from bevel_tui.platforms.fabric.health.node_figures import read_page
+from bevel_tui.reachability.channel_facts import UNNAMED, write_facts
 from bevel_tui.reachability.protocols.grpc import health
 from bevel_tui.reachability.protocols.http import as_json, http, must_be_served, quote_response
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target, secured

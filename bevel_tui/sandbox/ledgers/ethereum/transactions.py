@@ -60,7 +60,8 @@ def parse_raw_transaction(raw: str, sender: NodeKey) -> dict[str, Any]:
     elif not kind:
         recovery = (recovery + 1) % 2  # 27 or 28, and 37 or 38
     # fields before the receiver: nonce, gas price, gas; EIP-2930 begins with the chain's id, EIP-1559 has two prices
-    nonce, price, gas = signed[kind > 0], signed[1 + kind], signed[2 + kind]
+    nonce = signed[1] if kind else signed[0]
+    price, gas = signed[1 + kind], signed[2 + kind]
     receiver, value, payload = signed[3 + kind : 6 + kind]
     return {
         **common,

@@ -1,0 +1,65 @@
+"""What a node says about each of its channels, as facts of the check `protocol`. Pure.
+
+Facts are texts, in events and in stored snapshots. Only this module writes and reads them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+
+from bevel_tui.records.snapshot import LedgerFigures
+
+#: a reading whose node the caller knows
+UNNAMED = LedgerFigures("", "", "")
+#: facts: "channel:length" of a peer, read twice, and the times of these readings on this machine's clock
+_FIRST, _LAST, _FIRST_AT, _LAST_AT = "first-heights", "last-heights", "first-read-at", "last-read-at"
+#: facts: "channel:number" of the other peers that a peer knows, and "channel:leader/active/all" of an orderer
+_KNOWN_PEERS, _CONSENTERS = "known-peers", "consenters"
+
+
+def make_figures(
+    node: LedgerFigures, channel: str, length: int | None, peers: int | None, raft: Sequence[int]
+) -> LedgerFigures:
+    """`length` counts the genesis block. `raft` has, for a voter, whether it leads, the active voters and all voters."""
+    figures = replace(node, channel=channel, height=None if length is None else length - 1, peers=peers)
+    if len(raft) != 3:
+        return figures
+    leads, active, size = raft
+    others = max(active - 1, 0) if size > 1 else None
+    figures = replace(figures, has_leader=bool(leads or active), peers=others)
+    return replace(figures, is_leader=bool(leads), active_voters=active, voters=size)
+
+
+def write_facts(first: Sequence[LedgerFigures], last: Sequence[LedgerFigures]) -> dict[str, str]:
+    """The facts for two readings of a node. Those of a voter have no heights."""
+    if voting := [one for one in last if one.voters is not None]:
+        return {_CONSENTERS: " ".join(f"{f.channel}:{f.is_leader:d}/{f.active_voters}/{f.voters}" for f in voting)}
+    if not (first and last):
+        return {}
+    facts = {_FIRST: _write_lengths(first), _FIRST_AT: f"{first[0].asked:.1f}"}
+    facts |= {_LAST: _write_lengths(last), _LAST_AT: f"{last[0].asked:.1f}"}
+    if known_peers := " ".join(f"{one.channel}:{one.peers}" for one in last if one.peers is not None):
+        facts[_KNOWN_PEERS] = known_peers
+    return facts
+
+
+def _write_lengths(reading: Sequence[LedgerFigures]) -> str:
+    return " ".join(f"{figures.channel}:{figures.height + 1}" for figures in reading if figures.height is not None)
+
+
+def read_facts(facts: Mapping[str, str], node: LedgerFigures = UNNAMED) -> list[LedgerFigures]:
+    """The last reading in the facts of `write_facts`."""
+    first, last, peers, consenters = (_split_fact(facts, name) for name in (_FIRST, _LAST, _KNOWN_PEERS, _CONSENTERS))
+    node = replace(node, asked=float(facts.get(_LAST_AT, node.asked)))
+    all_figures = [make_figures(node, channel, None, None, raft) for channel, raft in consenters.items()]
+    for channel, (length,) in last.items():
+        figures = make_figures(node, channel, length, peers[channel][0] if channel in peers else None, ())
+        is_unchanged = first.get(channel) == [length]
+        all_figures.append(replace(figures, since=node.asked - float(facts[_FIRST_AT])) if is_unchanged else figures)
+    return all_figures
+
+
+def _split_fact(facts: Mapping[str, str], name: str) -> dict[str, list[int]]:
+    entries = (entry.rpartition(":") for entry in facts.get(name, "").split())
+    return {channel: [int(number) for number in numbers.split("/")] for channel, _, numbers in entries}
