@@ -189,3 +189,6 @@ def test_only_simulated_clusters_get_a_command_with_their_name_server(simulated:
     view.simulated = simulated
     command = write_sandbox_update(view)
     assert ("\nserver 127.0.0.1 42589\n" in command and command.endswith("send\nEND")) == bool(simulated)
+    assert all(
+        f"\nzone {each.domain}.\n" in command for each in view.list_awaited_domains() if each.cluster in simulated
+    )

@@ -93,7 +93,7 @@ class DnsClient:
         ]
 
     async def find_zone(self, resolver: Server, name: str) -> str | None:
-        """The zone of a name according to a resolver or an authority. None if it does not tell, as for an alias."""
+        """The zone of a name according to a recursive resolver. None if it does not tell, as for an alias."""
         import dns.rdatatype
 
         message = (await self.query(resolver, name, "SOA", recursion=True, unchecked=True)).message

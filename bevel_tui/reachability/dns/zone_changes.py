@@ -174,12 +174,8 @@ async def _read_name(resolver: Resolver, name: str, addresses: Sequence[str], *,
     view = await _choose_view(resolver, domain, addresses)
     zone = view.zone.name if "." in (view.zone.name or "") else None  # the registry's zone only lacks the delegation
     is_private, is_wildcard = view.source == "private-zone", name != domain
-    reader = _choose_reader(resolver, view)
-    if (
-        reader is not None and resolver.authorities and zone is None
-    ):  # they were named, so no delegation has told their zone
-        zone = await resolver.wire.find_zone(reader.server, domain)
     unknown = NameContent(zone, is_private=is_private)
+    reader = _choose_reader(resolver, view)
     if reader is None:
         return unknown
     if reader.recursion and not is_wildcard and (is_host or not is_private):

@@ -126,7 +126,11 @@ def write_sandbox_update(view: RunView) -> str:
     host, _, port = next((server for each in domains for server in each.servers), "").rpartition(":")
     if not host.startswith("127."):
         return ""
-    changes = [change for domain in domains for change in record_formats.get_changes(domain)]
+    changes = [
+        change.model_copy(update={"zone": each.domain})  # the sandbox has a zone for each domain
+        for each in domains
+        for change in record_formats.get_changes(each)
+    ]
     return f"nsupdate <<'END'\nserver {host} {port}\n{record_formats.render_changes(changes, 'nsupdate')}\nEND"
 
 
