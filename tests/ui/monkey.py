@@ -15,6 +15,7 @@ from textual.geometry import Size
 from textual.screen import ModalScreen
 from textual.widgets import DataTable, Input
 
+from bevel_tui.ui.dashboard.ledger_screen import LedgerScreen
 from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.widgets.footer import KeyFooter
 from bevel_tui.ui.widgets.lines import Lines
@@ -217,6 +218,8 @@ def _shows_cause(screen, text):
         problems = [*list_run_problems(view), *(problem for _, problem in list_failed_checks(view))]
         is_elsewhere = screen._chose_tab  # the user has asked for events or logs in its place
         return "✗" not in text or is_elsewhere or any(problem.cause[:20] in text for problem in problems)
+    if isinstance(screen, LedgerScreen) and screen._list_causes():
+        return screen._list_causes()[0][:20] in text
     # the wizard's line of steps marks an error that another step shows
     lines = [line for line in text.splitlines() if "✗" in line and not re.search("[›─] +(. )?Options", line)]
     return not lines or bool(re.search(r"[✗!][^│\n]*?( +[^\s│]*[a-z]\S*){3}", text))  # a sentence, and not a label

@@ -174,7 +174,7 @@ class LedgerScreen(BaseScreen):
     def _draw(self) -> None:
         now = get_host(self.app).clock()
         state = self._problem or ("Reading the ledger..." if not self._view.heights else self._view.describe_state(now))
-        self.query_one("#ledger-state", Static).update(Content(clean(state)))
+        self.query_one("#ledger-state", Static).update(Content("\n".join(map(clean, (state, *self._list_causes())))))
         self._sent.draw(self._view.heights.values())
         # on a small terminal, the user's transaction takes the place of the nodes
         self.query_one("#ledger-nodes").display = not (self._sent.display and self.has_class("-low"))
@@ -186,6 +186,10 @@ class LedgerScreen(BaseScreen):
         self.query_one("#transactions-plot", Sparkline).data = [float(minute.transactions) for minute in activity]
         self.query_one("#ledger-nodes", Table).fill(self._list_nodes())
         self.query_one("#ledger-blocks", Table).fill(self._list_entries())
+
+    def _list_causes(self) -> list[str]:
+        """The problem of the first node that has one. Its row has room for a few words only."""
+        return [f"{height.node}: {height.problem}" for height in self._view.heights.values() if height.problem][:1]
 
     def _list_nodes(self) -> list[Row]:
         """Rows for nodes: those that do not answer, those that are behind, then the others."""
