@@ -135,8 +135,12 @@ class DeployScreen(BaseScreen):
 
     @property
     def is_outdated(self) -> bool:
-        later = get_host(self.app).sessions[self._known_runs :]
-        return not self.session.running and any(run.network == self.session.network for run in later)
+        """A rehearsal stays until its network is removed, because only this screen offers the next fault to practise."""
+        session = self.session
+        later = [run for run in get_host(self.app).sessions[self._known_runs :] if run.network == session.network]
+        if session.has_succeeded and session.deployment is not None and session.deployment.practise is not None:
+            later = [run for run in later if run.deployment is not None and run.deployment.destroy]
+        return not session.running and bool(later)
 
     @property
     def session(self) -> Session:
