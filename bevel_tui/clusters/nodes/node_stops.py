@@ -72,8 +72,9 @@ class NodeStops:
         return node if node is not None and stop_rule.is_stoppable(node) else None
 
     async def list_down(self, nodes: Sequence[LedgerNode]) -> set[LedgerNode]:
-        """Those of these nodes that do not work."""
-        return {node for node, state in (await self._reader.read_states(nodes)).items() if state == "down"}
+        """Those of these nodes that do not work. A node in a forgotten cluster has no release to ask about."""
+        states = await self._reader.read_states(node for node in nodes if node.id in self._reader.steps)
+        return {node for node, state in states.items() if state == "down"}
 
     async def plan_lanes(self, nodes: Sequence[LedgerNode]) -> tuple[list[list[LedgerNode]], set[LedgerNode]]:
         """The order in which these nodes take turns (`plan_stop_lanes`), and those of them that are down."""
