@@ -9,9 +9,11 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Iterable
 from contextlib import asynccontextmanager
-from typing import TypeVar
+from typing import Any, TypeVar, overload
 
 Result = TypeVar("Result")
+Second = TypeVar("Second")
+Third = TypeVar("Third")
 
 
 async def gather_outcomes(parts: Iterable[Awaitable[Result]]) -> list[Result | BaseException]:
@@ -42,3 +44,17 @@ async def run_tasks(*parts: Awaitable[Result]) -> AsyncIterator[list[asyncio.Fut
         yield tasks
     finally:
         await stop_tasks(*tasks)
+
+
+@overload
+async def gather_or_stop(first: Awaitable[Result], second: Awaitable[Second], /) -> tuple[Result, Second]: ...
+@overload
+async def gather_or_stop(
+    first: Awaitable[Result], second: Awaitable[Second], third: Awaitable[Third], /
+) -> tuple[Result, Second, Third]: ...
+@overload
+async def gather_or_stop(*parts: Awaitable[Result]) -> tuple[Result, ...]: ...
+async def gather_or_stop(*parts: Awaitable[Any]) -> tuple[object, ...]:
+    """Await all parts. The first error stops the others, so parts that change something belong in `gather_all`."""
+    async with run_tasks(*parts) as tasks:
+        return tuple(await asyncio.gather(*tasks))

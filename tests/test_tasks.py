@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from bevel_tui.tasks import gather_all, run_tasks
+from bevel_tui.tasks import gather_all, gather_or_stop, run_tasks
 
 
 async def fail():
@@ -30,3 +30,13 @@ def test_a_failing_body_stops_started_and_appended_tasks():
         return [task.cancelled() for task in tasks]
 
     assert asyncio.run(story()) == [True, True]
+
+
+def test_the_first_failure_stops_parts_that_only_wait():
+    async def story():
+        waiting = asyncio.ensure_future(asyncio.Event().wait())
+        with pytest.raises(KeyError):
+            await gather_or_stop(waiting, fail())
+        return waiting.cancelled()
+
+    assert asyncio.run(story())
