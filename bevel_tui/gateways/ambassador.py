@@ -22,10 +22,9 @@ from bevel_tui.gateways.common import (
     GatewayDescription,
     build_source_ranges,
     closing_steps,
-    existing_steps,
-    exposed_endpoints,
     finish_step,
     namespace_step,
+    plan_gateway,
     ports_of,
     release_step,
     service_annotations,
@@ -104,11 +103,10 @@ def about(network: Network) -> GatewayDescription:
 
 def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> tuple[Step, ...]:
     """Return namespaces, CRDs, gateway, catch-all Host, address and DNS step. Empty if the cluster exposes no endpoint."""
-    exposed = exposed_endpoints(endpoints)
-    if not exposed:
-        return ()
-    if cluster.existing_gateway is not None:
-        return existing_steps(network, cluster, cluster.existing_gateway, exposed)
+    return plan_gateway(network, cluster, endpoints, _plan_installation)
+
+
+def _plan_installation(network: Network, cluster: Cluster, exposed: Sequence[Endpoint]) -> tuple[Step, ...]:
     namespace = namespace_step(network, cluster, NAMESPACE)
     crds_id, gateway_id = gateway_crds_id(cluster.name), gateway_ready_id(cluster.name)
     if network.gateway.edition == "edge-stack":
@@ -126,8 +124,7 @@ def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> 
     defaults = replace(release_step(namespace, defaults_id, DEFAULTS.name, DEFAULTS, {}, crds_id), origin="own")
     releases = tuple(finish_step(step, manifests(step), behaviours[step.chart]) for step in (crds, gateway, defaults))
     service = ObjectRef("v1", "Service", gateway.release, NAMESPACE)
-    ready = (gateway.id, defaults.id)
-    return (*namespaces, *releases, *closing_steps(network, cluster, exposed, service=service, ready=ready))
+    return (*namespaces, *releases, *closing_steps(network, cluster, exposed, service, gateway.id, defaults.id))
 
 
 def prepare_for_drain(step: ReleaseStep, settings: RoleSettings, *, with_budget: bool) -> ReleaseStep:

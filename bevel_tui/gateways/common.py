@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import ip_address
 
 from bevel_tui.gateways.chart_versions import GatewayChart
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.network.rules.load_balancers import AWS_INTERNAL, AWS_SCHEME, has_aws_scheme, lacks_aws_internal
-from bevel_tui.platforms.common.release_steps import expected_objects
+from bevel_tui.platforms.common.release_steps import expected_objects, secret_reference
 from bevel_tui.platforms.common.step_ids import (
     address_step_id,
     dns_step_id,
@@ -17,7 +17,6 @@ from bevel_tui.platforms.common.step_ids import (
     namespace_id,
 )
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS
-from bevel_tui.records.network import ExistingGateway
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour
 from bevel_tui.records.steps import (
@@ -29,7 +28,6 @@ from bevel_tui.records.steps import (
     NamespaceStep,
     ObjectRef,
     ReleaseStep,
-    SecretValue,
     Step,
 )
 
@@ -38,6 +36,9 @@ _PUBLIC = {AWS_SCHEME: "internet-facing"}
 
 #: nominal seconds until a cloud's load balancer has an address, and until the user has created the DNS records
 ADDRESS_SECONDS, DNS_SECONDS = 1.0, 2.0
+
+#: (network, cluster, its exposed endpoints) -> the steps that install its gateway
+InstallationPlanner = Callable[[Network, Cluster, Sequence[Endpoint]], tuple[Step, ...]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -184,24 +185,18 @@ def finish_step(step: ReleaseStep, manifests: Sequence[Object], behaviour: Chart
 
 
 def closing_steps(
-    network: Network,
-    cluster: Cluster,
-    endpoints: Sequence[Endpoint],
-    *,
-    service: ObjectRef,
-    ready: Sequence[str] = (),
-    existing: bool = False,
+    network: Network, cluster: Cluster, endpoints: Sequence[Endpoint], service: ObjectRef, *ready: str
 ) -> tuple[Step, ...]:
-    """Return the address step for the gateway's `service`, and the DNS step. Both start after the steps in `ready`.
+    """Return the address step for the gateway's `service`, and the DNS step.
 
-    `existing` means that the gateway was installed before, so the DNS step must annotate its Service.
+    Both start after the releases in `ready`. A gateway without any exists already, so the DNS step annotates its Service.
     """
     address = AddressStep(
         id=address_step_id(cluster.name),
         cluster=cluster.name,
         namespace=service.namespace,
         managed=manages_gateway(network, cluster.name),
-        needs=tuple(ready),
+        needs=ready,
         estimate=ADDRESS_SECONDS,
         service=service,
         ports=ports_of(endpoints),
@@ -223,7 +218,7 @@ def closing_steps(
         hosts=hosts,
         mode=mode,
         address_step=address.id,
-        annotate=existing and mode == "external-dns",
+        annotate=not ready and mode == "external-dns",
         update=_build_dns_update(network) if mode == "rfc2136" else None,
     )
     return (address, dns)
@@ -233,13 +228,17 @@ def _build_dns_update(network: Network) -> DnsUpdate | None:
     settings = network.dns.rfc2136
     if settings is None:
         return None
-    key = SecretValue(env=settings.key.env, file=settings.key.file)
-    return DnsUpdate(settings.server, settings.key_name, settings.key_algorithm, key)
+    return DnsUpdate(settings.server, settings.key_name, settings.key_algorithm, secret_reference(settings.key))
 
 
-def existing_steps(
-    network: Network, cluster: Cluster, gateway: ExistingGateway, endpoints: Sequence[Endpoint]
+def plan_gateway(
+    network: Network, cluster: Cluster, endpoints: Sequence[Endpoint], install: InstallationPlanner
 ) -> tuple[Step, ...]:
-    """Return the steps for an existing gateway, which is not installed."""
-    service = ObjectRef("v1", "Service", str(gateway.service), gateway.namespace)
-    return closing_steps(network, cluster, endpoints, service=service, existing=True)
+    """Return the steps of `GatewayModule.steps` for a gateway that bevel-tui installs unless the cluster has one."""
+    exposed, existing = exposed_endpoints(endpoints), cluster.existing_gateway
+    if not exposed:
+        return ()
+    if existing is None:
+        return install(network, cluster, exposed)
+    service = ObjectRef("v1", "Service", str(existing.service), existing.namespace)
+    return closing_steps(network, cluster, exposed, service)

@@ -9,18 +9,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from bevel_tui.gateways.manifest_builders import (
-    EDGE_STACK_KINDS,
-    EMISSARY_KINDS,
-    add_placement,
-    aggregate_role,
-    cluster_role,
-    crd,
-    ingress_class,
-    load_balancer,
-)
+from bevel_tui.gateways.manifest_builders import add_placement, cluster_role, ingress_class, load_balancer
 from bevel_tui.platforms.common.manifest_builders import (
+    RBAC,
     ambassador,
+    build_listener,
     cluster_role_binding,
     container,
     deployment,
@@ -40,10 +33,33 @@ APIEXT = "emissary-apiext"
 APIEXT_NAMESPACE = "emissary-system"
 GROUP_LABEL = "rbac.getambassador.io/role-group"
 
+#: the CRDs that both editions install [emissary-crds-chart/templates]
+_EMISSARY_KINDS = (
+    "AuthService",
+    "ConsulResolver",
+    "DevPortal",
+    "Host",
+    "KubernetesEndpointResolver",
+    "KubernetesServiceResolver",
+    "Listener",
+    "LogService",
+    "Mapping",
+    "Module",
+    "RateLimitService",
+    "TCPMapping",
+    "TLSContext",
+    "TracingService",
+)
+#: those that only Edge Stack installs, in two API groups [setup/edge-stack/templates/aes-crds.yaml]
+_EDGE_STACK_KINDS = ("FilterPolicy", "Filter", "RateLimit")
+_FIREWALL_KINDS = ("WebApplicationFirewallPolicy", "WebApplicationFirewall")
+#: kinds whose CRD has a status subresource [emissary-crds-chart/templates]
+_WITH_STATUS = frozenset({"Host", "Mapping"})
+
 
 def emissary_crds(step: ReleaseStep) -> list[MutableObject]:
     """Return the 14 CRDs, without the conversion webhook that only v1 and v2 objects need."""
-    return [crd(plural, kind) for plural, kind in EMISSARY_KINDS]
+    return [_build_crd(kind) for kind in _EMISSARY_KINDS]
 
 
 def build_emissary(step: ReleaseStep) -> list[MutableObject]:
@@ -58,8 +74,7 @@ def edge_stack_crds(step: ReleaseStep) -> list[MutableObject]:
     ports = {"http": 8080, "https": 8443}
     template = pod(labels, APIEXT, [{**container(APIEXT, image, ports=ports), "args": [APIEXT]}])
     return [
-        *(crd(*names) for names in EDGE_STACK_KINDS),
-        *(crd(*names) for names in EMISSARY_KINDS),
+        *map(_build_crd, (*_EDGE_STACK_KINDS, *_FIREWALL_KINDS, *_EMISSARY_KINDS)),
         {"apiVersion": "v1", "kind": "Namespace", "metadata": meta(APIEXT_NAMESPACE)},
         service_account(APIEXT, APIEXT_NAMESPACE),
         cluster_role(
@@ -69,7 +84,7 @@ def edge_stack_crds(step: ReleaseStep) -> list[MutableObject]:
         role(APIEXT, APIEXT_NAMESPACE, [rule([""], ["secrets"], "create", "get", "update")]),
         role_binding(APIEXT, APIEXT_NAMESPACE, role=APIEXT, account=APIEXT),
         service(APIEXT, APIEXT_NAMESPACE, selector=labels, ports=[("https", 443)]),
-        _set_replicas(deployment(APIEXT, APIEXT_NAMESPACE, template), 3),
+        deployment(APIEXT, APIEXT_NAMESPACE, template, replicas=3),
     ]
 
 
@@ -82,11 +97,7 @@ def edge_stack(step: ReleaseStep) -> list[MutableObject]:
     tag = step.values["redis"]["image"]["tag"]
     return [
         *_build_gateway(step, values, "docker.io/datawire/aes:3.7.2", name, licence),
-        cluster_role(
-            f"{name}-aes",
-            [rule([""], ["secrets"], "get", "list", "watch", "create", "update")],
-            {GROUP_LABEL: name},
-        ),
+        _build_role_part(name, "aes", rule([""], ["secrets"], "get", "list", "watch", "create", "update")),
         {
             "apiVersion": "v1",
             "kind": "Secret",
@@ -122,9 +133,38 @@ def _build_container(image: str, values: JsonView) -> MutableObject:
     return gateway
 
 
-def _set_replicas(manifest: MutableObject, count: int) -> MutableObject:
-    manifest["spec"]["replicas"] = count
-    return manifest
+def _build_crd(kind: str) -> MutableObject:
+    """Return a CRD that accepts any `spec` and `status`. The schema of the real CRD has hundreds of lines."""
+    singular = kind.lower()
+    plural = f"{singular[:-1]}ies" if singular.endswith("y") else f"{singular}s"
+    group = "gateway.getambassador.io" if kind in _FIREWALL_KINDS else "getambassador.io"
+    anything = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
+    schema = {"type": "object", "properties": {"spec": dict(anything), "status": dict(anything)}}
+    version: MutableObject = {
+        "name": "v1alpha1" if kind in _FIREWALL_KINDS else "v3alpha1",
+        "served": True,
+        "storage": True,
+        "schema": {"openAPIV3Schema": schema},
+        **({"subresources": {"status": {}}} if kind in _WITH_STATUS else {}),
+    }
+    names = {
+        "plural": plural,
+        "singular": singular,
+        "kind": kind,
+        "listKind": f"{kind}List",
+        "categories": ["ambassador-crds"],
+    }
+    return {
+        "apiVersion": "apiextensions.k8s.io/v1",
+        "kind": "CustomResourceDefinition",
+        "metadata": meta(f"{plural}.{group}", None, {"app.kubernetes.io/part-of": "emissary-ingress"}),
+        "spec": {"group": group, "scope": "Namespaced", "names": names, "versions": [version]},
+    }
+
+
+def _build_role_part(role_name: str, part: str, *rules: MutableObject) -> MutableObject:
+    """Return a ClusterRole whose rules the API server adds to the ClusterRole `role_name`."""
+    return cluster_role(f"{role_name}-{part}", rules, {GROUP_LABEL: role_name})
 
 
 def _build_gateway(
@@ -137,45 +177,36 @@ def _build_gateway(
     template = add_placement(pod(selector, name, [_build_container(image, values)]), values)
     if volumes:
         template["spec"]["volumes"] = list(volumes)
-    watched = ["namespaces", "services", "secrets", "configmaps", "endpoints"]
+    aggregation = {"clusterRoleSelectors": [{"matchLabels": {GROUP_LABEL: name}}]}
+    balancer = meta(name, namespace, {**labels, "app.kubernetes.io/component": "ambassador-service"})
     ports = [(port["name"], port["port"], port["targetPort"]) for port in values["service"]["ports"]]
+    admin_ports = [("ambassador-admin", 8877), ("ambassador-snapshot", 8005)]
+    reads = ("get", "list", "watch")
     return [
         service_account(name, namespace),
-        aggregate_role(name, GROUP_LABEL),
+        {
+            "apiVersion": RBAC,
+            "kind": "ClusterRole",
+            "metadata": meta(name),
+            "aggregationRule": aggregation,
+            "rules": [],
+        },
         cluster_role_binding(name, role=name, account=name, namespace=namespace),
-        cluster_role(
-            f"{name}-crd",
-            [rule(["apiextensions.k8s.io"], ["customresourcedefinitions"], "get", "list", "watch")],
-            {GROUP_LABEL: name},
-        ),
-        cluster_role(
-            f"{name}-watch",
-            [
-                rule([""], watched, "get", "list", "watch"),
-                rule(["getambassador.io"], ["*"], "get", "list", "watch", "update", "patch", "create", "delete"),
-                rule(["networking.k8s.io"], ["ingresses", "ingressclasses"], "get", "list", "watch"),
-            ],
-            {GROUP_LABEL: name},
+        _build_role_part(name, "crd", rule(["apiextensions.k8s.io"], ["customresourcedefinitions"], *reads)),
+        _build_role_part(
+            name,
+            "watch",
+            rule([""], ["namespaces", "services", "secrets", "configmaps", "endpoints"], *reads),
+            rule(["getambassador.io"], ["*"], *reads, "update", "patch", "create", "delete"),
+            rule(["networking.k8s.io"], ["ingresses", "ingressclasses"], *reads),
         ),
         ingress_class("ambassador", "getambassador.io/ingress-controller"),
-        load_balancer(
-            name,
-            namespace,
-            labels={**labels, "app.kubernetes.io/component": "ambassador-service"},
-            selector=selector,
-            ports=ports,
-            annotations=values["service"]["annotations"],
-            source_ranges=values["service"].get("loadBalancerSourceRanges", ()),
-        ),
-        service(
-            f"{name}-admin",
-            namespace,
-            selector=labels,
-            ports=[("ambassador-admin", 8877), ("ambassador-snapshot", 8005)],
-        ),
-        _set_replicas(deployment(name, namespace, template), values["replicaCount"]),
+        load_balancer(balancer, selector, ports, values["service"]),
+        service(f"{name}-admin", namespace, selector=labels, ports=admin_ports),
+        deployment(name, namespace, template, values["replicaCount"]),
         *_build_budgets(name, namespace, labels, values.part("podDisruptionBudget")),
-        *_build_listeners(listeners, namespace),
+        build_listener(f"{listeners}-https-listener", namespace, 8443, "HTTPS", "ALL"),
+        build_listener(f"{listeners}-http-listener", namespace, 8080, "HTTP", "ALL"),
         ambassador("Module", "ambassador", namespace, {"config": {"diagnostics": {"enabled": False}}}),
     ]
 
@@ -185,16 +216,3 @@ def _build_budgets(name: str, namespace: str, labels: Mapping[str, str], limits:
         return []
     spec = {"selector": {"matchLabels": dict(labels)}, **limits}
     return [{"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": meta(name, namespace), "spec": spec}]
-
-
-def _build_listeners(name: str, namespace: str) -> Sequence[MutableObject]:
-    listeners = []
-    for protocol, port in (("HTTPS", 8443), ("HTTP", 8080)):
-        spec = {
-            "port": port,
-            "protocol": protocol,
-            "securityModel": "XFP",
-            "hostBinding": {"namespace": {"from": "ALL"}},
-        }
-        listeners.append(ambassador("Listener", f"{name}-{protocol.lower()}-listener", namespace, spec))
-    return listeners

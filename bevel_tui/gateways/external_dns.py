@@ -16,9 +16,11 @@ from bevel_tui.platforms.common.manifest_builders import (
     cluster_role_binding,
     container,
     deployment,
-    meta,
+    from_secret,
     pod,
     rule,
+    secret_env,
+    service,
     service_account,
 )
 from bevel_tui.platforms.common.shared_chart_values import placement_values
@@ -79,11 +81,6 @@ def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> 
     return (namespace, finish_step(release, manifests(release), behaviours[EXTERNAL_DNS_CHART.name]))
 
 
-def owner_id(network: Network, cluster: Cluster, given: ExternalDns) -> str:
-    """Return the owner id of a cluster's controller in the TXT registry."""
-    return f"{given.owner or network.name}-{cluster.name}"
-
-
 def _build_values(network: Network, cluster: Cluster, settings: ExternalDns) -> dict[str, object]:
     domain = str(cluster.domain)
     return {
@@ -92,7 +89,7 @@ def _build_values(network: Network, cluster: Cluster, settings: ExternalDns) -> 
         "sources": ["service"],
         "policy": settings.policy,
         "registry": "txt",
-        "txtOwnerId": owner_id(network, cluster, settings),
+        "txtOwnerId": f"{settings.owner or network.name}-{cluster.name}",
         "domainFilters": [settings.zone or domain],
         # reconcile soon after a Service changes, not only once a minute: the DNS step and `destroy` wait for the
         # records
@@ -125,15 +122,14 @@ def _credential_values(settings: ExternalDns) -> dict[str, object]:
         return {}
     key = CREDENTIAL_KEYS[settings.provider]
     if settings.provider in _VARIABLES:
-        source = {"secretKeyRef": {"name": settings.credentials, "key": key}}
-        return {"env": [{"name": _VARIABLES[settings.provider], "valueFrom": source}]}
+        return {"env": [secret_env(_VARIABLES[settings.provider], settings.credentials, key)]}
     path, variable = _MOUNTS[settings.provider]
     environment = [{"name": variable, "value": f"{path}/{key}"}] if variable else []
     if settings.provider == "aws":
         environment.append({"name": "AWS_DEFAULT_REGION", "value": _ROUTE53_REGION})
     return {
         **({"env": environment} if environment else {}),
-        "extraVolumes": [{"name": "credentials", "secret": {"secretName": settings.credentials}}],
+        "extraVolumes": [from_secret("credentials", settings.credentials)],
         "extraVolumeMounts": [{"name": "credentials", "mountPath": path, "readOnly": True}],
     }
 
@@ -147,7 +143,10 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
         raise KeyError(step.chart)
     values, namespace = step.values, str(step.namespace)
     labels = {"app.kubernetes.io/name": NAME, "app.kubernetes.io/instance": step.release}
-    objects: list[MutableObject] = [
+    metrics = service(NAME, namespace, selector=labels, ports=[("http", 7979)])
+    metrics["metadata"]["labels"] = dict(labels)
+    metrics["spec"]["ports"][0]["targetPort"] = "http"
+    return (
         service_account(NAME, namespace),
         cluster_role(
             NAME,
@@ -159,19 +158,9 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
             ],
         ),
         cluster_role_binding(f"{NAME}-viewer", role=NAME, account=NAME, namespace=namespace),
-        {
-            "apiVersion": "v1",
-            "kind": "Service",
-            "metadata": meta(NAME, namespace, labels),
-            "spec": {
-                "type": "ClusterIP",
-                "selector": labels,
-                "ports": [{"name": "http", "port": 7979, "targetPort": "http", "protocol": "TCP"}],
-            },
-        },
+        metrics,
         deployment(NAME, namespace, add_placement(_build_pod(labels, step), values)),
-    ]
-    return tuple(objects)
+    )
 
 
 def _build_pod(labels: dict[str, str], step: ReleaseStep) -> MutableObject:

@@ -38,7 +38,7 @@ def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> 
         return ()
     namespace, _, name = name_gateway(cluster).partition("/")
     ref = ObjectRef(GATEWAY_API, "Gateway", name, namespace)
-    planned = closing_steps(network, cluster, exposed, service=ref, existing=True)
+    planned = closing_steps(network, cluster, exposed, ref)
     owners = [each for each in network.organizations if each.cluster == cluster.name and each.managed]
     if network.dns_mode(cluster) != "external-dns" or not owners:
         return planned

@@ -17,27 +17,22 @@ from bevel_tui.gateways.common import (
     GatewayDescription,
     build_source_ranges,
     closing_steps,
-    existing_steps,
-    exposed_endpoints,
     finish_step,
     namespace_step,
+    plan_gateway,
     ports_of,
     release_step,
     service_annotations,
 )
-from bevel_tui.gateways.manifest_builders import (
-    add_placement,
-    cluster_role,
-    daemon_set,
-    ingress_class,
-    load_balancer,
-)
+from bevel_tui.gateways.manifest_builders import add_placement, cluster_role, ingress_class, load_balancer
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.platforms.common.manifest_builders import (
+    build_workload,
     cluster_role_binding,
     config_map,
     container,
     ingress,
+    meta,
     pod,
     role,
     role_binding,
@@ -89,11 +84,10 @@ def about(network: Network) -> GatewayDescription:
 
 def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> tuple[Step, ...]:
     """Return namespace, release, address and DNS step of one cluster. Empty if the cluster exposes no endpoint."""
-    exposed = exposed_endpoints(endpoints)
-    if not exposed:
-        return ()
-    if cluster.existing_gateway is not None:
-        return existing_steps(network, cluster, cluster.existing_gateway, exposed)
+    return plan_gateway(network, cluster, endpoints, _plan_installation)
+
+
+def _plan_installation(network: Network, cluster: Cluster, exposed: Sequence[Endpoint]) -> tuple[Step, ...]:
     namespace = namespace_step(network, cluster, NAMESPACE)
     values = _build_values(network, cluster, exposed)
     release = release_step(namespace, gateway_ready_id(cluster.name), RELEASE, _choose_chart(network), values)
@@ -108,7 +102,7 @@ def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> 
         _LONGER_STREAMS, release, replace(release, values={**release.values, "controller": controller})
     )
     release = finish_step(release, manifests(release), behaviours[HAPROXY.name])
-    return (namespace, release, *closing_steps(network, cluster, exposed, service=SERVICE, ready=(release.id,)))
+    return (namespace, release, *closing_steps(network, cluster, exposed, SERVICE, release.id))
 
 
 def _describe_earlier_form(release: ReleaseStep, new_keys: Container[str], correction: str = "") -> EarlierForm:
@@ -216,7 +210,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     ports = [(f"http-{p['port']}", p["port"], p["targetPort"]) for p in service["httpPorts"]]
     ports += [(f"https-{p['port']}", p["port"], p["targetPort"]) for p in service["httpsPorts"]]
     ports += [(f"extra-port-{p['port']}", p["port"], p["targetPort"]) for p in service.get("extraPorts", ())]
-    objects: list[MutableObject] = [
+    return (
         service_account(NAME, namespace),
         config_map(NAME, namespace, {"healthz-port": "10253", "stats-port": "1936", **controller.get("config", {})}),
         cluster_role(
@@ -232,19 +226,9 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
         role(NAME, namespace, [rule([""], ["configmaps", "endpoints"], "get", "create", "update")]),
         role_binding(NAME, namespace, role=NAME, account=NAME),
         ingress_class(controller["ingressClass"], "haproxy-ingress.github.io/controller"),
-        load_balancer(
-            NAME,
-            namespace,
-            labels=labels,
-            selector=labels,
-            ports=ports,
-            annotations=service["annotations"],
-            source_ranges=service.get("loadBalancerSourceRanges", ()),
-            traffic_policy=service["externalTrafficPolicy"],
-        ),
-        daemon_set(NAME, namespace, add_placement(_build_pod(labels, step), controller)),
-    ]
-    return tuple(objects)
+        load_balancer(meta(NAME, namespace, labels), labels, ports, service),
+        build_workload("DaemonSet", NAME, namespace, add_placement(_build_pod(labels, step), controller)),
+    )
 
 
 def _build_pod(labels: dict[str, str], step: ReleaseStep) -> MutableObject:

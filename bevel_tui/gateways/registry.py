@@ -24,10 +24,6 @@ MODULES = {
 }
 
 
-#: charts installed beside a gateway: chart name -> module with `behaviours` and `manifests`
-EXTRAS = {"external-dns": "bevel_tui.gateways.external_dns"}
-
-
 class GatewayModule(Protocol):
     """Interface of a gateway module. Its functions perform no I/O and return equal steps for equal arguments."""
 
@@ -79,5 +75,5 @@ def gateway(name: str) -> GatewayModule:
 
 
 def extras() -> tuple[GatewayModule, ...]:
-    """Return the modules of charts that are installed beside a gateway."""
-    return tuple(cast("GatewayModule", import_module(name)) for name in EXTRAS.values())
+    """Return the modules of charts that are installed beside a gateway. They have `behaviours` and `manifests`."""
+    return (cast("GatewayModule", import_module("bevel_tui.gateways.external_dns")),)

@@ -10,6 +10,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from itertools import zip_longest
 
+from bevel_tui.platforms.common.versions.image_tags import read_name_and_tag
 from bevel_tui.records.objects import ContainerSpec, KubeService, Object, Workload
 
 #: The last part of the image's path, by `gateway.type`. The controller of HAProxy Technologies, kubernetes-ingress, reads
@@ -62,8 +63,7 @@ def running_gateways(kind: str, workloads: Iterable[Object], services: Iterable[
 
 def _find_controller(kind: str, workload: Workload) -> ContainerSpec | None:
     for container in workload.pod_spec.containers:
-        image_name = container.image.partition("@")[0].rpartition("/")[2].partition(":")[0]
-        if kind in _IMAGES and _IMAGES[kind].fullmatch(image_name):
+        if kind in _IMAGES and _IMAGES[kind].fullmatch(read_name_and_tag(container.image)[0]):
             return container
     return None
 

@@ -79,22 +79,20 @@ def role(name: str, namespace: str, rules: Sequence[MutableObject]) -> MutableOb
 
 def role_binding(name: str, namespace: str, *, role: str, account: str) -> MutableObject:
     """Bind a Role to a ServiceAccount in the same namespace."""
-    return {
-        "apiVersion": RBAC,
-        "kind": "RoleBinding",
-        "metadata": meta(name, namespace),
-        "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": role},
-        "subjects": [{"kind": "ServiceAccount", "namespace": namespace, "name": account}],
-    }
+    return _bind_role("Role", meta(name, namespace), role, account, namespace)
 
 
 def cluster_role_binding(name: str, *, role: str, account: str, namespace: str) -> MutableObject:
     """Bind a ClusterRole to a ServiceAccount."""
+    return _bind_role("ClusterRole", meta(name), role, account, namespace)
+
+
+def _bind_role(kind: str, metadata: MutableObject, role: str, account: str, namespace: str) -> MutableObject:
     return {
         "apiVersion": RBAC,
-        "kind": "ClusterRoleBinding",
-        "metadata": meta(name),
-        "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": role},
+        "kind": f"{kind}Binding",
+        "metadata": metadata,
+        "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": kind, "name": role},
         "subjects": [{"kind": "ServiceAccount", "namespace": namespace, "name": account}],
     }
 
@@ -169,23 +167,25 @@ def container(
     image: str,
     *,
     script: Iterable[str] = (),
-    env: Sequence[MutableObject] = (),
+    env: dict[str, str] | Sequence[MutableObject] = (),
     env_from: str | None = None,
     mounts: Mapping[str, str] | None = None,
     ports: Mapping[str, int] | None = None,
 ) -> MutableObject:
     """A container. `script` are the lines of its only argument; `env_from` is a ConfigMap.
 
-    `mounts` maps volume names to paths. ``path/file#file`` mounts a single file of the volume (subPath).
+    `env` has plain values by name, or complete entries. `mounts` maps volume names to paths. ``path/file#file`` mounts a
+    single file of the volume (subPath).
     """
     text = "\n".join(script)
+    variables = [{"name": key, "value": value} for key, value in env.items()] if isinstance(env, dict) else list(env)
     port_entries = [{"name": key, "containerPort": port, "protocol": "TCP"} for key, port in (ports or {}).items()]
     return {
         "name": name,
         "image": image,
         "imagePullPolicy": "IfNotPresent",
         **({"command": ["sh", "-c"], "args": [text]} if text else {}),
-        **({"env": list(env)} if env else {}),
+        **({"env": variables} if env else {}),
         **({"envFrom": [{"configMapRef": {"name": env_from}}]} if env_from else {}),
         **({"ports": port_entries} if ports else {}),
         **({"volumeMounts": [_volume_mount(volume, path) for volume, path in mounts.items()]} if mounts else {}),
@@ -197,14 +197,10 @@ def _volume_mount(volume: str, path: str) -> MutableObject:
     return {"name": volume, "mountPath": place, **({"subPath": file} if file else {})}
 
 
-def from_config_map(volume: str, name: str, *keys: str, optional: bool = False) -> MutableObject:
+def from_config_map(volume: str, name: str, *keys: str) -> MutableObject:
     """A volume from a ConfigMap, with all keys or with these."""
-    source: MutableObject = {"name": name}
-    if keys:
-        source["items"] = [{"key": key, "path": key} for key in keys]
-    if optional:
-        source["optional"] = True
-    return {"name": volume, "configMap": source}
+    items = {"items": [{"key": key, "path": key} for key in keys]} if keys else {}
+    return {"name": volume, "configMap": {"name": name, **items}}
 
 
 def from_secret(volume: str, name: str) -> MutableObject:
@@ -257,30 +253,25 @@ def job(
 def stateful_set(
     name: str, namespace: str, template: MutableObject, *, service: str, claims: Sequence[MutableObject]
 ) -> MutableObject:
-    """A StatefulSet with one replica. Its selector has all labels of the pods."""
+    """A StatefulSet with one replica."""
+    manifest = build_workload("StatefulSet", name, namespace, template, replicas=1, serviceName=service)
+    manifest["spec"]["volumeClaimTemplates"] = list(claims)
+    return manifest
+
+
+def deployment(name: str, namespace: str, template: MutableObject, replicas: int = 1) -> MutableObject:
+    """A Deployment."""
+    return build_workload("Deployment", name, namespace, template, replicas=replicas)
+
+
+def build_workload(kind: str, name: str, namespace: str, template: MutableObject, **spec: object) -> MutableObject:
+    """A workload whose pods keep running. Its selector has all labels of the pods."""
     selected = template["metadata"]["labels"]
     return {
         "apiVersion": "apps/v1",
-        "kind": "StatefulSet",
+        "kind": kind,
         "metadata": meta(name, namespace, selected),
-        "spec": {
-            "replicas": 1,
-            "serviceName": service,
-            "selector": {"matchLabels": dict(selected)},
-            "template": template,
-            "volumeClaimTemplates": list(claims),
-        },
-    }
-
-
-def deployment(name: str, namespace: str, template: MutableObject) -> MutableObject:
-    """A Deployment with one replica. Its selector has all labels of the pods."""
-    selected = template["metadata"]["labels"]
-    return {
-        "apiVersion": "apps/v1",
-        "kind": "Deployment",
-        "metadata": meta(name, namespace, selected),
-        "spec": {"replicas": 1, "selector": {"matchLabels": dict(selected)}, "template": template},
+        "spec": {**spec, "selector": {"matchLabels": dict(selected)}, "template": template},
     }
 
 
@@ -313,12 +304,13 @@ def ambassador(kind: str, name: str, namespace: str, spec: Object) -> MutableObj
     return {"apiVersion": AMBASSADOR_API, "kind": kind, "metadata": meta(name, namespace), "spec": dict(spec)}
 
 
+def build_listener(name: str, namespace: str, port: int, protocol: str, hosts_from: str) -> MutableObject:
+    """A Listener for the routes of ``ALL`` namespaces, or of its own (``SELF``)."""
+    binding = {"namespace": {"from": hosts_from}}
+    spec = {"port": port, "protocol": protocol, "securityModel": "XFP", "hostBinding": binding}
+    return ambassador("Listener", name, namespace, spec)
+
+
 def tcp_listener(name: str, namespace: str, port: int) -> MutableObject:
     """A Listener for a port with raw TCP, which the mappings of its own namespace use."""
-    spec = {
-        "port": port,
-        "protocol": "TCP",
-        "securityModel": "XFP",
-        "hostBinding": {"namespace": {"from": "SELF"}},
-    }
-    return ambassador("Listener", name, namespace, spec)
+    return build_listener(name, namespace, port, "TCP", "SELF")

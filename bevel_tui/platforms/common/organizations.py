@@ -62,15 +62,21 @@ def identify_release(network: Network, organization: Organization, release: str)
 
 def place_release(network: Network, organization: Organization, release: str) -> _ReleaseFields:
     """The id, the name and the place of a `ReleaseStep`."""
-    return {**_place(network, organization), "id": identify_release(network, organization, release), "release": release}
+    place = place_step(network, organization)
+    return {**place, "id": release_id(organization.cluster, place["namespace"], release), "release": release}
 
 
 def place_handoff(network: Network, source: Organization, target: Organization) -> _HandoffFields:
     """The places of a `HandoffStep`. It is managed only if both organizations are."""
-    return {**_place(network, source), "managed": source.managed and target.managed, "target_cluster": target.cluster}
+    return {
+        **place_step(network, source),
+        "managed": source.managed and target.managed,
+        "target_cluster": target.cluster,
+    }
 
 
-def _place(network: Network, organization: Organization) -> _Owner:
+def place_step(network: Network, organization: Organization) -> _Owner:
+    """The fields of a step in an organization's namespace."""
     return _Owner(
         cluster=organization.cluster,
         namespace=namespace_of(network, organization),

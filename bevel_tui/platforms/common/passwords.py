@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.organizations import namespace_of, place_step
 from bevel_tui.platforms.common.step_ids import namespace_id, secret_id
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import Password, PasswordsStep
@@ -21,11 +21,8 @@ def plan_passwords(
     """The step that generates an organization's passwords. A string is the data key of a password without a former value."""
     namespace = namespace_of(network, organization)
     return PasswordsStep(
+        **place_step(network, organization),
         id=secret_id(organization.cluster, namespace, secret_name),
-        cluster=organization.cluster,
-        namespace=namespace,
-        organization=organization.name,
-        managed=organization.managed,
         needs=(namespace_id(organization.cluster, namespace),),
         estimate=0.1,
         name=secret_name,

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from typing import cast, get_args
 
-from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.step_ids import release_id
+from bevel_tui.platforms.common.organizations import identify_release
 from bevel_tui.platforms.names_and_ports import nodes
 from bevel_tui.records.network import Network
 from bevel_tui.records.pods import Role
@@ -19,7 +18,7 @@ MANAGER_PREFIX = "tessera-"
 def find_roles(network: Network) -> dict[str, Role]:
     """Return the role of the long-running pods of the ledger's releases, by step id. Other releases are missing."""
     return {
-        release_id(organization.cluster, namespace_of(network, organization), release.name): cast("Role", release.role)
+        identify_release(network, organization, release.name): cast("Role", release.role)
         for organization, release in nodes(network)
         if release.role in _ROLES
     }

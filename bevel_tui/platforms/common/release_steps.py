@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import Any, Literal
 
 from bevel_tui.platforms.common.numbers import as_digits
-from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.organizations import namespace_of, place_step
 from bevel_tui.platforms.common.shared_chart_values import VAULT_CA, placement_values
 from bevel_tui.platforms.common.shared_charts import ACCOUNT_PULL_SECRET
 from bevel_tui.platforms.common.step_ids import address_step_id, gateway_crds_id, namespace_id, secret_id
@@ -54,15 +54,8 @@ def unquoted_reference(ref: SecretRef | None) -> SecretValue | None:
 
 def namespace_step(network: Network, organization: Organization) -> NamespaceStep:
     """The organization's namespace."""
-    namespace = namespace_of(network, organization)
-    return NamespaceStep(
-        id=namespace_id(organization.cluster, namespace),
-        cluster=organization.cluster,
-        namespace=namespace,
-        organization=organization.name,
-        managed=organization.managed,
-        estimate=0.1,
-    )
+    place = place_step(network, organization)
+    return NamespaceStep(**place, id=namespace_id(organization.cluster, place["namespace"]), estimate=0.1)
 
 
 def secret_steps(network: Network, organization: Organization) -> tuple[SecretStep, ...]:
@@ -109,11 +102,8 @@ def secret_step(
     """A Secret in the organization's namespace that its charts need."""
     namespace = namespace_of(network, organization)
     return SecretStep(
+        **place_step(network, organization),
         id=secret_id(organization.cluster, namespace, name),
-        cluster=organization.cluster,
-        namespace=namespace,
-        organization=organization.name,
-        managed=organization.managed,
         needs=(namespace_id(organization.cluster, namespace),),
         estimate=0.1,
         name=name,
@@ -124,11 +114,7 @@ def secret_step(
 
 def first_needs(network: Network, organization: Organization) -> tuple[str, ...]:
     """The requirements of the first release in a namespace: the namespace and its Secrets."""
-    namespace = namespace_of(network, organization)
-    return (
-        namespace_id(organization.cluster, namespace),
-        *(step.id for step in secret_steps(network, organization)),
-    )
+    return tuple(step.id for step in (namespace_step(network, organization), *secret_steps(network, organization)))
 
 
 def gateway_needs(network: Network, cluster: str) -> tuple[str, ...]:

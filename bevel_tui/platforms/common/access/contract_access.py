@@ -43,7 +43,3 @@ class ContractAccess(LedgerAccess, Protocol):
     async def apply_object(self, cluster: str, obj: Object) -> None:
         """Create or update an object, with the network's labels."""
         ...
-
-    async def delete_object(self, cluster: str, ref: ObjectRef) -> None:
-        """Delete an object if it exists."""
-        ...

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Literal
 
 from bevel_tui.records.objects import JsonView, MutableObject
@@ -128,43 +128,30 @@ def build_groups(
     step_namespace: str, values: Mapping[str, object], ledger_rules: Sequence[MutableObject]
 ) -> list[MutableObject]:
     """The groups of rules of an organization: those of its ledger, its nodes and its volumes."""
+    own_rules = [*_build_node_rules(step_namespace, JsonView(values)), *_build_volume_rules(step_namespace)]
+    if "gateway" in values:
+        own_rules += _build_gateway_rules(JsonView(values))
     return [
         {"name": f"ledger-{values['network']}", "rules": list(ledger_rules)},
-        {
-            "name": f"ledger-{values['network']}-{values['organization']}",
-            "rules": [
-                *_build_node_rules(step_namespace, JsonView(values)),
-                *_build_volume_rules(step_namespace),
-                *(_build_gateway_rules(JsonView(values)) if "gateway" in values else ()),
-            ],
-        },
+        {"name": f"ledger-{values['network']}-{values['organization']}", "rules": own_rules},
     ]
 
 
-def _build_node_rules(namespace: str, values: JsonView) -> list[MutableObject]:
+def _build_node_rules(namespace: str, values: JsonView) -> Iterator[MutableObject]:
     """One rule for each node, because a node that was removed or scaled to zero has no metric that could be 0."""
-    rules = []
+    common = {f"bevel_{name}": values[name] for name in ("network", "cluster", "organization")}
     for target in values["targets"]:
-        labels = {
-            "bevel_network": values["network"],
-            "bevel_cluster": values["cluster"],
-            "bevel_organization": values["organization"],
-            "bevel_node": target["node"],
-            "bevel_role": target["role"],
-        }
-        rules.append(
-            build_alert(
-                "LedgerNodeDown",
-                f"(max(up{select(**labels)}) or vector(0)) == 0",
-                minutes=5,
-                severity="warning",
-                summary=f"{target['role']} {target['node']} of {values['organization']} gives no metrics",
-                description="It does not run, or Prometheus cannot find or reach it.",
-                command=f"bevel-tui diagnose -n {namespace}",
-                labels=labels,
-            )
+        labels = {**common, "bevel_node": target["node"], "bevel_role": target["role"]}
+        yield build_alert(
+            "LedgerNodeDown",
+            f"(max(up{select(**labels)}) or vector(0)) == 0",
+            minutes=5,
+            severity="warning",
+            summary=f"{target['role']} {target['node']} of {values['organization']} gives no metrics",
+            description="It does not run, or Prometheus cannot find or reach it.",
+            command=f"bevel-tui diagnose -n {namespace}",
+            labels=labels,
         )
-    return rules
 
 
 def _build_gateway_rules(values: JsonView) -> list[MutableObject]:
@@ -212,11 +199,8 @@ def _build_gateway_rules(values: JsonView) -> list[MutableObject]:
 
 def _build_volume_rules(namespace: str) -> list[MutableObject]:
     volumes = select(namespace=namespace)
-    available, capacity = (
-        f"kubelet_volume_stats_available_bytes{volumes}",
-        f"kubelet_volume_stats_capacity_bytes{volumes}",
-    )
-    ratio = f"{available} / {capacity}"
+    available = f"kubelet_volume_stats_available_bytes{volumes}"
+    ratio = f"{available} / kubelet_volume_stats_capacity_bytes{volumes}"
     return [
         build_alert(
             "LedgerVolumeAlmostFull",

@@ -11,8 +11,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, replace
 
 from bevel_tui.platforms.common import manifest_builders, release_steps
-from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.step_ids import gateway_ready_id, release_id
+from bevel_tui.platforms.common.organizations import namespace_of, place_release
+from bevel_tui.platforms.common.step_ids import gateway_ready_id
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.gateways.facts import GATEWAYS
@@ -102,7 +102,6 @@ def build_step(
     """
     if network.monitoring is None or not targets:
         return None
-    namespace = namespace_of(network, organization)
     nodes = {target["node"] for target in targets}
     # Grafana refuses a second dashboard with the same uid, so only one organization of a cluster has it, and the gateway
     is_first = _is_first_of_cluster(network, organization)
@@ -111,13 +110,8 @@ def build_step(
     if gateway is not None:
         needs.append(gateway_ready_id(organization.cluster))
     return ReleaseStep(
-        id=release_id(organization.cluster, namespace, RELEASE),
-        cluster=organization.cluster,
-        namespace=namespace,
-        organization=organization.name,
-        managed=organization.managed,
+        **place_release(network, organization, RELEASE),
         needs=tuple(needs),
-        release=RELEASE,
         chart=chart,
         chart_version=VERSION,
         origin="own",
@@ -156,31 +150,20 @@ def finish_step(step: ReleaseStep, manifests: Sequence[Object]) -> ReleaseStep:
 def build_manifests(step: ReleaseStep, rules: Sequence[MutableObject], dashboard: MutableObject) -> tuple[Object, ...]:
     """All objects of the chart. `rules` are the groups of alert rules."""
     values, namespace = JsonView(step.values), str(step.namespace)
-    selecting = {**values["labels"], "app.kubernetes.io/name": NAME}
     common = {name: str(values[name.removeprefix("bevel_")]) for name in NODE_LABELS[:3]}
-    objects = [_build_service(target, namespace, common) for target in values.parts("targets")]
+
+    def build_for_operator(kind: str, name: str, spec: Object) -> MutableObject:
+        metadata = manifest_builders.meta(name, namespace, {**values["labels"], "app.kubernetes.io/name": NAME})
+        return {"apiVersion": OPERATOR, "kind": kind, "metadata": metadata, "spec": spec}
+
+    services = [_build_service(_name_service(target), namespace, common, target) for target in values["targets"]]
+    monitors = [build_for_operator("ServiceMonitor", NAME, _describe_scraping(common, values["targets"]))]
     if gateway := values.part("gateway"):
-        objects.append(_build_gateway_service(gateway, namespace, common))
-    pages = {(_port_name(target["port"]), target["path"]) for target in values["targets"]}
-    objects += [
-        {
-            "apiVersion": OPERATOR,
-            "kind": "ServiceMonitor",
-            "metadata": manifest_builders.meta(NAME, namespace, selecting),
-            "spec": {
-                "selector": {"matchLabels": common},
-                "targetLabels": list(NODE_LABELS),
-                "endpoints": [{"port": port, "path": path} for port, path in sorted(pages)],
-            },
-        },
-        *([_build_gateway_monitor(gateway, namespace, selecting, common)] if gateway else []),
-        {
-            "apiVersion": OPERATOR,
-            "kind": "PrometheusRule",
-            "metadata": manifest_builders.meta(NAME, namespace, selecting),
-            "spec": {"groups": list(rules)},
-        },
-    ]
+        target = {**gateway, "node": "gateway", "role": "gateway", "path": "/metrics"}
+        services.append(_build_service(f"{namespace[:47]}-gateway-metrics", gateway["namespace"], common, target))
+        spec = {"namespaceSelector": {"matchNames": [gateway["namespace"]]}, **_describe_scraping(common, [target])}
+        monitors.append(build_for_operator("ServiceMonitor", f"{NAME}-gateway", spec))
+    objects = [*services, *monitors, build_for_operator("PrometheusRule", NAME, {"groups": list(rules)})]
     if values["dashboard"]:
         text = json.dumps(dashboard, indent=1)
         config_map = manifest_builders.config_map(f"{NAME}-dashboard", namespace, {f"{dashboard['uid']}.json": text})
@@ -194,53 +177,30 @@ def _port_name(port: int) -> str:
     return f"metrics-{port}"
 
 
-def _build_service(target: JsonView, namespace: str, common: Mapping[str, str]) -> MutableObject:
-    suffix = "metrics" if target["role"] != "transaction-manager" else "tessera-metrics"
-    return _build_metrics_service(
-        f"{target['node']}-{suffix}"[:63],
-        namespace,
-        {**common, "bevel_node": target["node"], "bevel_role": target["role"]},
-        target["selector"],
-        target["port"],
-        target["path"],
-    )
-
-
-def _build_gateway_service(gateway: JsonView, owner: str, common: Mapping[str, str]) -> MutableObject:
-    """The Service for the gateway's metrics, in its namespace. `owner` is the namespace of the release that has it."""
-    labels = {**common, "bevel_node": "gateway", "bevel_role": "gateway"}
-    name = f"{owner[:47]}-gateway-metrics"
-    return _build_metrics_service(name, gateway["namespace"], labels, gateway["selector"], gateway["port"], "/metrics")
-
-
-def _build_gateway_monitor(
-    gateway: JsonView, namespace: str, selecting: Mapping[str, str], common: Mapping[str, str]
-) -> MutableObject:
+def _describe_scraping(common: Mapping[str, str], targets: Sequence[Object]) -> MutableObject:
+    """The spec of a ServiceMonitor for the Services of these targets."""
+    pages = {(_port_name(target["port"]), target["path"]) for target in targets}
     return {
-        "apiVersion": OPERATOR,
-        "kind": "ServiceMonitor",
-        "metadata": manifest_builders.meta(f"{NAME}-gateway", namespace, selecting),
-        "spec": {
-            "namespaceSelector": {"matchNames": [gateway["namespace"]]},
-            "selector": {"matchLabels": dict(common)},
-            "targetLabels": list(NODE_LABELS),
-            "endpoints": [{"port": _port_name(gateway["port"]), "path": "/metrics"}],
-        },
+        "selector": {"matchLabels": dict(common)},
+        "targetLabels": list(NODE_LABELS),
+        "endpoints": [{"port": port, "path": path} for port, path in sorted(pages)],
     }
 
 
-def _build_metrics_service(
-    name: str, namespace: str, labels: Mapping[str, str], selector: Mapping[str, str], port: int, path: str
-) -> MutableObject:
-    service = manifest_builders.service(
-        name, namespace, selector=selector, ports=[(_port_name(port), port)], headless=True
-    )
+def _name_service(target: Object) -> str:
+    suffix = "metrics" if target["role"] != "transaction-manager" else "tessera-metrics"
+    return f"{target['node']}-{suffix}"[:63]
+
+
+def _build_service(name: str, namespace: str, common: Mapping[str, str], target: Object) -> MutableObject:
+    ports = [(_port_name(target["port"]), target["port"])]
+    service = manifest_builders.service(name, namespace, selector=target["selector"], ports=ports, headless=True)
     # a node that is not ready is the one whose metrics are needed
     service["spec"]["publishNotReadyAddresses"] = True
-    service["metadata"]["labels"] = dict(labels)
+    service["metadata"]["labels"] = {**common, "bevel_node": target["node"], "bevel_role": target["role"]}
     service["metadata"]["annotations"] = {
         "prometheus.io/scrape": "true",
-        "prometheus.io/port": str(port),
-        "prometheus.io/path": path,
+        "prometheus.io/port": str(target["port"]),
+        "prometheus.io/path": target["path"],
     }
     return service

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
+from bevel_tui.platforms.common.versions.image_tags import read_name_and_tag
 from bevel_tui.platforms.common.versions.supported_node_versions import Version
 from bevel_tui.platforms.common.versions.version_facts import read_programs, split_version
 from bevel_tui.records.objects import JsonView
@@ -35,7 +36,7 @@ class ImageChange:
 
 def compare_images(old_image: str, new_image: str) -> ImageChange | None:
     """Return what the change means for the data. None if both images have the same version of the same program."""
-    (old_name, old_tag), (new_name, new_tag) = _split(old_image), _split(new_image)
+    (old_name, old_tag), (new_name, new_tag) = read_name_and_tag(old_image), read_name_and_tag(new_image)
     facts = _find_program(old_name) or _find_program(new_name)
     if facts is None or (old_name, old_tag) == (new_name, new_tag):
         return None
@@ -52,13 +53,6 @@ def compare_images(old_image: str, new_image: str) -> ImageChange | None:
         return ImageChange(facts["title"], old_text, new_text, old is None, True, conversion)
     conversion = _find_conversion(facts, min(old, new), max(old, new))
     return ImageChange(facts["title"], old_text, new_text, new < old, False, conversion)
-
-
-def _split(image: str) -> tuple[str, str]:
-    """The last part of the repository, which a mirror keeps, and the tag."""
-    reference, _, digest = image.partition("@")
-    name, _, tag = reference.rpartition("/")[2].partition(":")
-    return name, tag or digest[:19] or "latest"
 
 
 def _find_program(name: str) -> JsonView | None:
