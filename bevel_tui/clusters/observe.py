@@ -7,8 +7,8 @@ A fixed list would have to read everything, and need the rights for that. A fail
 
 from __future__ import annotations
 
-import asyncio
-from collections.abc import Callable, Container, Iterator, Mapping
+import contextlib
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
 from typing import Any, TypeVar
@@ -22,12 +22,16 @@ from bevel_tui.clusters.read_answers import (
     list_namespace_questions,
     read_answers,
 )
+from bevel_tui.clusters.state.lease import lease_ref
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.decide import decide
+from bevel_tui.plan.decide.final_plan import plan_recorded
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.running.running import NotObserved, ObjectList, OneObject, Question, Running
+from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.tasks import gather_or_stop
 
 T = TypeVar("T")
 #: what the checks at the end of a deployment read in each namespace
@@ -44,13 +48,8 @@ async def observe(
 ) -> Running:
     """Return all that `decide` needs for this command. `readers` answer the questions that are not about Kubernetes."""
     running = begin_observation(network, clusters)
-    first_questions = list(list_first_questions(network, clusters, command))
-    # only the clients keep these answers, so a rule still gets nothing that it has not asked for
-    remembering = {name for name, access in clusters.items() if is_remembering(access.client)}
-    likely_questions = set(_list_likely_questions(network, remembering, command)).difference(first_questions)
-    running, _ = await asyncio.gather(
-        read_answers(first_questions, running, clusters, {}), read_answers(likely_questions, running, clusters, {})
-    )
+    first_round = read_answers(list_first_questions(network, clusters, command), running, clusters, {})
+    running, _ = await gather_or_stop(first_round, _read_ahead(network, running, clusters, command))
     rules: Callable[[Running], object] = partial(decide, network, command=command)
     while True:
         try:
@@ -64,13 +63,23 @@ async def observe(
         running = await read_answers(questions, running, clusters, readers or {})
 
 
-def _list_likely_questions(network: Network, clusters: Container[str], command: Command) -> Iterator[Question[Any]]:
-    """Yield what the rules and checks of a deployment would ask one round after the other."""
-    if not command.goal.runs_preset or command.scope == "plan":
+async def _read_ahead(
+    network: Network, running: Running, clusters: Mapping[str, ConnectedCluster], command: Command
+) -> None:
+    """Ask at once what a deployment would ask one round after the other.
+
+    Only the clients keep these answers, so a rule still gets nothing that it has not asked for.
+    """
+    is_remembered = all(is_remembering(access.client) for access in clusters.values())
+    if not command.goal.runs_preset or command.scope == "plan" or not is_remembered:
         return
-    for step in (command.plan or command.planner(network, None)).steps:
-        if isinstance(step, ReleaseStep) and step.managed and step.cluster in clusters:
-            yield from _list_release_questions(step)
+    with contextlib.suppress(BevelError):  # `decide` raises it
+        plan = await evaluate(partial(plan_recorded, network, command), running, clusters)
+        questions: list[Question[Any]] = [OneObject(name, lease_ref(network.name)) for name in clusters]
+        for step in select_releases(plan.steps):
+            if step.managed and step.cluster in clusters:
+                questions += _list_release_questions(step)
+        await read_answers(questions, running, clusters, {})
 
 
 def _list_release_questions(step: ReleaseStep) -> Iterator[Question[Any]]:
@@ -78,7 +87,7 @@ def _list_release_questions(step: ReleaseStep) -> Iterator[Question[Any]]:
     yield from list_namespace_questions(step.cluster, str(step.namespace))
     for api_version, kind in _CHECKED_KINDS:
         yield ObjectList(step.cluster, api_version, kind, step.namespace)
-    for ref in (item.ref for item in step.expects if not item.hook and item.ref.kind != "Secret"):
+    for ref in (ref for ref in list_rendered(step, with_hooks=False) if ref.kind != "Secret"):
         listed = ObjectList(step.cluster, ref.api_version, ref.kind, ref.namespace)
         yield listed if ref.namespace else OneObject(step.cluster, ref)
 

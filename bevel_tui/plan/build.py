@@ -57,7 +57,7 @@ def build(network: Network, past: PermanentFacts | None = None) -> Plan:
         past = replace(
             past, applied=resolve_exposure(past.applied, past), founding=resolve_exposure(past.founding, past)
         )
-    notes = _check_rules(network)
+    notes = check_rules(network)
     record = platform(network.platform.type)
     placed_network, network = network, without_placement(network)
     with_leaving = placed_network if past is None else past.add_leaving(placed_network)
@@ -101,8 +101,8 @@ def build(network: Network, past: PermanentFacts | None = None) -> Plan:
     )
 
 
-def _check_rules(network: Network) -> tuple[str, ...]:
-    """Return the warnings of the rules. Raises BevelError(PRESET_INVALID) for their errors."""
+def check_rules(network: Network) -> tuple[str, ...]:
+    """Return the warnings about a resolved network. Raises BevelError(PRESET_INVALID) for its errors."""
     rule_problems = rules.problems(network)
     errors = [problem for problem in rule_problems if rules.is_refusal(problem)]
     if not errors and network.gateway.type not in MODULES:

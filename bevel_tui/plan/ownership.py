@@ -68,6 +68,11 @@ def _find_receivers(
     return frozenset(o.name for o in network.organizations if o.cluster == handoff.target_cluster)
 
 
+def list_own_clusters(network: Network) -> set[str]:
+    """Return the clusters of this operator's organizations. All managed steps act in these."""
+    return {organization.cluster for organization in network.organizations if organization.managed}
+
+
 def acting_in(step: Step) -> tuple[str, ...]:
     """Return the clusters that this operator must reach to perform a managed step."""
     if not isinstance(step, HandoffStep) or step.crossing == "export":

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from itertools import product
 
-from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.plan.step_queries import add_needed_ids, select_releases
 from bevel_tui.records.steps import (
     DnsStep,
     HandoffStep,
@@ -59,7 +59,7 @@ def removal_needs(steps: Iterable[Step]) -> dict[str, tuple[str, ...]]:
         if (release.origin, release.cluster) != ("ledger", gateway.cluster):
             continue
         # Except for a release that is removed after this gateway, because the gateway was installed later.
-        if gateway.id not in add_earlier_removals([release.id], removed_before):
+        if gateway.id not in add_needed_ids(removed_before, [release.id]):
             removed_before[gateway.id].add(release.id)
     return {name: tuple(sorted(earlier_ids)) for name, earlier_ids in removed_before.items()}
 
@@ -87,18 +87,6 @@ def _select_outlasted(step: Step, releases: Sequence[ReleaseStep]) -> list[Relea
     return ledger[:-1] if ledger and ledger[-1] is step else []
 
 
-def add_earlier_removals(ids: Iterable[str], removed_before: Mapping[str, Iterable[str]]) -> set[str]:
-    """Return the ids with those of all steps that must be removed before them, also indirectly."""
-    visited: set[str] = set()
-    open_ends = list(ids)
-    while open_ends:
-        name = open_ends.pop()
-        if name not in visited:
-            visited.add(name)
-            open_ends.extend(removed_before[name])
-    return visited
-
-
 def cluster_of(step: Step) -> str:
     """Return the cluster that contains the objects of a step."""
     return step.target_cluster if isinstance(step, HandoffStep) else step.cluster
@@ -109,20 +97,3 @@ def step_object(step: Step) -> ObjectRef | None:
     if isinstance(step, SecretStep | KeysStep):
         return ObjectRef("v1", "Secret", step.name, step.namespace)
     return step.target_object if isinstance(step, HandoffStep) else None
-
-
-def in_order(order: tuple[Step, ...], needs: Mapping[str, tuple[str, ...]]) -> tuple[Step, ...]:
-    """Return `order` with each step after all steps that must be removed before it. The executor requires this order."""
-    ordered_steps: dict[str, Step] = {}
-    by_id = {step.id: step for step in order}
-
-    def visit(step: Step) -> None:
-        if step.id in ordered_steps:
-            return
-        for need in needs[step.id]:
-            visit(by_id[need])
-        ordered_steps[step.id] = step
-
-    for step in order:
-        visit(step)
-    return tuple(ordered_steps.values())

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping
 
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
+
+#: by the id of a step, the steps that it waits for
+Needs = Mapping[str, tuple[str, ...]]
 
 
 def select_releases(steps: Iterable[Step], organization: str | None = None) -> list[ReleaseStep]:
@@ -27,22 +30,43 @@ def list_rendered(step: ReleaseStep, *kinds: str, with_hooks: bool = True) -> li
     return [item.ref for item in items if not kinds or item.ref.kind in kinds]
 
 
-def add_needed_ids(steps: Sequence[Step], ids: Iterable[str]) -> set[str]:
-    """Return the ids with those of all steps that they need, also indirectly. `steps` must be ordered."""
-    needed_ids = set(ids)
-    for step in reversed(steps):
-        if step.id in needed_ids:
-            needed_ids.update(step.needs)
+def map_needs(steps: Iterable[Step]) -> Needs:
+    """Return the needs of the steps, in their order."""
+    return {step.id: step.needs for step in steps}
+
+
+def add_needed_ids(needs: Mapping[str, Iterable[str]], ids: Iterable[str]) -> set[str]:
+    """Return the ids with those of all steps that they need, also indirectly."""
+    needed_ids, open_ids = set(), list(ids)
+    while open_ids:
+        if (step_id := open_ids.pop()) not in needed_ids:
+            needed_ids.add(step_id)
+            open_ids += needs.get(step_id, ())
     return needed_ids
 
 
-def add_dependent_ids(steps: Iterable[Step], ids: Iterable[str]) -> set[str]:
-    """Return the ids with those of all steps that need them, also indirectly. `steps` must be ordered."""
+def add_dependent_ids(needs: Needs, ids: Iterable[str]) -> set[str]:
+    """Return the ids with those of all steps that need them, also indirectly. `needs` must have needs first."""
     dependent_ids = set(ids)
-    for step in steps:
-        if not dependent_ids.isdisjoint(step.needs):
-            dependent_ids.add(step.id)
+    for step_id, own_needs in needs.items():
+        if not dependent_ids.isdisjoint(own_needs):
+            dependent_ids.add(step_id)
     return dependent_ids
+
+
+def put_needs_first(needs: Needs) -> Needs:
+    """Move each step before the first one that needs it. The others keep their order, which is their priority."""
+    ordered_needs: dict[str, tuple[str, ...]] = {}
+
+    def add_step(step_id: str) -> None:
+        if step_id not in ordered_needs:
+            for need in needs[step_id]:
+                add_step(need)
+            ordered_needs[step_id] = needs[step_id]
+
+    for step_id in needs:
+        add_step(step_id)
+    return ordered_needs
 
 
 def list_founder_ids(network: Network, role: str) -> set[str]:

@@ -17,7 +17,7 @@ from bevel_tui.operations.watch.decide_repair import RevisionObjects, decide_rep
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.consent import describe_shown, require_consent
 from bevel_tui.plan.decide.export_rules import list_differing_releases
-from bevel_tui.plan.removal_order import in_order, removal_needs, removal_order
+from bevel_tui.plan.removal_order import removal_needs, removal_order
 from bevel_tui.plan.running import fingerprints, stored_records
 from bevel_tui.plan.running.cluster_identities import SYSTEM
 from bevel_tui.plan.running.running import (
@@ -29,6 +29,7 @@ from bevel_tui.plan.running.running import (
     Releases,
     Running,
 )
+from bevel_tui.plan.step_queries import put_needs_first
 from bevel_tui.platforms.besu.genesis import build_additions
 from bevel_tui.records.actions import Action
 from bevel_tui.records.errors import BevelError, Code
@@ -293,7 +294,7 @@ def test_a_chain_with_an_open_change_has_a_removal_order():
     world = Chain(chain(**LONDON))
     world.begin(chain(evm_version="cancun"))
     steps = world.propose(chain(), "destroy").all_steps
-    assert len(in_order(removal_order(steps), removal_needs(steps))) == len(removal_order(steps))
+    assert len(put_needs_first(removal_needs(steps))) == len(removal_order(steps))
 
 
 def test_a_forgotten_cluster_does_not_remain():

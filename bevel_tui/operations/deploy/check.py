@@ -5,6 +5,7 @@ A cluster that cannot be read does not prevent the checks of the others.
 
 from __future__ import annotations
 
+from bevel_tui.clusters.connect_clusters import connect_some
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.probe.check_step import CheckSettings, ask_elsewhere, run_checks
@@ -96,7 +97,8 @@ async def _check_unreadable_cluster(
 
 async def _open_clusters(run: Run) -> tuple[list[CheckStep], dict[str, BevelError]]:
     """Return the check steps, and the errors of clusters that cannot be used. Raises BevelError."""
-    errors = await run.open_usable({step.cluster for step in _check_steps(run) if step.managed})
+    names = {step.cluster for step in _check_steps(run) if step.managed}.difference(run.options.forget_clusters)
+    run.clusters, errors = await connect_some(run.preset, names, run.options.kubeconfig, run.backends.connect)
     run.adopt(
         await make_partial_proposal(
             run.preset, run.clusters, run.command, run.options, run.backends, lacks_clusters=bool(errors)

@@ -15,10 +15,9 @@ from bevel_tui.operations.deploy.announce import announce_decisions, announce_ef
 from bevel_tui.operations.deploy.build_images import build_images
 from bevel_tui.operations.deploy.deployment_readers import list_deployment_readers
 from bevel_tui.operations.deploy.execute import execute
-from bevel_tui.operations.deploy.install.terminating_objects import wait_for_namespaces
 from bevel_tui.operations.deploy.propose import list_used_clusters
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
-from bevel_tui.operations.deploy.run.step_tools import StepTools, resolve_secrets
+from bevel_tui.operations.deploy.run.step_tools import StepTools, has_unset_secrets, resolve_secrets
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.auto_domains import find_undecided
 from bevel_tui.plan.decide.consent import require_consent
@@ -43,12 +42,15 @@ async def deploy_network(run: Run) -> bool:
 
 async def _observe_and_decide(run: Run) -> Proposal:
     """Return a proposal that no rule and no cluster refuses. Raises BevelError."""
-    resolve_secrets(run.plan)  # a missing password is reported before any cluster is asked
-    await run.open(list_used_clusters(run.plan, run.command))
+    if run.command.plan is not None or has_unset_secrets(run.preset):
+        resolve_secrets(run.plan)  # a missing password is reported before any cluster is asked
+    await run.open(list_used_clusters(run.preset, run.command))
     readers = list_deployment_readers(run.clusters, run.options, run.backends, partial(_begin_steps, run))
     running = await observe(run.preset, run.clusters, run.command, readers)
     proposal = decide(run.preset, running, run.command)
     if proposal.terminating:
+        from bevel_tui.operations.deploy.install.terminating_objects import wait_for_namespaces
+
         await _begin_steps(run, proposal)
         await wait_for_namespaces(run, proposal.terminating)
         await run.close()

@@ -5,14 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.observe import observe
 from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
 from bevel_tui.clusters.state import recorded_state
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.announce import emit_effects
 from bevel_tui.operations.deploy.confirm import confirm_proposal
-from bevel_tui.operations.deploy.plan_readers import list_readers
-from bevel_tui.operations.deploy.propose import list_used_clusters
+from bevel_tui.operations.deploy.propose import list_used_clusters, make_proposal
 from bevel_tui.operations.deploy.remove import left_after_destroy
 from bevel_tui.operations.deploy.remove.destroy import Removal, delete_records
 from bevel_tui.operations.deploy.remove.local_clusters import purge_local_clusters
@@ -22,7 +20,6 @@ from bevel_tui.operations.deploy.run.task_scheduler import DONE
 from bevel_tui.operations.deploy.running.founding_record import settle_before_removal
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.consent import require_consent
-from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removals import records_id
 from bevel_tui.plan.decide.steps.staying_releases import list_installed_releases
@@ -45,11 +42,8 @@ async def destroy_network(run: Run) -> bool:
 
 async def _observe_and_decide(run: Run) -> Proposal:
     """Return a proposal that no rule refuses. Raises BevelError."""
-    await run.open(list_used_clusters(run.plan, run.command))
-    running = await observe(
-        run.preset, run.clusters, run.command, list_readers(run.clusters, run.options, run.backends)
-    )
-    proposal = decide(run.preset, running, run.command)
+    await run.open(list_used_clusters(run.preset, run.command))
+    proposal = await make_proposal(run.preset, run.clusters, run.command, run.options, run.backends)
     run.adopt(proposal)
     proposal.enforce()
     require_consent(proposal)

@@ -5,7 +5,7 @@ Errors of users, clusters and charts are never raised. RunFinished reports them 
 
 from __future__ import annotations
 
-from collections.abc import AsyncGenerator
+from collections.abc import AsyncGenerator, Awaitable, Callable
 from contextlib import aclosing
 
 from bevel_tui.clusters.options import RunOptions
@@ -16,7 +16,6 @@ from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.build_images import read_versions
 from bevel_tui.operations.deploy.check import check_network
 from bevel_tui.operations.deploy.deploy_network import deploy_network
-from bevel_tui.operations.deploy.destroy_network import destroy_network
 from bevel_tui.operations.deploy.propose import make_command
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide.proposal import CommandName
@@ -24,24 +23,28 @@ from bevel_tui.plan.graph import Plan
 from bevel_tui.records.events import AnyEvent
 
 
-def run_of(
+async def _run_command(
     name: CommandName,
+    body: Callable[[Run], Awaitable[bool]],
     network: Network,
     plan: Plan | None,
     options: RunOptions | None,
-    cancel: Cancellation | None = None,
-    parts: Backends | None = None,
+    cancel: Cancellation | None,
+    parts: Backends | None,
     control: RunControl | None = None,
-) -> Run:
-    """Return a new run. Without `plan`, it makes its own from what the clusters show. Raises BevelError."""
+) -> AsyncGenerator[AnyEvent, None]:
+    """Without `plan`, the run makes its own from what the clusters show. Raises BevelError for an invalid preset."""
     options = options or RunOptions()
     if plan is None and name == "deploy":
         network = read_versions(network)
     stop = control.cancel if control is not None else cancel or Cancellation()
-    return Run(make_command(name, options, plan, "execution"), network, options, stop, parts or Backends(), control)
+    run = Run(make_command(name, options, plan, "execution"), network, options, stop, parts or Backends(), control)
+    async with aclosing(run.events(body)) as events:
+        async for event in events:
+            yield event
 
 
-async def deploy(
+def deploy(
     network: Network,
     plan: Plan | None = None,
     options: RunOptions | None = None,
@@ -51,10 +54,7 @@ async def deploy(
     control: RunControl | None = None,
 ) -> AsyncGenerator[AnyEvent, None]:
     """Carry out `plan`: install missing releases, repair incomplete ones, and keep those that match the plan."""
-    run = run_of("deploy", network, plan, options, cancel, parts, control)
-    async with aclosing(run.events(_deploy_in_one_reading)) as events:
-        async for event in events:
-            yield event
+    return _run_command("deploy", _deploy_in_one_reading, network, plan, options, cancel, parts, control)
 
 
 async def _deploy_in_one_reading(run: Run) -> bool:
@@ -62,7 +62,7 @@ async def _deploy_in_one_reading(run: Run) -> bool:
         return await deploy_network(run)
 
 
-async def destroy(
+def destroy(
     network: Network,
     plan: Plan | None = None,
     options: RunOptions | None = None,
@@ -72,13 +72,12 @@ async def destroy(
     control: RunControl | None = None,
 ) -> AsyncGenerator[AnyEvent, None]:
     """Remove the objects that `plan` installed, in a safe order. Ledger data stays unless `options.purge_data` is set."""
-    run = run_of("destroy", network, plan, options, cancel, parts, control)
-    async with aclosing(run.events(destroy_network)) as events:
-        async for event in events:
-            yield event
+    from bevel_tui.operations.deploy.destroy_network import destroy_network
+
+    return _run_command("destroy", destroy_network, network, plan, options, cancel, parts, control)
 
 
-async def check(
+def check(
     network: Network,
     plan: Plan | None = None,
     options: RunOptions | None = None,
@@ -87,7 +86,4 @@ async def check(
     parts: Backends | None = None,
 ) -> AsyncGenerator[AnyEvent, None]:
     """Run only the plan's reachability checks, each once. Nothing is changed."""
-    run = run_of("check", network, plan, options, cancel, parts)
-    async with aclosing(run.events(check_network)) as events:
-        async for event in events:
-            yield event
+    return _run_command("check", check_network, network, plan, options, cancel, parts)

@@ -19,9 +19,6 @@ from bevel_tui.operations.deploy.announce import announce_network_changes
 from bevel_tui.operations.deploy.confirm import confirm_proposal, confirm_steps, decide_steps_again
 from bevel_tui.operations.deploy.execute_plan import begin_execution, execute_plan
 from bevel_tui.operations.deploy.install.node_turns import wait_for_removals
-from bevel_tui.operations.deploy.remove.destroy import Removal, found_releases
-from bevel_tui.operations.deploy.remove.rollback import roll_back
-from bevel_tui.operations.deploy.revoke_users import apply_revocations, begin_revocations
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.network_records import (
     FoundingRecord,
@@ -33,7 +30,6 @@ from bevel_tui.operations.deploy.run.network_records import (
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.running import founding_record, volumes
-from bevel_tui.operations.renewal.expiry_alert import update_expiry_alerts
 from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.step_effects import list_changed_releases
@@ -72,7 +68,9 @@ async def execute(run: Run, proposal: Proposal) -> None:
             ctx.emit(Notice(text=interrupted_checks.AGAIN))
         await execute_plan(run, ctx, proposal.plan.steps)
         await _clear_marks(run, ctx, ctx.checks.pending_clusters)
-    if _is_complete(run):
+    if _is_complete(run) and run.network.monitoring is not None:
+        from bevel_tui.operations.renewal.expiry_alert import update_expiry_alerts
+
         await update_expiry_alerts(run.network, run.clusters)
 
 
@@ -83,6 +81,9 @@ async def _change_clusters(
 
     The checks from inside count as pending until they have ended. Raises BevelError.
     """
+    from bevel_tui.operations.deploy.remove.rollback import roll_back
+    from bevel_tui.operations.deploy.revoke_users import begin_revocations
+
     network = run.plan.network_name
     former_inventories = {name: run.proposal.running.records_in(name).inventory or None for name in names}
     async with hold_leases(run, names) as taken_over:
@@ -128,6 +129,8 @@ def _leaves_unfinished(proposal: Proposal) -> bool:
 
 async def _finish_revocations(run: Run) -> None:
     """Raises BevelError also after a stop, because the run has no failed step and would count as a success."""
+    from bevel_tui.operations.deploy.revoke_users import apply_revocations
+
     if not run.cancel.stopping.is_set():
         await run.cancel.unless_stopped(apply_revocations(run))
     if run.cancel.stopping.is_set() and run.proposal.revoking and not (run.control and run.control.rollback):
@@ -173,6 +176,8 @@ async def _clear_marks(run: Run, ctx: RunContext, marked: frozenset[str]) -> Non
 
 async def _apply_changes(run: Run, ctx: RunContext) -> None:
     """Remove the objects that must make room, carry out the plan, then remove the others. Stop at the first failure."""
+    from bevel_tui.operations.deploy.remove.destroy import Removal, found_releases
+
     removal_ids = {step.id for step in ctx.proposal.removed}
     if not removal_ids:
         await execute_plan(run, ctx, gateways_first.list_remaining_steps(ctx))

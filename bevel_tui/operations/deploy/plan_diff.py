@@ -199,7 +199,7 @@ async def compare_deployment(
     """
     network, backends = network if plan else read_versions(network), parts or Backends()
     command = make_command("deploy", options, plan, "preview")
-    names = list_used_clusters(plan or command.planner(network, None), command)
+    names = list_used_clusters(network, command)
     async with (
         open_clusters(network, names, options.kubeconfig, backends.connect) as clusters,
         contextlib.AsyncExitStack() as stack,

@@ -11,7 +11,6 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.chain_height import read_chain_height
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_answers import Readers, begin_observation, list_namespace_questions, read_answers
-from bevel_tui.operations.deploy.dns.dns_cleanup import has_dns_records
 from bevel_tui.operations.deploy.probe.newest_blocks import read_newest_blocks
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.plan.running.cluster_identities import SYSTEM
@@ -42,6 +41,8 @@ def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, bac
         return await read_chain_height(question.network, question.steps, clusters)
 
     async def read_dns(question: HasDnsRecords) -> bool:
+        from bevel_tui.operations.deploy.dns.dns_cleanup import has_dns_records  # only a removal asks
+
         reach = backends.reach(question.network, options)
         return await has_dns_records(reach, question.step, question.gateway, clusters[question.step.cluster])
 

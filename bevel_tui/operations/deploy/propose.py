@@ -14,15 +14,17 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_answers import begin_observation
 from bevel_tui.clusters.state import lease
 from bevel_tui.network.model import Network
+from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.plan_readers import list_readers
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
+from bevel_tui.plan.build import check_rules
 from bevel_tui.plan.decide.auto_domains import require_domains
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.network_state import describe_as_checks
 from bevel_tui.plan.decide.proposal import Command, CommandName, Planner, Proposal, Scope
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.ownership import acting_in
+from bevel_tui.plan.ownership import acting_in, list_own_clusters
 from bevel_tui.plan.removal_order import cluster_of, removal_order
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError, Code
@@ -48,9 +50,13 @@ def make_command(name: CommandName, options: RunOptions, plan: Plan | None = Non
     )
 
 
-def list_used_clusters(plan: Plan, command: Command) -> set[str]:
-    """Return the clusters that a command connects to."""
-    if command.goal.runs_preset:
+def list_used_clusters(network: Network, command: Command) -> set[str]:
+    """Return the clusters that a command connects to. Raises BevelError(PRESET_INVALID) before any of them is asked."""
+    plan = command.plan
+    if plan is None:
+        check_rules(resolve_network(network, None))
+        names = list_own_clusters(network)
+    elif command.goal.runs_preset:
         names = {cluster for step in plan.steps if step.managed for cluster in acting_in(step)}
     elif command.goal.changes_releases:
         names = {cluster_of(step) for step in removal_order(plan.steps)}
@@ -111,7 +117,7 @@ async def propose(
     The commands ``read`` and ``check`` go on without clusters that cannot be used, as long as one can.
     """
     command, backends = make_command(name, options, plan), parts or Backends()
-    names = list_used_clusters(plan or command.planner(network, None), command)
+    names = list_used_clusters(network, command)
     if name in {"read", "check"}:
         clusters, errors = await connect_some(network, names, options.kubeconfig, backends.connect)
         deciding = make_partial_proposal(network, clusters, command, options, backends, lacks_clusters=bool(errors))

@@ -22,6 +22,7 @@ from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.operations.connections import open_clusters
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide import auto_domains
+from bevel_tui.plan.ownership import list_own_clusters
 from bevel_tui.plan.running.past import recall_past
 from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -41,7 +42,7 @@ async def read_decided_network(network: Network, kubeconfig: str | None = None) 
     def decide_domains(running: Running) -> Network:
         return auto_domains.decide_domains(network, plan, running, recall_past(network, running))
 
-    clusters, _ = await connect_each(network, _list_own_clusters(network), kubeconfig, connect_client)
+    clusters, _ = await connect_each(network, list_own_clusters(network), kubeconfig, connect_client)
     try:
         return await evaluate(decide_domains, begin_observation(network, clusters), clusters) if clusters else network
     except BevelError:
@@ -52,12 +53,8 @@ async def read_decided_network(network: Network, kubeconfig: str | None = None) 
 
 async def read_past(network: Network, options: RunOptions) -> Past | None:
     """Connect to this operator's clusters and return the permanent facts of a network. Raises BevelError."""
-    async with open_clusters(network, _list_own_clusters(network), options.kubeconfig) as clusters:
+    async with open_clusters(network, list_own_clusters(network), options.kubeconfig) as clusters:
         return await evaluate(partial(recall_past, network), begin_observation(network, clusters), clusters)
-
-
-def _list_own_clusters(network: Network) -> set[str]:
-    return {organization.cluster for organization in network.organizations if organization.managed}
 
 
 async def _replace_example_domains(network: Network, kubeconfig: str | None) -> Network:
@@ -84,7 +81,7 @@ async def read_deployed_network(network: Network, kubeconfig: str | None = None)
 async def has_releases(network: Network, kubeconfig: str | None = None) -> bool:
     """Whether releases of this operator's organizations are installed. Raises BevelError and ApiError."""
     own = [organization for organization in network.organizations if organization.managed]
-    async with open_clusters(network, _list_own_clusters(network), kubeconfig) as clusters:
+    async with open_clusters(network, list_own_clusters(network), kubeconfig) as clusters:
         for organization in own:
             records = await release_records(clusters[organization.cluster].client, namespace_of(network, organization))
             if any(revisions[-1].network == network.name for revisions in records.values()):
@@ -97,7 +94,7 @@ async def _read_first_inventory(network: Network, kubeconfig: str | None) -> Net
 
     Without one, that of a stopped network counts, or that of a backup.
     """
-    used = _list_own_clusters(network)
+    used = list_own_clusters(network)
     readings = [
         _read_history(network.name, cluster.context, cluster.kubeconfig or kubeconfig)
         for cluster in network.clusters

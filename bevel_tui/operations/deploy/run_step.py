@@ -15,7 +15,6 @@ from bevel_tui.operations.deploy.install import (
     handoff_step,
     keys_step,
     namespace_step,
-    release_step,
     secret_step,
     wait_for_bundle,
 )
@@ -63,7 +62,7 @@ async def carry_out(
             await decide_steps_again(ctx, step.id)
         remaining_budget = None if budget is None else budget - (asyncio.get_running_loop().time() - began)
         if isinstance(step, ReleaseStep):
-            return await release_step.perform(ctx, step, hold, remaining_budget)
+            return await _perform_release(ctx, step, hold, remaining_budget)
         return await _PERFORMERS[step.kind](ctx, step)
 
     try:
@@ -81,6 +80,14 @@ async def carry_out(
         file_name = f"{error.filename}: " if error.filename else ""
         return Result.failed(f"This machine: {file_name}{error.strerror}", _ROOM)
     return _record_result(ctx, step, result)
+
+
+async def _perform_release(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: float | None) -> Result:
+    if ctx.decisions[step.id].action == "none" and ctx.decisions[step.id].ready:
+        return Result("unchanged")
+    from bevel_tui.operations.deploy.install import release_step  # a run without changes needs none of its modules
+
+    return await release_step.perform(ctx, step, hold, budget)
 
 
 def _explain_api_error(ctx: RunContext, step: Step, error: ApiError) -> Result:

@@ -1,6 +1,9 @@
 """The plan of a command, from the preset and from what only the clusters know.
 
 They know the permanent facts of the ledger, the addresses of the gateways, and the networks that share them.
+
+A change needs three plans: the preset's own, that of the last deployment, and the final one. For an unchanged network,
+that of the last deployment serves as all three.
 """
 
 from __future__ import annotations
@@ -15,6 +18,7 @@ from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.history import Past
 from bevel_tui.network.membership import needs_ledger_lists
 from bevel_tui.network.model import Network, Organization
+from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.plan.build import refuse_new_network
 from bevel_tui.plan.decide import auto_domains, cluster_rules, lost_keys
 from bevel_tui.plan.decide.destructive_changes import begins_new_ledger, list_moved
@@ -22,6 +26,7 @@ from bevel_tui.plan.decide.obsolete_releases import RemovalSteps, find_removal_s
 from bevel_tui.plan.decide.other_networks import find_other_networks
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.decide.single_node_clusters import choose_small_sizes
+from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import select_reachable
 from bevel_tui.plan.running import stored_records
 from bevel_tui.plan.running.ledger_members import find_ledger_lists
@@ -58,10 +63,7 @@ def plan_command(preset: Network, running: Running, command: Command) -> Proposa
     # while a run replaces the ledger, the nodes are still those of the former one
     if past is not None and command.goal.changes_releases and _find_tried_network(running, past) is None:
         past = correct_by_nodes(past, running)
-    network, plan = resolve_recorded(preset, past, running), command.planner(preset, None)
-    decided = auto_domains.decide_domains(network, plan, running, past, command.allowed)
-    if decided is not network or (past is None and network != resolve_defaults(preset)):
-        network, plan = decided, command.planner(decided, None)
+    network, plan = _plan_provisionally(preset, past, running, command)
     shared = find_other_networks(running, command.planner)
     proposal = Proposal(command=command, running=running, network=network, plan=plan, shared=shared)
     if past is None:
@@ -71,6 +73,34 @@ def plan_command(preset: Network, running: Running, command: Command) -> Proposa
     if command.goal.runs_preset:
         proposal = replace(proposal, notices=tuple(_name_kept_settings(preset, proposal.network, past)))
     return _plan_existing_network(proposal, past)
+
+
+def plan_recorded(preset: Network, command: Command, running: Running) -> Plan:
+    """Return a plan that the decision needs anyway: that of the last deployment, or the preset's. Raises BevelError."""
+    if command.plan is not None:
+        return command.plan
+    past = recall_past(preset, running)
+    return command.planner(preset, None) if past is None else _plan_applied(command, past)
+
+
+def _plan_provisionally(preset: Network, past: Past | None, running: Running, command: Command) -> tuple[Network, Plan]:
+    """Return the preset with its defaults and domains, and the plan with which the rules lead to the final one."""
+    network = resolve_recorded(preset, past, running)
+    if past is not None and _is_unchanged(network, past, running, command):
+        return use_recorded_domains(network, (past.applied,), command.allowed), _plan_applied(command, past)
+    plan = command.planner(preset, None)
+    decided = auto_domains.decide_domains(network, plan, running, past, command.allowed)
+    if decided is not network or (past is None and network != resolve_defaults(preset)):
+        return decided, command.planner(decided, None)
+    return network, plan
+
+
+def _is_unchanged(network: Network, past: Past, running: Running, command: Command) -> bool:
+    """Whether the last deployment had this network, and has ended. Otherwise, `lost_keys` needs the preset's own plan."""
+    is_restored = any(stored.is_restored for stored in running.records.values())
+    if is_restored or not running.has_inventory or running.pending_checks or past.applied.has_undecided_domains:
+        return False
+    return use_recorded_domains(network, (past.applied,), command.allowed) == past.applied
 
 
 def _name_kept_settings(preset: Network, network: Network, past: Past) -> Iterator[Notice]:
@@ -130,10 +160,10 @@ def _plan_existing_network(proposal: Proposal, past: Past) -> Proposal:
     command, running = proposal.command, proposal.running
     tried = _find_tried_network(running, past)
     recorded = replace(past, applied=tried or past.applied)
-    recorded_steps = _plan_applied(command, recorded)
+    recorded_steps = _plan_applied(command, recorded).steps
     if recorded.is_begun:
         past = replace(settle_past(recorded, recorded_steps, running), applied=past.applied)
-    former_steps = recorded_steps if tried is None else _plan_applied(command, past)
+    former_steps = recorded_steps if tried is None else _plan_applied(command, past).steps
     if command.goal.uses_data and tried is None:
         past = replace(past, created=past.created | lost_keys.find_bound_by_genesis(proposal, past))
     if command.goal.runs_preset:
@@ -170,8 +200,8 @@ def _add_ledger_lists(proposal: Proposal, past: Past, former_steps: tuple[Step, 
     return proposal, replace(past, listed=listed)
 
 
-def _plan_applied(command: Command, past: Past) -> tuple[Step, ...]:
-    return command.planner(past.applied, past.after(past.applied)).steps
+def _plan_applied(command: Command, past: Past) -> Plan:
+    return command.planner(past.applied, past.after(past.applied))
 
 
 def _find_tried_network(running: Running, past: Past) -> Network | None:

@@ -33,6 +33,7 @@ from bevel_tui.plan.step_queries import (
     add_needed_ids,
     list_founder_ids,
     list_rendered,
+    map_needs,
     select_releases,
 )
 from bevel_tui.platforms.common.organizations import founder, namespace_of
@@ -95,7 +96,7 @@ def find_bound_by_genesis(proposal: Proposal, past: PermanentFacts) -> frozenset
     if past.is_complete or past.completed is not None or not unknown or not proposal.running.has_records:
         return frozenset()
     steps = proposal.command.planner(founding, predict_facts(PermanentFacts(founding, founding), founding)).steps
-    before_genesis = add_needed_ids(steps, list_founder_ids(founding, "genesis"))
+    before_genesis = add_needed_ids(map_needs(steps), list_founder_ids(founding, "genesis"))
     sources = {step.organization for step in steps if step.id in before_genesis}
     return frozenset(name for name in unknown & sources if _is_bound(past, name))
 
@@ -136,7 +137,7 @@ def _find_known_to_others(proposal: Proposal, steps: Sequence[Step]) -> set[str]
 def _is_reported(name: str, steps: Sequence[Step], received: BundleReports) -> bool:
     """Whether other operators have completed the steps that use an organization's certificates."""
     exports = [s.id for s in steps if isinstance(s, HandoffStep) and (s.crossing, s.organization) == ("export", name)]
-    users = add_dependent_ids((step for step in steps if not step.managed), exports) & awaited_steps(steps).keys()
+    users = add_dependent_ids(map_needs(s for s in steps if not s.managed), exports) & awaited_steps(steps).keys()
     # after changes of the members, the genesis may contain an organization that has left and now joins anew
     return bool(users & received.done) and (users <= received.done or not received.founding)
 
@@ -519,7 +520,7 @@ def _list_claim_marks(proposal: Proposal, organization: Organization) -> list[fi
 def _is_needed(proposal: Proposal, organization: str) -> bool:
     """Whether releases of others are deployed that are only installed after those of an organization."""
     running, steps = proposal.running, proposal.plan.steps
-    later_ids = add_dependent_ids(steps, (step.id for step in steps if step.organization == organization))
+    later_ids = add_dependent_ids(map_needs(steps), (step.id for step in steps if step.organization == organization))
     for step in select_releases(steps):
         is_of_others = step.organization not in {None, organization} and step.cluster in running.clusters
         if is_of_others and step.id in later_ids and any(r.status == "deployed" for r in running.revisions(step)):

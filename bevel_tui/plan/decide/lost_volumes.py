@@ -17,7 +17,6 @@ from bevel_tui.plan.running.questions import NewestBlocks
 from bevel_tui.plan.running.running import select_each
 from bevel_tui.plan.running.stored_records import read_backup_time
 from bevel_tui.plan.step_queries import list_founder_ids, list_rendered, select_releases
-from bevel_tui.platforms.common.adoption_records import AdoptedNamespace
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import GENESIS, Effect
 from bevel_tui.records.errors import BevelError
@@ -174,6 +173,8 @@ def read_newest_blocks(
 
 def _has_same_genesis(proposal: Proposal, validator: ReleaseStep, other_nodes: Iterable[ReleaseStep]) -> bool:
     """Whether the validator's namespace has the genesis of the other nodes. One that cannot be read counts as the same."""
+    from bevel_tui.platforms.common.adoption_records import AdoptedNamespace
+
     running, adoption = proposal.running, platform(proposal.network.platform.type).adoption()
     if adoption is None:
         return False

@@ -10,8 +10,8 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from bevel_tui.plan.removal_order import add_earlier_removals, cluster_of, removal_needs, removal_order, step_object
-from bevel_tui.plan.step_queries import locate_release
+from bevel_tui.plan.removal_order import cluster_of, removal_needs, removal_order, step_object
+from bevel_tui.plan.step_queries import add_needed_ids, locate_release
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
 
@@ -71,7 +71,7 @@ def _split_removals(
     """Return the early and the late removals. The early ones are the `urgent` steps, and all that must precede them."""
     obsolete_ids = {step.id for step in obsolete}
     needs = {name: [need for need in all_needs[name] if need in obsolete_ids] for name in obsolete_ids}
-    early_ids = add_earlier_removals((step.id for step in urgent), needs)
+    early_ids = add_needed_ids(needs, (step.id for step in urgent))
     early: list[Step] = []
     late: list[Step] = []
     for step in obsolete:

@@ -8,6 +8,7 @@ from typing import Literal, NamedTuple
 
 from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network, Organization
+from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.decision import Decision, ReturningNodes
@@ -71,7 +72,7 @@ def remember_plans() -> Planner:
     known: list[tuple[object, Plan]] = []
 
     def plan_network(network: Network, past: PermanentFacts | None) -> Plan:
-        key = (network, past, past and past.leaving)
+        key = (resolve_network(network, past), past, past and past.leaving)
         plan = next((plan for known_key, plan in known if known_key == key), None)
         if plan is None:
             plan = build(network, past)

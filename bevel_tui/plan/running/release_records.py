@@ -23,6 +23,9 @@ from bevel_tui.records.text.text_files import decompress
 RECORD_SIZE = 64 << 20
 SECRET_PREFIX = "sh.helm.release.v1."  # noqa: S105 - a name
 
+#: value of the label `DIGEST` for a release that keeps its values
+KEPT = "kept"
+
 #: statuses of a running operation, or of one whose process died
 PENDING = frozenset({"pending-install", "pending-upgrade", "pending-rollback", "uninstalling"})
 

@@ -20,7 +20,8 @@ from bevel_tui.operations.deploy.remove.destroy import (
     DEFINITION_GONE,
     Removal,
 )
-from bevel_tui.plan.removal_order import in_order, removal_needs, removal_order
+from bevel_tui.plan.removal_order import removal_needs
+from bevel_tui.plan.step_queries import put_needs_first
 from bevel_tui.records.steps import Expected, NamespaceStep, ObjectRef, ReleaseStep
 
 pytestmark = pytest.mark.looptime(start=0)
@@ -231,7 +232,7 @@ def test_nothing_is_removed_before_what_depended_on_it(data: Any) -> None:
         )
     steps.append(NamespaceStep(id="ns", cluster="a", namespace="x"))
     before = removal_needs(steps)
-    order = {step.id: index for index, step in enumerate(in_order(removal_order(steps), before))}
+    order = {step_id: index for index, step_id in enumerate(put_needs_first(before))}
     assert set(order) == {step.id for step in steps}
     for step in steps:
         for need in step.needs:

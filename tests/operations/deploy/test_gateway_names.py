@@ -9,12 +9,12 @@ from typing import Any
 import pytest
 
 from bevel_tui import api
-from bevel_tui.api.running_network import decided_network
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.domain_option import set_domains
 from bevel_tui.network.load import parse
 from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.network.save import dump
+from bevel_tui.operations.deploy.read_running_network import read_decided_network
 from bevel_tui.plan.decide import auto_domains
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
@@ -177,7 +177,7 @@ async def assert_option_need_not_be_repeated(preset: Any, options: RunOptions) -
     """The preset with its example domains describes the network that was deployed with `--domain auto`."""
     assert await api.changes(preset, options) == []
     assert (await run(api.check(preset, options)))[-1].exit_code == 0
-    decided = await decided_network(preset, options.kubeconfig)
+    decided = await read_decided_network(preset, options.kubeconfig)
     assert [cluster.domain for cluster in decided.clusters] == ["127-101-1-1.sslip.io", "127-101-2-1.sslip.io"]
 
     document = preset.model_dump(mode="json", by_alias=True, exclude_none=True)

@@ -393,7 +393,6 @@ async def test_inventory_is_written_only_when_it_differs(world: Any) -> None:
     assert len(east.writes) == writes
     assert await inventory.write(east, inventory.document("supply", "kind: Network\n", "p2", "east"))
     assert (await inventory.read(east, "supply"))["plan"] == "p2"
-    assert await inventory.networks(east) == {"supply": "kind: Network\n"}
     assert await inventory.remove(east, "supply")
     assert not await inventory.remove(east, "supply")
 

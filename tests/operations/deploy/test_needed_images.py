@@ -19,7 +19,8 @@ PODS = {"mirror": MIRROR, "images": {"hyperledger/besu": "registry.example.test/
 
 @pytest.fixture(autouse=True)
 def placeholder_charts(monkeypatch: pytest.MonkeyPatch) -> None:
-    charts = ReleaseCharts(manifests=manifests, simulated={"east": True}, placeholders=True)
+    charts = ReleaseCharts(manifests=manifests, simulated={"east": True})
+    charts.keep_placeholders()
     monkeypatch.setattr("bevel_tui.operations.deploy.backends.choose_charts", lambda *_: charts)
 
 

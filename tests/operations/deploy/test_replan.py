@@ -3,12 +3,19 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import Any
 
 import pytest
 
 from bevel_tui.network.history import Past
 from bevel_tui.network.load import load
+from bevel_tui.network.model import Network
+from bevel_tui.network.ownership import seen_by
+from bevel_tui.operations.deploy.propose import list_used_clusters
 from bevel_tui.plan.build import build
+from bevel_tui.plan.decide.decide import decide
+from bevel_tui.plan.decide.proposal import Command, remember_plans
+from tests.laws.test_decisions import ORGANIZATIONS, make_network
 from tests.laws.world import World
 
 PRESETS = sorted((Path(__file__).parents[3] / "presets").glob("*.yaml"))
@@ -19,3 +26,38 @@ def test_new_network_gets_the_plan_of_its_first_record(preset: Path) -> None:
     """`decide` builds it again only for a platform that keeps facts of its own, such as Besu's founding validators."""
     network = load(str(preset))
     assert World().propose(network, "read").plan == build(network, Past.of(network))
+
+
+def count_plans(world: World, network: Network, name: str) -> int:
+    """The number of different plans that a decision asks for."""
+    planner, plans = remember_plans(), set()
+
+    def plan_and_count(network: Network, past: Any) -> Any:
+        plans.add(id(plan := planner(network, past)))
+        return plan
+
+    command = Command(name, planner=plan_and_count)
+    world.evaluate(lambda running: decide(network, running, command), network)
+    return len(plans)
+
+
+@pytest.mark.parametrize("ledger", ["fabric", "besu"])
+def test_unchanged_network_needs_one_plan_also_after_growth(ledger: str) -> None:
+    first, grown = make_network(ledger, members=ORGANIZATIONS[:2]), make_network(ledger)
+    world = World()
+    assert world.deploy(first).error is None
+    assert count_plans(world, first, "deploy") == count_plans(world, first, "check") == 1
+    assert count_plans(world, grown, "deploy") > 1
+    assert world.deploy(grown).error is None
+    assert count_plans(world, grown, "deploy") == count_plans(world, grown, "check") == 1
+
+
+@pytest.mark.parametrize("preset", PRESETS, ids=lambda path: path.stem)
+def test_preset_tells_the_clusters_that_its_plan_uses(preset: Path) -> None:
+    """A command connects before it has a plan."""
+    whole = load(str(preset))
+    for network in (whole, seen_by(whole, [whole.organizations[-1].name])):
+        plan = build(network)
+        for name in ("deploy", "destroy", "check"):
+            by_plan = list_used_clusters(network, Command(name, plan=plan))
+            assert list_used_clusters(network, Command(name)) == by_plan

@@ -13,7 +13,6 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from bevel_tui.clusters.cluster_values import AddressOf
 from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
@@ -25,6 +24,7 @@ from bevel_tui.records.objects import JsonView, KubeObject
 from bevel_tui.records.steps import AddressStep, ClusterFact, DnsStep, Endpoint, ObjectRef, Recorded
 
 if TYPE_CHECKING:  # `status` reads addresses without a run
+    from bevel_tui.clusters.cluster_values import AddressOf
     from bevel_tui.operations.deploy.run.run_context import RunContext
 
 _REMEDY = "Set the cluster's static IPv4 address in the preset: clusters[].public_ip."

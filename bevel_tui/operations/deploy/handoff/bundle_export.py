@@ -26,7 +26,7 @@ from bevel_tui.operations.deploy.install.handoff_step import source_object
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.plan.decide.steps.step_actions import inspect_objects
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.ownership import acting_in, facts_of, owed_steps, owners_of
+from bevel_tui.plan.ownership import acting_in, facts_of, list_own_clusters, owed_steps, owners_of
 from bevel_tui.plan.running.running import Running
 from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.platforms.registry import platform
@@ -119,7 +119,7 @@ def _find_needed_material(network: Network, plan: Plan, receiver_names: set[str]
     by_id = {step.id: step for step in plan.steps}
     exports = tuple(_list_exports(by_id, receiver_names))
     due = {name: by_id[name] for name, waiting in owed_steps(plan.steps).items() if any(map(is_for_receivers, waiting))}
-    homes = {organization.cluster for organization in network.organizations if organization.managed}
+    homes = list_own_clusters(network)
     facts = tuple(facts_of((step for step in plan.steps if not step.managed and is_for_receivers(step)), homes))
     if not exports and not due and not facts:
         raise BevelError(

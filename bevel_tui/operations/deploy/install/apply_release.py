@@ -24,9 +24,9 @@ from bevel_tui.operations.deploy.step_readers import digest_patched_chart
 from bevel_tui.plan.corrections import list_revisions
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.repair_table import TABLE, TAKE_OVER, find_situation, hooks_of
-from bevel_tui.plan.decide.steps.adopted_release_values import KEPT
 from bevel_tui.plan.decide.steps.release_digests import LENGTH, release_digest
 from bevel_tui.plan.decide.steps.secret_variables import add_stamp, stamp_secret
+from bevel_tui.plan.running.release_records import KEPT
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import LogLine, ReleaseApplied
 from bevel_tui.records.findings import Finding

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import graphlib
-from collections.abc import AsyncIterator, Collection, Mapping, Sequence
+from collections.abc import AsyncIterator, Collection, Sequence
 from itertools import pairwise
 
 from bevel_tui.clusters.nodes.node_stops import NodeStops, StopReport
@@ -19,14 +19,13 @@ from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.step_queries import Needs, add_dependent_ids, add_needed_ids, put_needs_first
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.text.enumerations import join_names
-
-#: by the id of a step, the steps that it waits for; these precede it
-Needs = Mapping[str, tuple[str, ...]]
+from bevel_tui.tasks import gather_or_stop
 
 
 async def order_node_changes(ctx: RunContext, needs: Needs) -> Needs:
@@ -39,13 +38,13 @@ async def order_node_changes(ctx: RunContext, needs: Needs) -> Needs:
         return needs
     steps = (*ctx.proposal.former_steps, *ctx.plan.steps)
     planned_stops = NodeStops(ctx.network, steps, ctx.clusters)
-    lanes, down = await planned_stops.plan_lanes(stoppable)
+    (lanes, down), gone = await gather_or_stop(planned_stops.plan_lanes(stoppable), planned_stops.list_down(leaving))
     for lane in lanes:
         if any(node in changing for node in lane):
             needs = _order_lane(ctx, needs, lane, down)
     ctx.schedule.in_turn = frozenset(node.id for node in changing if node not in down)
-    blocked_ids = _list_dependants(needs, ctx.schedule.in_turn)
-    services = _list_guarded_services(ctx, nodes, leaving, await planned_stops.list_down(leaving), blocked_ids)
+    blocked_ids = add_dependent_ids(needs, ctx.schedule.in_turn)
+    services = _list_guarded_services(ctx, nodes, leaving, gone, blocked_ids)
     ctx.schedule.stops = NodeStops(ctx.network, steps, ctx.clusters, services)
     return needs
 
@@ -74,7 +73,7 @@ def _order_lane(ctx: RunContext, needs: Needs, lane: Sequence[LedgerNode], down:
     needs = _remove_needs(needs, free_ids, installed_ids)
     # a down node can also need the working ones through other steps, such as the copy of the founder's genesis
     broken_ids = {node.id for node in first} & installed_ids & free_ids
-    needs = _remove_needs(needs, _list_prerequisites(needs, broken_ids) - {node.id for node in lane}, turns)
+    needs = _remove_needs(needs, add_needed_ids(needs, broken_ids) - {node.id for node in lane}, turns)
     needs, after = chain_lane(needs, [node.id for node in first], turns)
     ctx.schedule.after |= after
     if turns and (installed := [node for node in first if node.id in installed_ids]):
@@ -124,7 +123,7 @@ def chain_lane(needs: Needs, first_ids: Sequence[str], turns: Sequence[str]) -> 
 
     The plan's order stays if other steps require it.
     """
-    blocked_ids = _list_dependants(needs, turns)
+    blocked_ids = add_dependent_ids(needs, turns)
     after = {turns[0]: tuple(step_id for step_id in first_ids if step_id not in blocked_ids)} if turns else {}
     try:
         return _add_chain(needs, turns, after), after
@@ -138,40 +137,7 @@ def _add_chain(needs: Needs, turns: Sequence[str], after: Needs) -> Needs:
     for step_id, earlier_ids in (*after.items(), *((later, (earlier,)) for earlier, later in pairwise(turns))):
         chained_needs[step_id] = tuple(dict.fromkeys((*chained_needs[step_id], *earlier_ids)))
     graphlib.TopologicalSorter(chained_needs).prepare()
-    return _put_needs_first(chained_needs)
-
-
-def _put_needs_first(needs: Needs) -> Needs:
-    """Move each step before the first one that needs it. The others keep their order, which is their priority."""
-    ordered_needs: dict[str, tuple[str, ...]] = {}
-
-    def add_step(step_id: str) -> None:
-        if step_id not in ordered_needs:
-            for need in needs[step_id]:
-                add_step(need)
-            ordered_needs[step_id] = needs[step_id]
-
-    for step_id in needs:
-        add_step(step_id)
-    return ordered_needs
-
-
-def _list_prerequisites(needs: Needs, step_ids: Collection[str]) -> set[str]:
-    """The steps that one of these needs, directly or indirectly."""
-    prerequisites: set[str] = set()
-    for step_id in reversed(list(needs)):
-        if step_id in step_ids or step_id in prerequisites:
-            prerequisites.update(needs[step_id])
-    return prerequisites
-
-
-def _list_dependants(needs: Needs, step_ids: Collection[str]) -> set[str]:
-    """The steps that need one of these, directly or indirectly."""
-    dependants: set[str] = set()
-    for step_id, own_needs in needs.items():
-        if any(need in step_ids or need in dependants for need in own_needs):
-            dependants.add(step_id)
-    return dependants
+    return put_needs_first(chained_needs)
 
 
 async def wait_for_turn(ctx: RunContext, step: ReleaseStep) -> Result | None:

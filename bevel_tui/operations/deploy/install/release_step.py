@@ -40,8 +40,6 @@ async def perform(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: fl
     decision = _decide_with_files(ctx, step, ctx.decisions[step.id])
     if decision.action == "refuse":
         return _refusal_result(ctx, step, decision)
-    if decision.action == "none" and decision.ready:
-        return Result("unchanged")
     ledger_result = await take_ledger(ctx, step) or await resume_ledger(ctx, step)
     if ledger_result is not None:
         return ledger_result
@@ -61,7 +59,7 @@ async def perform(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: fl
 
 def _decide_with_files(ctx: RunContext, step: ReleaseStep, decision: Decision) -> Decision:
     """Return the decision, made again if followed files have changed in this run."""
-    if decision.action != "none" or decision.ready or decision.digest is not None or decision.located is None:
+    if decision.action != "none" or decision.digest is not None or decision.located is None:
         return decision
     if ctx.handoffs.followed_files(step.id) == decision.files:
         return decision

@@ -43,9 +43,10 @@ from bevel_tui.plan.decide.steps.staying_releases import (
     find_records,
     list_installed_releases,
 )
-from bevel_tui.plan.removal_order import cluster_of, in_order, step_object
+from bevel_tui.plan.removal_order import cluster_of, step_object
 from bevel_tui.plan.running.release_records import release_of
 from bevel_tui.plan.running.running import Forbidden, NoAnswer
+from bevel_tui.plan.step_queries import put_needs_first
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, ReleaseApplied, StepWaiting
 from bevel_tui.records.kubernetes.permit import Permit
@@ -120,18 +121,12 @@ class Removal:
 
     async def carry_out(self, order: tuple[Step, ...], needs: Mapping[str, tuple[str, ...]]) -> None:
         """Remove the steps of `order`, each after its `needs`. The run must know these steps."""
-        order = in_order(order, needs)
-        self.run.progress.needs.update({step.id: needs[step.id] for step in order})
-        options = self.run.options
-        tasks = [
-            Task(
-                step.id,
-                needs[step.id],
-                ("helm", f"helm/{step.cluster}") if isinstance(step, ReleaseStep) else (),
-                options.budget(step.kind),
-            )
-            for step in order
-        ]
+        needs = put_needs_first({step.id: needs[step.id] for step in order})
+        self.run.progress.needs.update(needs)
+        options, tasks = self.run.options, []
+        for step in (self.run.progress.steps[step_id] for step_id in needs):
+            slots = ("helm", f"helm/{step.cluster}") if isinstance(step, ReleaseStep) else ()
+            tasks.append(Task(step.id, needs[step.id], slots, options.budget(step.kind)))
         capacity = {"helm": options.helm_processes}
         capacity.update({f"helm/{name}": options.helm_per_cluster for name in self.run.clusters})
         await execute(tasks, self._remove_step, capacity=capacity, cancel=self.cancel, observe=self.run.report_step)

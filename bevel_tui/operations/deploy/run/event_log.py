@@ -92,7 +92,8 @@ class Emitter:
         self._clock = clock
         self._seq = 0
         self._secrets: tuple[str, ...] = ()
-        self._journal = Journal(run) if journal else None
+        self._has_journal = journal
+        self._journal: Journal | None = None
         self._problem_reported = False
 
     def hide(self, secrets: Iterable[str]) -> None:
@@ -104,6 +105,8 @@ class Emitter:
         self._secrets = tuple(sorted(values, key=len, reverse=True))
 
     def __call__(self, event: AnyEvent) -> None:
+        if self._has_journal and self._journal is None:  # a preset without a plan sends no event, and leaves no journal
+            self._journal = Journal(self.run)
         numbered = event.model_copy(update={"run": self.run, "seq": self._seq, "time": self._clock()})
         self._seq += 1
         line = numbered.model_dump_json()

@@ -7,9 +7,10 @@ import contextlib
 import secrets as random
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable
 from datetime import UTC, datetime
+from functools import cached_property
 from typing import Any, NamedTuple, TypeVar, cast
 
-from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all, connect_some
+from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
@@ -133,14 +134,12 @@ class Run:
         self.command = command
         #: the network as the user has stated it; `network` has what the clusters add to it
         self.preset = network
-        plan = command.plan or command.planner(network, None)
-        #: what the run executes. Until `adopt`, it only has the plan of the preset
-        self.proposal = Proposal(command=command, running=Running(network.name), network=network, plan=plan)
+
         self.options = options
         self.cancel = cancel
         self.backends = backends
         self.emit = Emitter(self.id, journal=options.journal)
-        self.progress = Progress(plan.steps)
+        self.progress = Progress()
         self.clusters: dict[str, ConnectedCluster] = {}
         #: Leases that this run holds, by cluster
         self.leases: dict[str, Lease] = {}
@@ -150,6 +149,15 @@ class Run:
         self._started = False
         self._reported_notices: list[Notice] = []
         self._open_tools = contextlib.AsyncExitStack()
+
+    @cached_property
+    def proposal(self) -> Proposal:
+        """What the run executes. Before `adopt`, it has the plan of the preset, which a deployment only needs to end early.
+
+        Raises BevelError(PRESET_INVALID).
+        """
+        plan = self.command.plan or self.command.planner(self.preset, None)
+        return Proposal(command=self.command, running=Running(self.preset.name), network=self.preset, plan=plan)
 
     @property
     def network(self) -> Network:
@@ -184,7 +192,7 @@ class Run:
         return tuple(step for step in steps if self.options.check or not isinstance(step, CheckStep))
 
     async def events(self, body: Callable[[Run], Awaitable[bool]]) -> AsyncGenerator[AnyEvent]:
-        """Run `body` and yield its events. Ends after RunFinished."""
+        """Run `body` and yield its events. Ends after RunFinished. Raises BevelError if the preset has no plan."""
         task = asyncio.create_task(self._run_body(body), name=f"run {self.id}")
         try:
             while (event := await self.emit.queue.get()) is not None:
@@ -221,15 +229,8 @@ class Run:
         self.emit_notices(self.proposal.notices)
 
     async def open(self, names: Iterable[str]) -> None:
-        """Connect to these clusters, except those that the user has given up. Raises BevelError."""
-        names = set(names).difference(self.options.forget_clusters)
-        self.clusters = await connect_all(self.network, names, self.options.kubeconfig, self.backends.connect)
-
-    async def open_usable(self, names: Iterable[str]) -> dict[str, BevelError]:
-        """Connect as `open` does, and return the errors of unusable clusters. Raises BevelError if all are unusable."""
-        names = set(names).difference(self.options.forget_clusters)
-        self.clusters, errors = await connect_some(self.network, names, self.options.kubeconfig, self.backends.connect)
-        return errors
+        """Connect to these clusters. Raises BevelError."""
+        self.clusters = await connect_all(self.preset, names, self.options.kubeconfig, self.backends.connect)
 
     async def open_tools(self) -> None:
         """Choose Helm, the charts and the other tools for the proposal. They stay open until `close`. Raises BevelError."""
@@ -266,10 +267,12 @@ class Run:
         finally:
             budget.pause()
             await stop_tasks(watch)
-            self.started(self.progress.steps.values())
-            self._report_end(loop.time() - began, self._judge_end(complete, error, crash))
-            await close_connections(self.clusters.values())
-            self.emit.close()
+            try:
+                self.started(self.progress.steps.values() or self.plan.steps)
+                self._report_end(loop.time() - began, self._judge_end(complete, error, crash))
+            finally:
+                await close_connections(self.clusters.values())
+                self.emit.close()
 
     def _judge_end(self, complete: bool, error: BevelError | None, crash: Exception | None) -> _Ending:
         if error is not None:

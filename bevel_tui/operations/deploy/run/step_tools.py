@@ -7,12 +7,14 @@ from collections.abc import AsyncIterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
+from pydantic import BaseModel
+
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.helm.driver import HelmDriver
 from bevel_tui.clusters.interfaces import ChartProvider
 from bevel_tui.clusters.object_watches import Watcher
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
+from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets, find_problem
 from bevel_tui.clusters.state.received_bundles import Inbox
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
@@ -21,6 +23,7 @@ from bevel_tui.operations.deploy.run.workdir import workdir
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import awaited_steps
+from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.steps import HandoffStep
 
 
@@ -37,6 +40,15 @@ class StepTools:
     inbox: Inbox
     watcher: Watcher
     folder: Path
+
+
+def has_unset_secrets(settings: object) -> bool:
+    """Whether a preset, or a part of it, refers to a secret without a value. Only its plan tells whether a step needs it."""
+    if isinstance(settings, SecretRef):
+        return find_problem(settings.env, settings.file) is not None
+    if isinstance(settings, BaseModel | Mapping):
+        settings = list(dict(settings).values())
+    return isinstance(settings, list | tuple) and any(map(has_unset_secrets, settings))
 
 
 def resolve_secrets(plan: Plan) -> Secrets:

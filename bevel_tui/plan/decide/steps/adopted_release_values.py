@@ -17,6 +17,7 @@ from bevel_tui.plan.decide.repair_table import TABLE, Repair, find_situation, ho
 from bevel_tui.plan.decide.steps.gitops_releases import applied_by, running_tags
 from bevel_tui.plan.masked_json import is_secret_key
 from bevel_tui.plan.running.argocd_applications import application_release
+from bevel_tui.plan.running.release_records import KEPT
 from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.plan.running.running_values import FLUX, RevisionValues, merge_values, nest_value, running
 from bevel_tui.plan.step_queries import select_releases
@@ -28,9 +29,6 @@ from bevel_tui.records.argocd import MANAGER
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ReleaseStep
-
-#: value of the label `DIGEST` for a release that keeps its values
-KEPT = "kept"
 
 #: paths of values that a new release takes from an installed one in its namespace; `Adoption.COMMON` has more
 _COMMON = ("global.serviceAccountName", "global.cluster", "global.vault", "image.pullSecret")

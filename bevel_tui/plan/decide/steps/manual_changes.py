@@ -14,8 +14,7 @@ from dataclasses import replace
 from functools import partial
 from operator import call
 
-from bevel_tui.plan.decide.steps.adopted_release_values import KEPT
-from bevel_tui.plan.running.release_records import decode, objects, release_of, unpacked
+from bevel_tui.plan.running.release_records import KEPT, decode, objects, release_of, unpacked
 from bevel_tui.plan.running.running import Forbidden, apply_to_each, collect_each
 from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.plan.step_queries import list_rendered

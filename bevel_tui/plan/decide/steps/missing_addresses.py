@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from bevel_tui.plan.decide import auto_domains
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.step_queries import add_needed_ids
+from bevel_tui.plan.step_queries import add_needed_ids, map_needs
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import AddressStep, Step
 
@@ -14,7 +14,7 @@ from bevel_tui.records.steps import AddressStep, Step
 def select_gateway_steps(steps: tuple[Step, ...], clusters: tuple[str, ...]) -> tuple[Step, ...]:
     """Return the steps that give the gateways of these clusters an address."""
     address_ids = [step.id for step in steps if isinstance(step, AddressStep) and step.cluster in clusters]
-    needed_ids = add_needed_ids(steps, address_ids)
+    needed_ids = add_needed_ids(map_needs(steps), address_ids)
     return tuple(step for step in steps if step.id in needed_ids)
 
 

@@ -12,7 +12,7 @@ from bevel_tui.plan.decide.lost_keys import has_failed_to_found
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.repair_table import FOUND_AGAIN, TABLE, Situation, find_situation, hooks_of
 from bevel_tui.plan.decide.steps import foreign_releases
-from bevel_tui.plan.decide.steps.adopted_release_values import KEPT, decide_kept_release, keeps_values
+from bevel_tui.plan.decide.steps.adopted_release_values import decide_kept_release, keeps_values
 from bevel_tui.plan.decide.steps.installed_release import Comparison, compare_release
 from bevel_tui.plan.decide.steps.manual_changes import changed_workload, is_in_manifest
 from bevel_tui.plan.decide.steps.object_actions import (
@@ -23,6 +23,7 @@ from bevel_tui.plan.decide.steps.object_actions import (
 )
 from bevel_tui.plan.decide.steps.secret_variables import has_old_secrets
 from bevel_tui.plan.ownership import select_reachable
+from bevel_tui.plan.running.release_records import KEPT
 from bevel_tui.plan.running.running import Question, pair_each
 from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.plan.running.step_questions import GivenSecrets
