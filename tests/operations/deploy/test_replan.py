@@ -42,14 +42,13 @@ def count_plans(world: World, network: Network, name: str) -> int:
 
 
 @pytest.mark.parametrize("ledger", ["fabric", "besu"])
-def test_unchanged_network_needs_one_plan_also_after_growth(ledger: str) -> None:
-    first, grown = make_network(ledger, members=ORGANIZATIONS[:2]), make_network(ledger)
-    world = World()
+def test_unchanged_network_needs_one_plan_whatever_its_past(ledger: str) -> None:
+    first, second, world = make_network(ledger), make_network(ledger, members=ORGANIZATIONS[:2]), World()
     assert world.deploy(first).error is None
     assert count_plans(world, first, "deploy") == count_plans(world, first, "check") == 1
-    assert count_plans(world, grown, "deploy") > 1
-    assert world.deploy(grown).error is None
-    assert count_plans(world, grown, "deploy") == count_plans(world, grown, "check") == 1
+    assert count_plans(world, second, "check") > 1
+    assert world.deploy(second, allowed=("gamma", "quorum")).error is None
+    assert count_plans(world, second, "deploy") == count_plans(world, second, "check") == 1
 
 
 @pytest.mark.parametrize("preset", PRESETS, ids=lambda path: path.stem)
