@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
@@ -73,13 +72,14 @@ async def _find_hidden_clusters(
     """The further clusters in files of $KUBECONFIG whose entries have the same names as those of earlier files."""
     from bevel_tui.clusters.kube.contexts import read
     from bevel_tui.operations.adopt.read_releases import ContextSource
+    from bevel_tui.tasks import gather_or_stop
 
     async def last_row(context: ShadowedContext) -> SurveyRow:
         return [row async for row in look(str(context.file), [context.name])][-1]
 
     sources: dict[str, ContextSource] = {}
     hidden = read(kubeconfig).hidden
-    for context, row in zip(hidden, await asyncio.gather(*map(last_row, hidden)), strict=True):
+    for context, row in zip(hidden, await gather_or_stop(*map(last_row, hidden)), strict=True):
         file = str(context.file)
         cluster = row.uid or file
         if row.state == "reachable" and cluster not in known_clusters:

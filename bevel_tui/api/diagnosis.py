@@ -152,12 +152,11 @@ async def act(action: Action, *, kubeconfig: str | None = None, readonly: bool =
     BevelError: read-only, or an error of the cluster.
     """
     from bevel_tui.operations.watch.perform_repair import perform
-    from bevel_tui.operations.watch.watch import connect
     from bevel_tui.records.errors import BevelError, Code
 
     if readonly:
         raise BevelError(Code.READONLY, "Cannot make changes in read-only mode.")
-    return await perform(action, kubeconfig, connect)
+    return await perform(action, kubeconfig)
 
 
 def bundle(snapshot: Snapshot, path: Path) -> tuple[str, ...]:

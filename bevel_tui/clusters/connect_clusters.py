@@ -7,7 +7,9 @@ from pathlib import Path
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.contexts import read
+from bevel_tui.clusters.kube.guarded_client import GuardedClient
 from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.organizations import founder
@@ -21,13 +23,12 @@ from bevel_tui.tasks import gather_outcomes
 #: opens a context of a kubeconfig; None: the default files
 Connect = Callable[[str, str | None], Awaitable[ClusterClient]]
 
-_DESCRIPTION = ObjectRef("v1", "ConfigMap", CONFIGMAP_NAME, CONFIGMAP_NAMESPACE)
+SANDBOX_DESCRIPTION = ObjectRef("v1", "ConfigMap", CONFIGMAP_NAME, CONFIGMAP_NAMESPACE)
+LOG_IN_AGAIN = "Log in again, then run the same command again."
 
 
-async def connect_client(context: str, kubeconfig: str | None) -> ClusterClient:
+async def connect_client(context: str, kubeconfig: str | None) -> KubeClient:
     """Connect the real client. Raises BevelError."""
-    from bevel_tui.clusters.kube.guarded_client import GuardedClient
-
     return await GuardedClient.connect(context, kubeconfig)
 
 
@@ -137,7 +138,7 @@ async def _connect_one(name: str, context: str, kubeconfig: str | None, open_clu
 async def simulation_of(client: ClusterClient) -> Simulation | None:
     """Return the sandbox's description. A user who may not read kube-system is not on a sandbox. Raises BevelError."""
     try:
-        config_map = KubeObject(await client.get(_DESCRIPTION))
+        config_map = KubeObject(await client.get(SANDBOX_DESCRIPTION))
     except ApiError as error:
         if error.status == 403:
             return None
@@ -152,9 +153,6 @@ async def simulation_of(client: ClusterClient) -> Simulation | None:
             Code.SANDBOX,
             f"ConfigMap {CONFIGMAP_NAMESPACE}/{CONFIGMAP_NAME} in context {client.context!r} is not readable.",
         ) from None
-
-
-LOG_IN_AGAIN = "Log in again, then run the same command again."
 
 
 def cluster_error(client: ClusterClient | None, error: ApiError) -> BevelError:
@@ -172,8 +170,6 @@ def cluster_error(client: ClusterClient | None, error: ApiError) -> BevelError:
 
 def _is_unverified(kubeconfig: str | None, context: str) -> bool:
     """Whether the kubeconfig disables the verification of the API server's certificate (insecure-skip-tls-verify)."""
-    from bevel_tui.clusters.kube.contexts import read
-
     try:
         return read(kubeconfig).context(context).insecure
     except BevelError:

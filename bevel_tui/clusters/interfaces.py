@@ -1,7 +1,6 @@
-"""Interfaces that the engine needs: a plan, the source of charts, and the client of a cluster.
+"""Interfaces that a run needs: the source of charts, and the client of a cluster.
 
-`plan.graph.Plan`, `clusters.helm.release_charts.ReleaseCharts` and `clusters.kube.client.KubeClient` implement them; tests provide their
-own.
+`clusters.helm.release_charts.ReleaseCharts` and `clusters.kube.client.KubeClient` implement them; tests provide their own.
 """
 
 from __future__ import annotations
@@ -9,15 +8,15 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from pathlib import Path
-from typing import Any, Literal, Protocol
+from typing import Any, Protocol
 
-from bevel_tui.clusters.kube.client import PatchType
+from bevel_tui.clusters.kube.client import Change, Objects, PatchType, Propagation
 from bevel_tui.clusters.kube.exec_streams import ExecStream
 from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
-__all__ = ["ChartProvider", "ClusterClient", "LocatedChart"]
+__all__ = ["ChartProvider", "ClusterClient", "LocatedChart", "Objects"]
 
 
 class ChartProvider(Protocol):
@@ -30,10 +29,6 @@ class ChartProvider(Protocol):
     async def prepare(self, step: ReleaseStep, folder: Path, files: Mapping[str, bytes]) -> Path:
         """Write a private copy into `folder` (mode 0700), patched and with `files` in place. Return its path."""
         ...
-
-
-Change = Literal["ADDED", "MODIFIED", "DELETED", "SYNCED"]
-Objects = list[MutableObject]
 
 
 class ClusterClient(Protocol):
@@ -73,7 +68,7 @@ class ClusterClient(Protocol):
         self,
         ref: ObjectRef,
         *,
-        propagation: Literal["Background", "Foreground", "Orphan"] = "Background",
+        propagation: Propagation = "Background",
         uid: str | None = None,
         version: str | None = None,
     ) -> bool: ...

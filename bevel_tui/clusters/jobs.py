@@ -16,7 +16,7 @@ from datetime import UTC, datetime
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.kube.api_errors import ApiError, suppress_status
 from bevel_tui.clusters.kube.job_copies import copy_job
 from bevel_tui.clusters.mesh_sidecars import let_job_finish
 from bevel_tui.clusters.survey.permissions import find_missing_rights
@@ -272,15 +272,12 @@ def _is_expired(job: KubeObject) -> bool:
 async def replace_job(client: ClusterClient, ref: ObjectRef, job: Object) -> None:
     """Let a Job of a chart run again: delete it and create a copy. Raises ApiError, and TimeoutError if it stays."""
     await client.delete(ref, uid=str(job["metadata"]["uid"]))
-    try:
+    with suppress_status(409):  # a finalizer delays the deletion, or another client was first
         await client.create(copy_job(job))
-    except ApiError as error:
-        if error.status != 409:
-            raise
-        # a finalizer delays the deletion, or another client was first
-        async with asyncio.timeout(_GONE):
-            await until_gone(client, ref)
-        await create_missing(client, copy_job(job))
+        return
+    async with asyncio.timeout(_GONE):
+        await until_gone(client, ref)
+    await create_missing(client, copy_job(job))
 
 
 async def recreate_job(client: ClusterClient, ref: ObjectRef, state: State) -> None:

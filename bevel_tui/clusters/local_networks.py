@@ -26,7 +26,7 @@ _FILE = "clusters.json"
 _NAME = "[a-z0-9][-a-z0-9]*"
 
 
-class LocalCluster(BaseModel):
+class LocalCluster(BaseModel, defer_build=True):
     """A kind cluster. `ports`: from a port of its node to one on loopback. `address` is None until the cluster is complete."""
 
     kind_name: str
@@ -40,7 +40,7 @@ class LocalCluster(BaseModel):
         return f"{self.kind_name}-control-plane"
 
 
-class LocalNetwork(BaseModel):
+class LocalNetwork(BaseModel, defer_build=True):
     """The clusters of a network by name, and their registry. A process binds `lock_port` while it changes containers."""
 
     name: str

@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.kube.api_errors import ApiError, suppress_status
 from bevel_tui.plan.chart_manifests import find_behaviour, manifests
 from bevel_tui.platforms.common.pod_policy import POD_POLICY, extend_policy, read_policy
 from bevel_tui.records.objects import KubeObject, MutableObject, Object, Pod, Workload
@@ -52,8 +52,8 @@ _NAMESPACE_MARKS = (
 async def let_job_finish(client: ClusterClient, job: Object) -> Object:
     """Return a Job with the marks that it needs in its namespace. Raises ApiError."""
     manifest = Workload(job)
-    template = _mark_template(manifest.template, await choose_marks(client, manifest))
-    return {**job, "spec": {**manifest.spec, "template": template}}
+    metadata = _add_marks(manifest.template.meta, await choose_marks(client, manifest))
+    return {**job, "spec": {**manifest.spec, "template": {**manifest.template, "metadata": metadata}}}
 
 
 async def let_release_finish(client: ClusterClient, step: ReleaseStep) -> ReleaseStep:
@@ -79,6 +79,7 @@ def _mark_jobs(step: ReleaseStep, marks: Marks) -> ReleaseStep:
 async def choose_marks(client: ClusterClient, job: Object) -> Marks:
     """Return `NATIVE`, `OUTSIDE`, or no marks if the Job ends as it is. Raises ApiError."""
     job = Workload(job)
+
     proxy, is_asked_for = await gather_all([_try_pod(client, job, {}), _asks_for_proxy(client, str(job.namespace))])
     if proxy == "native" or not (proxy or is_asked_for):
         return {}
@@ -106,18 +107,11 @@ async def _try_pod(client: ClusterClient, job: Workload, marks: Marks) -> str:
 
 
 async def _asks_for_proxy(client: ClusterClient, name: str) -> bool:
-    try:
+    with suppress_status(403):
         namespace = KubeObject(await client.get(ObjectRef("v1", "Namespace", name)))
-    except ApiError as error:
-        if error.status != 403:
-            raise
-        return False
-    stated = {**namespace.labels, **namespace.annotations}
-    return any(stated.get(key, "disabled") not in ("disabled", "false") for key in _NAMESPACE_MARKS)
-
-
-def _mark_template(template: Pod, marks: Marks) -> MutableObject:
-    return {**template, "metadata": _add_marks(template.meta, marks)}
+        stated = {**namespace.labels, **namespace.annotations}
+        return any(stated.get(key, "disabled") not in ("disabled", "false") for key in _NAMESPACE_MARKS)
+    return False
 
 
 def _add_marks(owner: Object, marks: Marks) -> MutableObject:

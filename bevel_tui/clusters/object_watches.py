@@ -12,10 +12,11 @@ from collections.abc import Iterable, Mapping
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.stop_pause_retry import limit_time
 from bevel_tui.records.kubernetes.readiness import API_VERSION
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, KubeObject, MutableObject, Object
 from bevel_tui.records.snapshot import ClusterSnapshot
-from bevel_tui.tasks import gather_all, stop_tasks
+from bevel_tui.tasks import gather_all, gather_or_stop, stop_tasks
 
 #: Helm's release records are large and numerous, and irrelevant for readiness
 _FIELDS = {"Secret": WITHOUT_HELM_RECORDS}
@@ -74,7 +75,7 @@ class ObjectCache:
                 self.errors.pop(kind, None)
                 self._synced[kind] = asyncio.Event()
                 self._tasks[kind] = asyncio.create_task(self._watch_kind(kind), name=f"watch {self.cluster} {kind}")
-        await asyncio.gather(*(self._synced[kind].wait() for kind in watched_kinds))
+        await gather_or_stop(*(self._synced[kind].wait() for kind in watched_kinds))
 
     def get(self, kind: str, name: str) -> MutableObject | None:
         """Return the last observed state of an object, or None."""
@@ -87,14 +88,10 @@ class ObjectCache:
 
     async def changed(self, since: int, within: float) -> None:
         """Return when the cache has changed since stamp `since`, or after `within` seconds."""
-        if self._stamp != since:
-            return
-        self._changed.clear()
-        try:
-            async with asyncio.timeout(within):
+        if self._stamp == since:
+            self._changed.clear()
+            async with limit_time(within):
                 await self._changed.wait()
-        except TimeoutError:
-            return
 
     def objects(self) -> dict[str, tuple[MutableObject, ...]]:
         """Return all objects by kind, without kinds that could not be watched."""

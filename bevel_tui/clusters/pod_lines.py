@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncGenerator
 from contextlib import aclosing
-from typing import TYPE_CHECKING
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import JobFailed, require_job_rights, start_job
@@ -15,9 +14,6 @@ from bevel_tui.platforms.common.pod_commands import PodCommand
 from bevel_tui.reachability.probe_pod.job import START
 from bevel_tui.records.objects import Object
 from bevel_tui.tasks import run_tasks
-
-if TYPE_CHECKING:
-    pass
 
 #: log lines that are read after a lost connection
 _LINES = 100_000

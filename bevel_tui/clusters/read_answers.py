@@ -13,7 +13,6 @@ from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.read_revisions import release_records
-from bevel_tui.clusters.state import received_bundles
 from bevel_tui.clusters.survey.permissions import find_missing_rights
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.proposal import Command
@@ -131,6 +130,8 @@ async def _ask_kubernetes(question: Question[Any], clusters: Mapping[str, Connec
         case MissingRights(cluster, needs):
             return await find_missing_rights(clusters[cluster].client, needs)
         case ImportedBundles(network):
+            from bevel_tui.clusters.state import received_bundles  # few networks have other operators
+
             received = await received_bundles.read((access.client for access in clusters.values()), network)
             return BundleReports(frozenset(received.done), received.memory[1])
     raise LookupError(f"no reader answers {question}")

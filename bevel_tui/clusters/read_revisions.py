@@ -21,10 +21,8 @@ async def release_records(client: ClusterClient, namespace: str) -> dict[str, tu
 async def installed_objects(client: ClusterClient, namespace: str, secret: str) -> tuple[Object, ...]:
     """Return the objects of a release's revision, without hooks; empty if its record cannot be read. Raises ApiError."""
     record_secret = await client.get(ObjectRef("v1", "Secret", secret, namespace))
-    if record_secret is None:
-        return ()
     try:
-        return decode(record_secret).objects
+        return decode(record_secret).objects if record_secret else ()
     except ValueError:
         return ()
 

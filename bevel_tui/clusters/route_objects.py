@@ -8,7 +8,7 @@ import contextlib
 import time
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.kube.api_errors import ApiError, suppress_status
 from bevel_tui.gateways.registry import load_route_writer
 from bevel_tui.network.model import Network
 from bevel_tui.reachability.routes.objects import BACKENDS, RouteObjects, secret_of
@@ -75,15 +75,12 @@ class Routes:
         """All objects of a kind in the namespaces. None if they cannot be read, empty if the cluster does not have
         the kind."""
         items: list[Object] = []
-        for namespace in self._namespaces:
-            try:
-                items.extend(await self._access.client.list(api_version, kind, namespace))
-            except ApiError as error:
-                if error.status == 403:
-                    return None
-                if error.status != 404:
-                    raise
-        return tuple(items)
+        with suppress_status(403):
+            for namespace in self._namespaces:
+                with suppress_status(404):
+                    items += await self._access.client.list(api_version, kind, namespace)
+            return tuple(items)
+        return None
 
 
 def _decode_certificate(secret: KubeObject) -> str | None:

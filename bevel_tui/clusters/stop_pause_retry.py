@@ -15,9 +15,9 @@ seconds. The total timeout ends a run in the same way, but with another outcome.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable
-from dataclasses import dataclass
-from typing import Literal, TypeVar
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import asynccontextmanager, suppress
+from typing import Literal, NamedTuple, TypeVar
 
 from bevel_tui.tasks import run_tasks
 
@@ -25,6 +25,14 @@ T = TypeVar("T")
 
 #: seconds for running steps to end cleanly after the second request
 GRACE = 1.5
+
+
+@asynccontextmanager
+async def limit_time(seconds: float) -> AsyncIterator[None]:
+    """Like `asyncio.timeout`, but the block ends without an error."""
+    with suppress(TimeoutError):
+        async with asyncio.timeout(seconds):
+            yield
 
 
 class Cancellation:
@@ -65,16 +73,12 @@ class Cancellation:
 
     async def pause(self, seconds: float) -> bool:
         """Wait for some seconds, or until a stop is requested. Return whether one is requested."""
-        try:
-            async with asyncio.timeout(seconds):
-                await self.stopping.wait()
-        except TimeoutError:
-            return False
-        return True
+        async with limit_time(seconds):
+            return await self.stopping.wait()
+        return False
 
 
-@dataclass(frozen=True, slots=True)
-class ControlCommand:
+class ControlCommand(NamedTuple):
     """One command of the user. `seconds` is set for ``extend`` only."""
 
     what: Literal["pause", "resume", "retry", "extend", "finish"]

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from functools import lru_cache
 
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.kube.api_errors import suppress_status
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.common.volumes import get_size, list_claims
@@ -96,13 +96,10 @@ async def find_class_to_change(client: ClusterClient, planned: PlannedClaim) -> 
     """Return the StorageClass of an existing claim if a chart of Bevel has created it without expansion. Raises ApiError."""
     name = KubeObject(planned.claim).spec.text("storageClassName")
     ref = ObjectRef("storage.k8s.io/v1", "StorageClass", name)
-    try:
-        storage_class = await client.get(ref) if name else None
-    except ApiError as error:
-        if error.status != 403:
-            raise
-        return None
-    return ref if storage_class is not None and is_fixed_chart_class(storage_class) else None
+    with suppress_status(403):
+        if name and is_fixed_chart_class(KubeObject(await client.get(ref))):
+            return ref
+    return None
 
 
 def is_fixed_chart_class(storage_class: Object) -> bool:
@@ -129,12 +126,8 @@ async def _expand_claim(client: ClusterClient, planned: PlannedClaim) -> None:
     if storage_class is not None:
         await client.patch(storage_class, ALLOW_EXPANSION)
     for pause in _PAUSES:
-        try:
+        with suppress_status(403):
             await client.patch(planned.ref, planned.size_patch)
-        except ApiError as error:
-            if error.status != 403:
-                raise
-            await asyncio.sleep(pause)
-        else:
             return
+        await asyncio.sleep(pause)
     await client.patch(planned.ref, planned.size_patch)

@@ -9,6 +9,7 @@ import yaml
 from aiohttp import web
 
 from bevel_tui import api
+from bevel_tui.clusters.connect_clusters import LOG_IN_AGAIN
 from bevel_tui.records.errors import BevelError, Code
 
 
@@ -34,5 +35,6 @@ async def test_expired_login_is_not_called_a_network_problem(tmp_path: Path) -> 
     finally:
         await runner.cleanup()
     assert refused.value.code is Code.ACCESS_DENIED
-    assert refused.value.details == ("east: access denied: Unauthorized",)
-    assert (refused.value.remedy or "").startswith("Log in again")
+    (cause,) = refused.value.details
+    assert cause.startswith("east:") and cause.endswith("Unauthorized")
+    assert refused.value.remedy == LOG_IN_AGAIN

@@ -11,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bevel_tui.plan.private_material_filter import extract, looks_private
-from bevel_tui.records.errors import BevelError
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import HandoffStep, ObjectRef
 
 PEM = "-----BEGIN EC PRIVATE KEY-----\nMHcCAQEE\n-----END EC PRIVATE KEY-----\n"
@@ -82,7 +82,7 @@ def test_private_keys_never_leave_whatever_the_list_says(private: str, kind: str
     for step in (handoff(kind, key="data"), handoff(kind, keep=("data",))):
         with pytest.raises(BevelError) as refused:
             extract(step, source(kind, data=value))
-        assert "Nothing was sent" in refused.value.message
+        assert refused.value.code is Code.STEP_FAILED
         assert "MHcCAQEE" not in str(refused.value)
 
 

@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Any
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.jobs import DENIED
 from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.platforms.common.pod_commands import PodCommand
 
@@ -17,7 +18,8 @@ async def test_a_user_without_the_rights_gets_their_names(world: Any) -> None:
     writes = world.writes()
     access = ConnectedCluster("east", "east", Path("kubeconfig"), world.clusters["east"])
     answer = await ClusterPods(world.network, {"east": access}).run(COMMAND)
-    assert answer.refused == "you do not have permission to start a pod in east: namespace alpha: create jobs.batch"
+    assert answer.problem.code == DENIED
+    assert all(fact in answer.refused for fact in ("east", "alpha", "create jobs.batch"))
     assert world.writes() == writes
 
 

@@ -8,14 +8,13 @@ so the digests cover the content of each chart, with its local subcharts. `tools
 from __future__ import annotations
 
 import json
-import threading
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache, partial
 from pathlib import Path
 
 from bevel_tui.clusters.helm.chart_archive import ArchiveSource, unpack
-from bevel_tui.clusters.helm.download import Cache, FetchError, get_with_progress
+from bevel_tui.clusters.helm.download import Cache, FetchError, OnceInThreads, get_with_progress
 from bevel_tui.records.chart_files import Tree, digest, pack
 from bevel_tui.records.errors import BevelError, Code
 
@@ -64,9 +63,8 @@ class BevelSource:
         self._file_name = f"bevel-{self._release.tag}.tgz"
         self._cache = cache
         self._report = report
-        self._cache_lock, self._download_lock = threading.Lock(), threading.Lock()
-        self._cached: Mapping[str, Tree] | None = None
-        self._downloaded: Mapping[str, Tree] | BevelError | None = None
+        self._read_cache_once = OnceInThreads(self._read_cache)
+        self._download_once = OnceInThreads(self._download)
 
     def is_cached(self) -> bool:
         """Whether the cache had the charts at the first call, which takes some milliseconds. Never waits for a download."""
@@ -77,20 +75,7 @@ class BevelSource:
         pin = self._release.charts.get(name)
         if pin is None or pin.version != version:
             raise LookupError(f"Bevel {self._release.tag} has no such chart")
-        if cached := self._read_cache_once():
-            return cached[name]
-        with self._download_lock:
-            if self._downloaded is None:
-                self._downloaded = self._download()
-        if isinstance(self._downloaded, BevelError):
-            raise self._downloaded
-        return self._downloaded[name]
-
-    def _read_cache_once(self) -> Mapping[str, Tree]:
-        with self._cache_lock:
-            if self._cached is None:
-                self._cached = self._read_cache()
-            return self._cached
+        return (self._read_cache_once() or self._download_once())[name]
 
     def _read_cache(self) -> Mapping[str, Tree]:
         """Return no charts if the file is missing or damaged, or if a chart differs."""
@@ -105,7 +90,7 @@ class BevelSource:
                 charts[name][inner_path] = content
         return charts if all(digest(charts[name]) == pin.digest for name, pin in self._release.charts.items()) else {}
 
-    def _download(self) -> Mapping[str, Tree] | BevelError:
+    def _download(self) -> Mapping[str, Tree]:
         reasons: list[str] = []
         code, message = Code.CHART_MISSING, f"The charts of Bevel {self._release.tag} could not be downloaded."
         for address in self._release.addresses:
@@ -124,7 +109,7 @@ class BevelSource:
             f"Check the connection and your proxy (HTTPS_PROXY). Or download {self._release.addresses[0]} on another "
             "machine, and specify the file with --charts."
         )
-        return BevelError(code, message, remedy=remedy, details=tuple(reasons))
+        raise BevelError(code, message, remedy=remedy, details=tuple(reasons))
 
     def _read_checked(self, archive: ArchiveSource) -> dict[str, Tree]:
         """Raises FetchError, and ValueError for the first chart that is missing or differs."""

@@ -10,16 +10,15 @@ import gzip
 import io
 import posixpath
 import tarfile
-import threading
 import zlib
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from urllib.parse import unquote, urlsplit
 
-from bevel_tui.clusters.helm.chart_folders import is_chart_named
-from bevel_tui.clusters.helm.download import FetchError
+from bevel_tui.clusters.helm.chart_folders import is_chart_named, select_chart
+from bevel_tui.clusters.helm.download import OnceInThreads
 from bevel_tui.clusters.helm.subcharts import Dependency, gather
-from bevel_tui.records.chart_files import Tree, read_archive, read_metadata
+from bevel_tui.records.chart_files import Tree, read_archive
 
 #: the source archive of Bevel v1.3.0 unpacks to 12 MB
 MAX_UNPACKED = 128 << 20
@@ -68,21 +67,12 @@ class ArchiveSource:
 
     def __init__(self, place: str, load: Callable[[], bytes]) -> None:
         self.label = f"archive:{place}"
-        self._load = load
-        self._lock = threading.Lock()
-        self._files: Files | Exception | None = None
+        self._unpack_once = OnceInThreads(lambda: unpack(load()))
 
     def read(self, name: str, version: str) -> Tree:
         """Return the chart with its local dependencies. Raises LookupError, FetchError, ValueError, OSError."""
-        other_versions: list[str] = []
-        for place, tree in self._find_charts(name):
-            chart_metadata = read_metadata(tree)
-            if chart_metadata["name"] != name:
-                continue
-            if chart_metadata["version"].removeprefix("v") == version.removeprefix("v"):
-                return gather(tree, partial(self._read_dependency, place))
-            other_versions.append(f"{place} is version {chart_metadata['version']}")
-        raise LookupError("; ".join(other_versions) or "it contains no chart with that name")
+        place, tree = select_chart(self._find_charts(name), name, version, "it contains no chart with that name")
+        return gather(tree, partial(self._read_dependency, place))
 
     def manifest(self, path: str) -> bytes:
         """Return a file of plain manifests, below the archive's top folder if it has one. Raises the errors of `read`."""
@@ -90,17 +80,6 @@ class ArchiveSource:
             if content is not None and path in (name, name.partition("/")[2]):
                 return content
         raise LookupError(f"it does not contain {path}")
-
-    def _unpack_once(self) -> Files:
-        with self._lock:
-            if self._files is None:
-                try:
-                    self._files = unpack(self._load())
-                except (FetchError, ValueError, OSError) as error:
-                    self._files = error
-            if isinstance(self._files, Exception):
-                raise self._files
-            return self._files
 
     def _find_charts(self, name: str) -> Iterator[tuple[str, Tree]]:
         """Yield the folders and packaged charts that may be the chart. A copy inside another chart comes after it."""

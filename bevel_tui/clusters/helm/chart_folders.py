@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from functools import partial
 from pathlib import Path
+from typing import TypeVar
 from urllib.parse import unquote
 
 from bevel_tui.clusters.helm.subcharts import Dependency, gather
 from bevel_tui.records.chart_files import Tree, read_archive, read_folder, read_metadata
+
+Place = TypeVar("Place", str, Path)
 
 #: where charts are searched below the given folder: in the folder itself, or at the places of a Bevel checkout
 _FOLDERS = (".", "*", "charts/*", "platforms/*/charts/*")
@@ -23,16 +26,25 @@ def is_chart_named(chart_yaml: bytes, name: str) -> bool:
     return _NAME.findall(chart_yaml) == [name.encode()]
 
 
+def select_chart(candidates: Iterable[tuple[Place, Tree]], name: str, version: str, absent: str) -> tuple[Place, Tree]:
+    """Return the first chart with this name and version. Raises LookupError with the other versions, or else `absent`."""
+    other_versions: list[str] = []
+    for place, tree in candidates:
+        chart_metadata = read_metadata(tree)
+        if chart_metadata["name"] != name:
+            continue
+        if chart_metadata["version"].removeprefix("v") == version.removeprefix("v"):
+            return place, tree
+        other_versions.append(f"{place} is version {chart_metadata['version']}")
+    raise LookupError("; ".join(other_versions) or absent)
+
+
 class FolderSource:
     """The charts below one folder. All methods block; call them in a thread."""
 
     def __init__(self, root: Path) -> None:
         self.root = root.expanduser().absolute()
-
-    @property
-    def label(self) -> str:
-        """Name of this source in events."""
-        return f"path:{self.root}"
+        self.label = f"path:{self.root}"
 
     def read(self, name: str, version: str) -> Tree:
         """Return the chart with its local dependencies.
@@ -41,24 +53,10 @@ class FolderSource:
         """
         if not self.root.is_dir():
             raise LookupError(f"{self.root} is not a folder")
-        other_versions: list[str] = []
-        for place in self._find_places(name):
-            try:
-                tree = self._load_chart(place)
-            except ValueError as error:
-                raise ValueError(f"{place}: {error}") from None
-            chart_metadata = read_metadata(tree)
-            if chart_metadata["name"] != name:
-                continue
-            if chart_metadata["version"].removeprefix("v") != version.removeprefix("v"):
-                other_versions.append(f"{place} is version {chart_metadata['version']}")
-                continue
-            return gather(tree, partial(self._read_dependency, place))
-        if other_versions:
-            raise LookupError("; ".join(other_versions))
-        raise LookupError(
-            f"{self.root} contains no chart with that name (searched in {', '.join((*_FOLDERS, '*.tgz'))})"
-        )
+        absent = f"{self.root} contains no chart with that name (searched in {', '.join((*_FOLDERS, '*.tgz'))})"
+        candidates = ((place, self._load_chart(place)) for place in self._find_places(name))
+        place, tree = select_chart(candidates, name, version, absent)
+        return gather(tree, partial(self._read_dependency, place))
 
     def manifest(self, path: str) -> bytes:
         """Return a file of plain manifests below the root. Raises LookupError if the file does not exist, OSError."""
@@ -84,9 +82,10 @@ class FolderSource:
             yielded |= paths
 
     def _load_chart(self, place: Path) -> Tree:
-        if place.is_dir():
-            return read_folder(place, root=self.root)
-        return read_archive(place.read_bytes())
+        try:
+            return read_folder(place, root=self.root) if place.is_dir() else read_archive(place.read_bytes())
+        except ValueError as error:
+            raise ValueError(f"{place}: {error}") from None
 
     def _read_dependency(self, place: Path, dependency: Dependency) -> Tree:
         """Return the chart that a ``file://`` dependency refers to. Raises LookupError."""

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import re
-import threading
+from functools import partial
 from urllib.parse import urljoin
 
 import yaml
 
-from bevel_tui.clusters.helm.download import Cache, FetchError, get, hide_credentials, sha256
+from bevel_tui.clusters.helm.download import Cache, FetchError, OnceInThreads, get, hide_credentials, sha256
 from bevel_tui.clusters.helm.subcharts import Dependency, gather
 from bevel_tui.records.chart_files import Tree, read_archive
 from bevel_tui.records.objects import JsonView
@@ -23,13 +23,8 @@ class RepositorySource:
     def __init__(self, url: str, *, cache: Cache) -> None:
         self.url = url.rstrip("/") + "/"
         self._cache = cache
-        self._lock = threading.Lock()
-        self._entries: JsonView | FetchError | None = None
-
-    @property
-    def label(self) -> str:
-        """Name of this source in events."""
-        return f"repo:{hide_credentials(self.url).rstrip('/')}"
+        self._read_index = OnceInThreads(self._download_index)
+        self.label = f"repo:{hide_credentials(self.url).rstrip('/')}"
 
     def read(self, name: str, version: str) -> Tree:
         """Return the chart.
@@ -42,19 +37,12 @@ class RepositorySource:
             raise ValueError(f"the index of {hide_credentials(self.url)} has no URL for {name} {version}")
         url = urljoin(self.url, urls[0])
         stated = _HEX.match(entry.text("digest"))
-        data = self._cache.get(stated[1]) if stated else None
-        if data is None:
-            data = get(url)
-            if stated and sha256(data) != stated[1]:
-                raise ValueError(
-                    f"{hide_credentials(url)} has digest sha256:{sha256(data)}, but the repository's index lists sha256:{stated[1]}"
-                )
-            if stated:
-                self._cache.put(stated[1], data)
-        try:
-            return gather(read_archive(data), refuse_dependency)
-        except ValueError as error:
-            raise ValueError(f"{hide_credentials(url)}: {error}") from None
+        data = self._cache.fetch(stated[1], partial(get, url)) if stated else get(url)
+        if stated and sha256(data) != stated[1]:
+            raise ValueError(
+                f"{hide_credentials(url)} has digest sha256:{sha256(data)}, but the repository's index lists sha256:{stated[1]}"
+            )
+        return read_package(data, hide_credentials(url))
 
     def _find_entry(self, name: str, version: str) -> JsonView:
         versions = self._read_index().parts(name)
@@ -65,18 +53,6 @@ class RepositorySource:
             other_versions = ", ".join(entry.text("version") for entry in versions[:8])
             raise LookupError(f"{hide_credentials(self.url)} has other versions of {name}: {other_versions}")
         raise LookupError(f"{hide_credentials(self.url)} has no chart {name}")
-
-    def _read_index(self) -> JsonView:
-        """Return the entries of the index. It is downloaded once, so that a timeout occurs once and not for each chart."""
-        with self._lock:
-            if self._entries is None:
-                try:
-                    self._entries = self._download_index()
-                except FetchError as error:
-                    self._entries = error
-            if isinstance(self._entries, FetchError):
-                raise self._entries
-            return self._entries
 
     def _download_index(self) -> JsonView:
         text = get(self.url + "index.yaml")
@@ -90,5 +66,13 @@ class RepositorySource:
         return JsonView(entries)
 
 
-def refuse_dependency(dependency: Dependency) -> Tree:
+def read_package(data: bytes, title: str) -> Tree:
+    """Return a packaged chart. Raises LookupError if it lacks a dependency, and ValueError with the `title`."""
+    try:
+        return gather(read_archive(data), _refuse_dependency)
+    except ValueError as error:
+        raise ValueError(f"{title}: {error}") from None
+
+
+def _refuse_dependency(dependency: Dependency) -> Tree:
     raise LookupError(f"the archive does not contain its dependency {dependency.name}")

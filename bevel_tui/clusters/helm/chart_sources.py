@@ -28,10 +28,12 @@ from bevel_tui.clusters.helm.download import (
     hide_credentials,
     is_allowed,
 )
+from bevel_tui.clusters.helm.generated_charts import chart_of
 from bevel_tui.clusters.helm.oci_registry import OciSource
 from bevel_tui.clusters.helm.source_chart import SourceChart
 from bevel_tui.gateways.chart_versions import CHARTS
 from bevel_tui.network.model import ChartSource
+from bevel_tui.plan.running.release_records import objects
 from bevel_tui.records.chart_files import Tree, digest
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import printable
@@ -48,8 +50,8 @@ class ChartLocation(Protocol):
     `read` blocks. It raises LookupError if the chart is missing, FetchError, ValueError, OSError.
     """
 
-    @property
-    def label(self) -> str: ...
+    #: the name of this source in events
+    label: str
 
     def read(self, name: str, version: str) -> Tree: ...
 
@@ -229,8 +231,6 @@ def _is_manifest(name: str) -> bool:
 
 def _from_manifest(source: FolderSource | ArchiveSource, name: str, version: str) -> Tree:
     """Return a chart built from a file of plain manifests. Edge Stack publishes its CRDs only as such a file."""
-    from bevel_tui.clusters.helm.generated_charts import chart_of
-    from bevel_tui.plan.running.release_records import objects
 
     try:
         return source.read(name, version)

@@ -11,6 +11,8 @@ import sys
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 
+from bevel_tui.tasks import run_tasks
+
 #: seconds between SIGTERM and SIGKILL
 GRACE = 5.0
 
@@ -101,10 +103,7 @@ async def stop(process: asyncio.subprocess.Process, *, grace: float = GRACE) -> 
 def kill(process: asyncio.subprocess.Process) -> None:
     """Send SIGKILL to a child that leads its own session, and to all processes that it started."""
     with contextlib.suppress(ProcessLookupError, PermissionError):
-        if hasattr(os, "killpg"):
-            os.killpg(process.pid, signal.SIGKILL)
-        else:
-            process.kill()
+        os.killpg(process.pid, signal.SIGKILL)
 
 
 async def reap(process: asyncio.subprocess.Process) -> None:
@@ -153,22 +152,17 @@ async def run_child(
         preexec_fn=die_with_parent,
     )
     reading = asyncio.create_task(process.communicate() if on_line is None else _read_lines(process, on_line))
-    waits: list[asyncio.Task[object]] = [reading]
-    if cancel is not None:
-        waits.append(asyncio.create_task(cancel.wait()))
-    try:
-        ended_waits, _ = await asyncio.wait(waits, timeout=limit, return_when=asyncio.FIRST_COMPLETED)
-        if not ended_waits:
-            raise TimeoutError
-        if reading not in ended_waits:
-            if stopped is not None:
-                stopped.set()
-            await stop(process)
-        out, err = await reading
-    finally:
-        for task in waits[1:]:
-            task.cancel()
-        await reap(process)
-        reading.cancel()
+    async with run_tasks(reading, (cancel or asyncio.Event()).wait()) as waits:
+        try:
+            ended_waits, _ = await asyncio.wait(waits, timeout=limit, return_when=asyncio.FIRST_COMPLETED)
+            if not ended_waits:
+                raise TimeoutError
+            if reading not in ended_waits:
+                if stopped is not None:
+                    stopped.set()
+                await stop(process)
+            out, err = await reading
+        finally:
+            await reap(process)
     code = process.returncode if process.returncode is not None else -1
     return code, out.decode(errors="replace"), (err or b"").decode(errors="replace")

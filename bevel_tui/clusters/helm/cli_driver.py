@@ -14,13 +14,13 @@ import json
 import os
 import re
 import tempfile
-import time
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from pathlib import Path
+from typing import NamedTuple
 
 from bevel_tui.clusters.helm.child_process import child_environment, run_child, scratch_prefix, write_private
-from bevel_tui.clusters.helm.driver import HelmOperation, HelmOutcome
+from bevel_tui.clusters.helm.driver import NOT_STARTED, HelmOperation, HelmOutcome, describe_render_error
 from bevel_tui.clusters.helm.error_messages import one_line, reason_of, split_stderr
 from bevel_tui.clusters.helm.temporary_kubeconfig import private_kubeconfig
 from bevel_tui.records.errors import BevelError, Code
@@ -33,8 +33,7 @@ _HIDES_NOTES = (3, 16)
 _REVISION = re.compile(r"^REVISION: (\d+)$", re.MULTILINE)
 
 
-@dataclass(frozen=True, slots=True)
-class Version:
+class Version(NamedTuple):
     """A helm binary's version."""
 
     major: int
@@ -62,7 +61,7 @@ async def read_version(binary: Path, environ: Mapping[str, str]) -> Version:
     if code != 0 or match is None:
         raise BevelError(Code.HELM_MISSING, f"{binary} is not Helm: its output is {one_line(out or err)[:200]!r}.")
     version = Version(int(match[1]), int(match[2]), int(match[3]))
-    if (version.major, version.minor) < OLDEST:
+    if version < OLDEST:
         raise BevelError(
             Code.HELM_MISSING, f"{binary} is Helm {version}, but bevel-tui requires Helm 4, or Helm 3.14 or later."
         )
@@ -90,16 +89,16 @@ class HelmCli:
 
     async def run(self, operation: HelmOperation, *, cancel: asyncio.Event | None = None) -> HelmOutcome:
         """Carry out one operation; see `HelmDriver`."""
-        began = time.monotonic()
+
         if cancel is not None and cancel.is_set():
-            return HelmOutcome(ok=False, error="cancelled before it started", reason="cancelled")
+            return NOT_STARTED
         with tempfile.TemporaryDirectory(prefix=scratch_prefix()) as name:
             folder = Path(name)
             async with private_kubeconfig(operation, folder) as kubeconfig:
                 outcome = await self._carry_out(operation, folder, kubeconfig, cancel)
                 if outcome.ok and operation.verb == "rollback":
                     outcome = replace(outcome, revision=await self._newest_revision(operation, folder, kubeconfig))
-        return replace(outcome, seconds=time.monotonic() - began)
+        return outcome
 
     async def render(self, operation: HelmOperation) -> str:
         """Return the manifests that an install would apply, hooks included. Raises BevelError(CHART_RENDER)."""
@@ -112,10 +111,7 @@ class HelmCli:
             code, out, err = await run_child([str(self.binary), *arguments], child_environment(self._environ, folder))
         if code != 0:
             error, _ = split_stderr(err)
-            raise BevelError(
-                Code.CHART_RENDER,
-                f"Chart {Path(str(operation.chart)).name} failed to render for {operation.release}: {error or one_line(err)}",
-            )
+            raise describe_render_error(operation, error or one_line(err))
         return out
 
     async def _carry_out(
@@ -147,7 +143,7 @@ class HelmCli:
         arguments: list[str] = [verb, operation.release]
         if verb in {"install", "upgrade"}:
             arguments += [str(operation.chart), *self._values_arguments(operation, folder)]
-            if (self.version.major, self.version.minor) >= _HIDES_NOTES:
+            if self.version >= _HIDES_NOTES:
                 arguments.append("--hide-notes")
             if operation.labels:
                 arguments += ["--labels", ",".join(f"{key}={value}" for key, value in operation.labels.items())]

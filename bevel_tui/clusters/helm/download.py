@@ -5,21 +5,24 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import http.client
-import os
 import ssl
-import tempfile
+import threading
 import time
 import urllib.error
 import urllib.request
 from collections.abc import Callable, Mapping
+from concurrent.futures import Future
 from email.message import Message
 from pathlib import Path
-from typing import IO, Any
+from typing import IO, Any, Generic, TypeVar
 from urllib.parse import urlsplit, urlunsplit
 
 from bevel_tui import __version__, locations
 from bevel_tui.clusters.kube import proxies
 from bevel_tui.clusters.kube.tls import client_context
+from bevel_tui.records.text.text_files import replace_file
+
+Result = TypeVar("Result")
 
 TIMEOUT = 30.0
 #: the index.yaml of a large public repository has several MiB
@@ -140,12 +143,12 @@ def get(
                 status=error.code,
                 headers=error.headers,
             ) from None
-    except urllib.error.URLError as error:
-        raise FetchError(f"{hide_credentials(url)} cannot be reached: {error.reason}") from None
+
     except http.client.IncompleteRead:
         raise FetchError(f"{hide_credentials(url)} ended the connection before the download was complete") from None
     except (OSError, ValueError, http.client.HTTPException) as error:
-        raise FetchError(f"{hide_credentials(url)} cannot be reached: {error}") from None
+        reason = error.reason if isinstance(error, urllib.error.URLError) else error
+        raise FetchError(f"{hide_credentials(url)} cannot be reached: {reason}") from None
     if len(body) > MAX_BYTES:
         raise FetchError(f"{hide_credentials(url)} is larger than {MAX_BYTES >> 20} MiB")
     return body
@@ -188,14 +191,15 @@ class Cache:
     def __init__(self, folder: Path | None = None) -> None:
         self._folder = folder
 
-    def get(self, digest: str) -> bytes | None:
-        """Return the archive with this SHA-256, or None if it is missing or damaged."""
-        data = self.read(f"sha256-{digest}.tgz")
-        return data if data is not None and sha256(data) == digest else None
-
-    def put(self, digest: str, data: bytes) -> None:
-        """Store an archive by its SHA-256."""
-        self.write(f"sha256-{digest}.tgz", data)
+    def fetch(self, digest: str, download: Callable[[], bytes]) -> bytes:
+        """Return the cached archive with this SHA-256, or else the download. The caller must refuse one that differs."""
+        name = f"sha256-{digest}.tgz"
+        data = self.read(name)
+        if data is None or sha256(data) != digest:
+            data = download()
+            if sha256(data) == digest:
+                self.write(name, data)
+        return data
 
     def read(self, name: str) -> bytes | None:
         """Return a file, or None if it cannot be read. The caller must check the content."""
@@ -209,11 +213,22 @@ class Cache:
         path = (self._folder or locations.charts()) / name
         with contextlib.suppress(OSError):
             path.parent.mkdir(parents=True, exist_ok=True)
-            handle, temporary = tempfile.mkstemp(dir=path.parent, prefix=path.name)
-            try:
-                with os.fdopen(handle, "wb") as out:
-                    out.write(data)
-                Path(temporary).replace(path)
-            except OSError:
-                Path(temporary).unlink(missing_ok=True)
-                raise
+            replace_file(path, data, is_private=True)
+
+
+class OnceInThreads(Generic[Result]):
+    """Calls `compute` once for all threads. They all get its result or its error, so that a timeout occurs only once."""
+
+    def __init__(self, compute: Callable[[], Result]) -> None:
+        self._compute = compute
+        self._lock = threading.Lock()
+        self._outcome: Future[Result] = Future()
+
+    def __call__(self) -> Result:
+        with self._lock:
+            if not self._outcome.done():
+                try:
+                    self._outcome.set_result(self._compute())
+                except Exception as error:
+                    self._outcome.set_exception(error)
+        return self._outcome.result()

@@ -13,6 +13,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Literal, Protocol
 
+from bevel_tui.records.errors import BevelError, Code
+
 Reason = Literal["render", "conflict", "pending", "hook", "silent", "api", "cancelled", "killed", "other"]
 Verb = Literal["install", "upgrade", "uninstall", "rollback"]
 
@@ -60,7 +62,15 @@ class HelmOutcome:
     error: str | None = None
     reason: Reason | None = None
     warnings: tuple[str, ...] = ()
-    seconds: float = 0.0
+
+
+NOT_STARTED = HelmOutcome(ok=False, error="cancelled before it started", reason="cancelled")
+
+
+def describe_render_error(operation: HelmOperation, reason: str) -> BevelError:
+    """Return the error of `HelmDriver.render`."""
+    chart = Path(str(operation.chart)).name
+    return BevelError(Code.CHART_RENDER, f"Chart {chart} failed to render for {operation.release}: {reason}")
 
 
 class HelmDriver(Protocol):

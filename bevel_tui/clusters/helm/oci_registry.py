@@ -8,13 +8,13 @@ from __future__ import annotations
 
 import json
 import re
+from functools import partial
 from urllib.parse import urlencode, urlsplit
 
-from bevel_tui.clusters.helm.chart_repository import refuse_dependency
+from bevel_tui.clusters.helm.chart_repository import read_package
 from bevel_tui.clusters.helm.download import Cache, FetchError, get, is_allowed, sha256
-from bevel_tui.clusters.helm.subcharts import gather
 from bevel_tui.clusters.kube.proxies import is_loopback_host
-from bevel_tui.records.chart_files import Tree, read_archive
+from bevel_tui.records.chart_files import Tree
 from bevel_tui.records.objects import JsonView
 
 _MANIFEST = "application/vnd.oci.image.manifest.v1+json"
@@ -34,32 +34,21 @@ class OciSource:
         scheme = "http" if is_loopback_host(parts.hostname or "") else "https"
         self._base = f"{scheme}://{self.host}/v2"
         self._tokens: dict[str, str] = {}
-
-    @property
-    def label(self) -> str:
-        """Name of this source in events."""
-        return f"oci://{self.host}/{self.path}".rstrip("/")
+        self.label = f"oci://{self.host}/{self.path}".rstrip("/")
 
     def read(self, name: str, version: str) -> Tree:
         """Return the chart. Raises LookupError if it does not exist, FetchError, ValueError for a damaged one."""
         repository = f"{self.path}/{name}".lstrip("/")
         # Tags cannot contain "+". Helm replaces it with "_".
         tag = version.replace("+", "_")
-        stated = _DIGEST.match(self._find_chart_layer(repository, tag, f"{self.label}/{name}:{tag}").text("digest"))
+        title = f"{self.label}/{name}:{tag}"
+        stated = _DIGEST.match(self._find_chart_layer(repository, tag, title).text("digest"))
         if stated is None:
-            raise ValueError(f"{self.label}/{name}:{tag} is not a Helm chart")
-        data = self._cache.get(stated[1])
-        if data is None:
-            data = self._get_content(repository, f"blobs/{stated[0]}")
-            if sha256(data) != stated[1]:
-                raise ValueError(
-                    f"{self.label}/{name}:{tag}: the layer has digest sha256:{sha256(data)}, not {stated[0]}"
-                )
-            self._cache.put(stated[1], data)
-        try:
-            return gather(read_archive(data), refuse_dependency)
-        except ValueError as error:
-            raise ValueError(f"{self.label}/{name}:{tag}: {error}") from None
+            raise ValueError(f"{title} is not a Helm chart")
+        data = self._cache.fetch(stated[1], partial(self._get_content, repository, f"blobs/{stated[0]}"))
+        if sha256(data) != stated[1]:
+            raise ValueError(f"{title}: the layer has digest sha256:{sha256(data)}, not {stated[0]}")
+        return read_package(data, title)
 
     def _find_chart_layer(self, repository: str, tag: str, title: str) -> JsonView:
         """The layer is empty if the artifact is no chart."""

@@ -18,7 +18,6 @@ from bevel_tui.clusters.helm.private_copy import corrected_content, prepare
 from bevel_tui.clusters.helm.source_chart import SourceChart
 from bevel_tui.network.model import Charts, ChartSource
 from bevel_tui.records.chart_files import digest
-from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ReleaseStep
@@ -29,8 +28,7 @@ class ReleaseCharts:
 
     `ledger` and `gateways` are the sources from the command line, `preset` those from the preset. `simulated` says for
     each cluster, by name, whether it is simulated. `manifests` returns the manifests that a step's chart renders, in
-    reduced form (`plan.chart_manifests`). `placeholders` requests placeholders for all releases; clusters that are not
-    simulated refuse them.
+    reduced form (`plan.chart_manifests`).
     """
 
     def __init__(
@@ -41,7 +39,6 @@ class ReleaseCharts:
         ledger: ChartSource | None = None,
         gateways: ChartSource | None = None,
         preset: Charts | None = None,
-        placeholders: bool = False,
         locator: ChartLocator | None = None,
     ) -> None:
         self._manifests = manifests
@@ -49,7 +46,7 @@ class ReleaseCharts:
         self._override = {"ledger": ledger, "gateways": gateways}
         preset = preset or Charts()
         self._preset = {"ledger": preset.ledger, "gateways": preset.gateways}
-        self._placeholders = placeholders
+
         self._locator = locator or ChartLocator()
         self._keeps_placeholders = False
         self._patched_digests: dict[tuple[str, tuple[str, ...]], str] = {}
@@ -64,8 +61,7 @@ class ReleaseCharts:
 
     def uses_cache(self, step: ReleaseStep) -> bool:
         """Whether a release on a simulated cluster gets Bevel's cached chart in place of a placeholder."""
-        wants_placeholder = self._placeholders or self._keeps_placeholders
-        if step.origin != "ledger" or wants_placeholder or self._choose(step) != "placeholder":
+        if step.origin != "ledger" or self._keeps_placeholders or self._choose(step) != "placeholder":
             return False
         return step.chart in bevel_release.load_release().charts and self._locator.bevel.is_cached()
 
@@ -74,21 +70,13 @@ class ReleaseCharts:
         return choose(override=self._override[step.origin], preset=self._preset[step.origin], simulated=simulated)
 
     async def chart(self, step: ReleaseStep) -> SourceChart:
-        """Return the chart of a release. Raises BevelError: CHART_MISSING, CHART_DIFFERS, STAND_IN_REFUSED."""
+        """Return the chart of a release. Raises BevelError: CHART_MISSING, CHART_DIFFERS."""
         if step.origin == "own":
             return chart_of(step.chart, step.chart_version, self._manifests(step), origin="own")
-        choice: Choice = "placeholder" if self._placeholders else self._choose(step)
-        if self.uses_cache(step):
-            choice = "public"
-        if choice != "placeholder":
-            return await self._locator.find(step.chart, step.chart_version, choice)
-        if not self._simulated.get(step.cluster, False):
-            raise BevelError(
-                Code.STAND_IN_REFUSED,
-                f"Release {step.namespace}/{step.release} would use a placeholder chart in cluster {step.cluster}, "
-                "which is not simulated.",
-            )
-        return chart_of(step.chart, step.chart_version, self._manifests(step))
+        choice: Choice = "public" if self.uses_cache(step) else self._choose(step)
+        if choice == "placeholder":
+            return chart_of(step.chart, step.chart_version, self._manifests(step))
+        return await self._locator.find(step.chart, step.chart_version, choice)
 
     async def locate(self, step: ReleaseStep) -> LocatedChart:
         """Find the chart of a release. Raises the same errors as `chart`."""

@@ -17,12 +17,10 @@ import importlib.metadata
 import importlib.util
 import json
 import os
-import time
 from collections.abc import Mapping
 from dataclasses import replace
-from pathlib import Path
 
-from bevel_tui.clusters.helm.driver import HelmOperation, HelmOutcome, Reason
+from bevel_tui.clusters.helm.driver import NOT_STARTED, HelmOperation, HelmOutcome, Reason, describe_render_error
 from bevel_tui.clusters.helm.error_messages import one_line, reason_of, split_stderr
 from bevel_tui.clusters.helm.sdk_process import SdkProcess, SdkProcesses
 from bevel_tui.clusters.helm.temporary_kubeconfig import private_kubeconfig
@@ -53,9 +51,9 @@ class HelmWorker:
 
     async def run(self, operation: HelmOperation, *, cancel: asyncio.Event | None = None) -> HelmOutcome:
         """Carry out one operation; see `HelmDriver`. Raises BevelError(HELM_MISSING) if the SDK cannot be loaded."""
-        began = time.monotonic()
+
         if cancel is not None and cancel.is_set():
-            return HelmOutcome(ok=False, error="cancelled before it started", reason="cancelled")
+            return NOT_STARTED
         request = {
             "verb": operation.verb,
             "release": operation.release,
@@ -73,7 +71,7 @@ class HelmWorker:
                 process, {**request, "kubeconfig": str(kubeconfig)}, cancel
             )
         outcome = _describe_outcome(reply, is_cancelled=cancel is not None and cancel.is_set(), is_killed=killed)
-        return replace(outcome, warnings=warnings, seconds=time.monotonic() - began)
+        return replace(outcome, warnings=warnings)
 
     async def render(self, operation: HelmOperation) -> str:
         """Return the manifests that an install would apply, hooks included. Raises BevelError(CHART_RENDER)."""
@@ -87,17 +85,11 @@ class HelmWorker:
         }
         async with self._processes.use() as process:
             reply, warnings, _ = await self._ask_process(process, request, None)
-        if reply is not None and reply["ok"]:
-            return str(reply["manifest"])
-        error = (
-            one_line(reply["error"])
-            if reply is not None
-            else "; ".join(warnings) or "the Helm process exited unexpectedly"
-        )
-        raise BevelError(
-            Code.CHART_RENDER,
-            f"Chart {Path(str(operation.chart)).name} failed to render for {operation.release}: {error}",
-        )
+        if reply is None:
+            raise describe_render_error(operation, "; ".join(warnings) or "the Helm process exited unexpectedly")
+        if not reply["ok"]:
+            raise describe_render_error(operation, one_line(reply["error"]))
+        return reply.text("manifest")
 
     async def _ask_process(
         self, process: SdkProcess, request: Mapping[str, object], cancel: asyncio.Event | None

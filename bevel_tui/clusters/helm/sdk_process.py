@@ -14,9 +14,9 @@ import tempfile
 from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager
 from pathlib import Path
-from typing import Any
 
 from bevel_tui.clusters.helm.child_process import GRACE, child_environment, die_with_parent, kill, reap, scratch_prefix
+from bevel_tui.tasks import gather_or_stop, run_tasks
 
 #: seconds until an unused process ends
 IDLE = 5.0
@@ -69,12 +69,9 @@ class SdkProcess:
         stdin, stdout, stderr = self._process.stdin, self._process.stdout, self._process.stderr
         if stdin is None or stdout is None or stderr is None:
             raise RuntimeError("the worker was started without pipes")
-        reading = asyncio.gather(stdout.readline(), _read_until_end(stderr))
-        waits: list[asyncio.Future[Any]] = [reading]
-        if cancel is not None:
-            waits.append(asyncio.create_task(cancel.wait()))
+        reading = asyncio.create_task(gather_or_stop(stdout.readline(), _read_until_end(stderr)))
         killed = False
-        try:
+        async with run_tasks(reading, (cancel or asyncio.Event()).wait()) as waits:
             await _send(stdin, request)
             await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
             is_cancelled = not reading.done()
@@ -87,9 +84,6 @@ class SdkProcess:
             reply, output = await reading
             self.is_reusable = not is_cancelled and b'"ok": true' in reply[:16]
             return reply, output, killed
-        finally:
-            for wait in waits:
-                wait.cancel()
 
     async def end(self) -> None:
         """End the process and wait for it. Its folder is removed."""

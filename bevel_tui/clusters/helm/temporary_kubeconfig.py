@@ -24,6 +24,7 @@ from bevel_tui.clusters.kube.contexts import kubeconfig_paths
 from bevel_tui.clusters.kube.credentials import Credentials, find_credentials
 from bevel_tui.clusters.kube.exec_plugins import Credential
 from bevel_tui.records.errors import BevelError
+from bevel_tui.tasks import run_tasks
 
 _VERSION = "client.authentication.k8s.io/v1"
 _IMPERSONATION = ("as", "as-uid", "as-groups", "as-user-extra")
@@ -67,7 +68,7 @@ async def _serve_credentials(credentials: Credentials, folder: Path) -> AsyncIte
     # client-go keeps a plugin's answer by its arguments, and a process of the SDK serves several contexts
     paths = [folder / f"{name}-{secrets.token_hex(4)}" for name in ("questions", "answers")]
     loop, questions = asyncio.get_running_loop(), asyncio.StreamReader()
-    with contextlib.ExitStack() as stack:
+    async with contextlib.AsyncExitStack() as stack:
         for path in paths:
             os.mkfifo(path, 0o600)
             stack.callback(path.unlink, missing_ok=True)
@@ -75,9 +76,7 @@ async def _serve_credentials(credentials: Credentials, folder: Path) -> AsyncIte
         asked, answered = (stack.enter_context(path.open("r+b", buffering=0)) for path in paths)
         reading, _ = await loop.connect_read_pipe(lambda: asyncio.StreamReaderProtocol(questions), asked)
         stack.callback(reading.close)
-        stack.callback(
-            asyncio.create_task(_answer(questions, answered, credentials), name="credentials for Helm").cancel
-        )
+        await stack.enter_async_context(run_tasks(_answer(questions, answered, credentials)))
         arguments = ["-I", "-S", "-c", _ASK, *map(str, paths)]
         yield {"apiVersion": _VERSION, "command": sys.executable, "args": arguments, "interactiveMode": "Never"}
 

@@ -5,7 +5,9 @@ Servers report many passing faults as status 500 with a text, and Helm reports o
 
 from __future__ import annotations
 
+import contextlib
 import re
+from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from bevel_tui.records.errors import BevelError, Code
@@ -79,3 +81,13 @@ class ApiError(Exception):
         if self.status in {401, 403}:
             return "expired" if self.status == 401 else "denied"
         return "untrusted" if self.reason == UNTRUSTED else "unreachable"
+
+
+@contextlib.contextmanager
+def suppress_status(*statuses: int) -> Iterator[None]:
+    """Like `contextlib.suppress`, for an ApiError with one of these HTTP statuses."""
+    try:
+        yield
+    except ApiError as error:
+        if error.status not in statuses:
+            raise

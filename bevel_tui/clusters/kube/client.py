@@ -16,7 +16,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Literal
 
 from bevel_tui.clusters.kube import exec_streams, port_forward, transport
-from bevel_tui.clusters.kube.api_errors import AccessError, ApiError
+from bevel_tui.clusters.kube.api_errors import AccessError, ApiError, suppress_status
 from bevel_tui.clusters.kube.contexts import read
 from bevel_tui.clusters.kube.credentials import Credentials, load_credentials
 from bevel_tui.clusters.kube.exec_streams import ExecStream
@@ -36,8 +36,10 @@ __all__ = ["ApiError", "KubeClient"]
 Objects = list[MutableObject]
 #: the namespace and the name of an object
 Key = tuple[str | None, str]
+Change = Literal["ADDED", "MODIFIED", "DELETED", "SYNCED"]
 WatchEvent = tuple[Literal["ADDED", "MODIFIED", "DELETED"], MutableObject]
 PatchType = Literal["merge", "json", "strategic", "apply"]
+Propagation = Literal["Background", "Foreground", "Orphan"]
 _PATCH = {
     "merge": "application/merge-patch+json",
     "json": "application/json-patch+json",
@@ -92,11 +94,10 @@ class KubeClient(Transport):
         if verify:
             try:
                 await client.version()
-            except ApiError as error:
+            except BaseException as error:  # also a cancellation: the caller never gets the client to close it
                 await client.close()
-                raise client.unusable(error) from None
-            except BaseException:  # also a cancellation: the caller never gets the client to close it
-                await client.close()
+                if isinstance(error, ApiError):
+                    raise client.unusable(error) from None
                 raise
         return client
 
@@ -133,13 +134,10 @@ class KubeClient(Transport):
 
     async def get(self, ref: ObjectRef) -> MutableObject | None:
         """Return an object, or None if the object, its namespace or its kind does not exist."""
-        try:
+        with suppress_status(404):
             answer: MutableObject = await self.request("GET", await self.path(ref))
-        except ApiError as error:
-            if error.status == 404:
-                return None
-            raise
-        return answer
+            return answer
+        return None
 
     async def list(
         self,
@@ -199,7 +197,7 @@ class KubeClient(Transport):
         self,
         ref: ObjectRef,
         *,
-        propagation: Literal["Background", "Foreground", "Orphan"] = "Background",
+        propagation: Propagation = "Background",
         uid: str | None = None,
         version: str | None = None,
     ) -> bool:
@@ -207,13 +205,10 @@ class KubeClient(Transport):
         body: dict[str, object] = {"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": propagation}
         if uid or version:
             body["preconditions"] = {key: value for key, value in (("uid", uid), ("resourceVersion", version)) if value}
-        try:
+        with suppress_status(404):
             await self.request("DELETE", await self.path(ref), body=body, look=partial(self._find_deleted, ref, uid))
-        except ApiError as error:
-            if error.status == 404:
-                return False
-            raise
-        return True
+            return True
+        return False
 
     async def _find_written(self, obj: Object, *, is_whole: bool = False) -> MutableObject | None:
         """Return the stored object if it has all that `obj` has; with `is_whole`, also nothing else."""
@@ -251,16 +246,12 @@ class KubeClient(Transport):
         query |= {"sinceSeconds": str(since)} if since else {}
         query |= {"limitBytes": str(size)} if size else {}
         query |= {"timestamps": "true"} if timestamps else {}
-        try:
+        with suppress_status(400, 404):
             text = await self.request("GET", f"/api/v1/namespaces/{namespace}/pods/{pod}/log", query=query, raw=True)
-        except ApiError as error:
-            if error.status in {400, 404}:
-                return ()
-            raise
-        # A kubelet that has already removed the container returns this text with status 200.
-        if str(text).startswith("unable to retrieve container logs for "):
-            return ()
-        return tuple(str(text).splitlines())
+            # A kubelet that has already removed the container returns this text with status 200.
+            if not text.startswith("unable to retrieve container logs for "):
+                return tuple(text.splitlines())
+        return ()
 
     async def follow_logs(
         self, namespace: str, pod: str, container: str, *, tail: int = 50, timestamps: bool = False
@@ -305,7 +296,7 @@ class KubeClient(Transport):
         labels: str | None = None,
         fields: str | None = None,
         metadata_only: bool = False,
-    ) -> AsyncIterator[tuple[Literal["ADDED", "MODIFIED", "DELETED", "SYNCED"], MutableObject]]:
+    ) -> AsyncIterator[tuple[Change, MutableObject]]:
         """Yield all existing objects of a kind as ADDED, then SYNCED once, then every change without end.
 
         With `metadata_only` the server sends only ``metadata``, so that no values of Secrets are transferred.

@@ -13,9 +13,9 @@ import functools
 import os
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from bevel_tui import locations
 from bevel_tui.records.errors import BevelError, Code
@@ -23,6 +23,9 @@ from bevel_tui.records.objects import JsonView
 from bevel_tui.records.preset_problem import printable
 from bevel_tui.records.text.bounded_parsers import TooComplexError, check_yaml
 from bevel_tui.records.text.text_files import NotTextError, read_text
+
+#: the section of an entry (``clusters``, ``users``, ``contexts``), and its name
+EntryKey = tuple[str, str]
 
 #: keys whose values are paths relative to the kubeconfig that holds them
 _PATHS = {"clusters": ("certificate-authority",), "users": ("client-certificate", "client-key", "tokenFile")}
@@ -78,6 +81,21 @@ class Context:
     insecure: bool = False
 
 
+class ContextChoice(NamedTuple):
+    """A context of a kubeconfig. `kubeconfig` is its file; None: the files of the command."""
+
+    context: str
+    kubeconfig: str | None = None
+
+    @classmethod
+    def to(cls, context: str, kubeconfig: str | None) -> ContextChoice:
+        """Return the same way for the same file, whether it is named or the default."""
+        if not kubeconfig:
+            return cls(context)
+        path = Path(kubeconfig).expanduser().absolute()
+        return cls(context) if kubeconfig_paths() == (path,) else cls(context, str(path))
+
+
 @dataclass(frozen=True, slots=True)
 class ShadowedContext:
     """A context that merging changes or breaks.
@@ -105,18 +123,15 @@ _NO_CONTEXTS = (
 
 @dataclass(frozen=True, slots=True)
 class Kubeconfig:
-    """A merged kubeconfig. `document` is the merged tree with absolute paths, `files` are the files that were read.
-
-    `sources` has the file of each entry, by section (``clusters``, ``users``, ``contexts``) and name.
-    """
+    """A merged kubeconfig. `files` are the files that were read."""
 
     files: tuple[Path, ...]
     current: str | None
     contexts: tuple[Context, ...]
-    document: dict[str, Any] = field(repr=False)
-    sources: Mapping[tuple[str, str], Path] = field(default_factory=dict, repr=False)
-    #: each entry by section and name
-    entries: Mapping[tuple[str, str], dict[str, Any]] = field(default_factory=dict, repr=False)
+    #: the file of each entry
+    sources: Mapping[EntryKey, Path] = field(repr=False)
+    #: the `cluster`, `user` or `context` of each entry, with absolute paths
+    entries: Mapping[EntryKey, JsonView] = field(repr=False)
     #: contexts that merging changes
     hidden: tuple[ShadowedContext, ...] = ()
     #: the argument of `read`
@@ -152,18 +167,15 @@ class Kubeconfig:
             return f"the user {context.user!r}, which is missing"
         return None
 
-    def only(self, name: str) -> Kubeconfig:
-        """Return this kubeconfig with one context, its cluster and its user.
+    def list_choices(self) -> list[ContextChoice]:
+        """Return all contexts. Those that another file of $KUBECONFIG hides, as the files of k3s do, name their file."""
+        hidden = dict.fromkeys(ContextChoice(context.name, str(context.file)) for context in self.hidden)
+        return [*(ContextChoice(context.name) for context in self.contexts), *hidden]
 
-        With hundreds of contexts, copying all is slow. Raises BevelError(CONTEXT_UNKNOWN).
-        """
-        context = self.context(name)
-        entry_names = {"contexts": context.name, "clusters": context.cluster, "users": context.user}
-        document = {
-            **self.document,
-            **{key[0]: [self.entries[key]] if key in self.entries else [] for key in entry_names.items()},
-        }
-        return replace(self, current=name, contexts=(context,), document=document, hidden=())
+    @property
+    def users(self) -> dict[str, JsonView]:
+        """The users by their names."""
+        return {name: user for (section, name), user in self.entries.items() if section == "users"}
 
 
 def kubeconfig_paths(explicit: str | None = None) -> tuple[Path, ...]:
@@ -186,9 +198,8 @@ def read(explicit: str | None = None) -> Kubeconfig:
 
     Missing files of the $KUBECONFIG list are skipped; a missing explicit file is an error.
     """
-    merged: dict[str, Any] = {"apiVersion": "v1", "kind": "Config", "clusters": [], "users": [], "contexts": []}
-    sources: dict[tuple[str, str], Path] = {}
-    first_entries: dict[tuple[str, str], dict[str, Any]] = {}
+    sources: dict[EntryKey, Path] = {}
+    entries: dict[EntryKey, JsonView] = {}
     hidden: list[ShadowedContext] = []
     files: list[Path] = []
     current: str | None = None
@@ -199,21 +210,16 @@ def read(explicit: str | None = None) -> Kubeconfig:
         files.append(path)
         current = current or document.get("current-context") or None
         file_entries = {
-            (section, entry["name"]): _make_paths_absolute(entry, section, path)
+            (section, name): _make_paths_absolute(body, section, path)
             for section in _BODIES
-            for entry in _read_entries(document, section, path)
+            for name, body in _read_entries(document, section, path).items()
         }
-        for key, entry in file_entries.items():
-            if key not in first_entries:
-                first_entries[key] = entry
-                sources[key] = path
-                merged[key[0]].append(entry)
-        hidden += _find_hidden_contexts(file_entries, first_entries, sources, path)
-    if current:
-        merged["current-context"] = current
-    return Kubeconfig(
-        tuple(files), current, _build_contexts(merged, sources), merged, sources, first_entries, tuple(hidden), explicit
-    )
+        for key, body in file_entries.items():
+            if key not in entries:
+                entries[key], sources[key] = body, path
+        hidden += _find_hidden_contexts(file_entries, entries, sources, path)
+    contexts = tuple(_build_context(key[1], entries, sources[key]) for key in entries if key[0] == "contexts")
+    return Kubeconfig(tuple(files), current, contexts, sources, entries, tuple(hidden), explicit)
 
 
 def explain_missing_contexts(explicit: str | None = None) -> BevelError:
@@ -226,16 +232,15 @@ def explain_missing_contexts(explicit: str | None = None) -> BevelError:
 
 
 def _find_hidden_contexts(
-    file_entries: Mapping[tuple[str, str], dict[str, Any]],
-    first_entries: Mapping[tuple[str, str], dict[str, Any]],
-    sources: Mapping[tuple[str, str], Path],
+    file_entries: Mapping[EntryKey, JsonView],
+    first_entries: Mapping[EntryKey, JsonView],
+    sources: Mapping[EntryKey, Path],
     path: Path,
 ) -> Iterator[ShadowedContext]:
-    for (section, name), entry in file_entries.items():
+    for (section, name), body in file_entries.items():
         if section != "contexts":
             continue
-        body = entry["context"]
-        for key in ((section, name), ("clusters", body.get("cluster") or ""), ("users", body.get("user") or "")):
+        for key in ((section, name), ("clusters", body.text("cluster")), ("users", body.text("user"))):
             if key in file_entries and file_entries[key] != first_entries[key]:
                 yield ShadowedContext(name, path, *key, sources[key])
                 break
@@ -339,12 +344,12 @@ def yaml_loader() -> Any:
     return Loader
 
 
-def _read_entries(document: JsonView, section: str, path: Path) -> list[dict[str, Any]]:
+def _read_entries(document: JsonView, section: str, path: Path) -> dict[str, JsonView]:
     entries = document.get(section) or []
     body = _BODIES[section]
     if not isinstance(entries, list):
         raise BevelError(Code.KUBECONFIG, f"The file {path} is not a kubeconfig: {section} is not a list.")
-    entries_by_name: dict[str, dict[str, Any]] = {}
+    entries_by_name: dict[str, JsonView] = {}
     for entry in entries:
         name = entry.get("name") or "" if isinstance(entry, dict) else None
         if not isinstance(name, str):
@@ -359,8 +364,9 @@ def _read_entries(document: JsonView, section: str, path: Path) -> list[dict[str
                 f"The kubeconfig {path} has two entries named {name!r} in {section}, which kubectl does not accept.",
                 remedy="Rename or delete one of them.",
             )
-        entries_by_name[name] = {**entry, "name": name}
-    return [entry for name, entry in entries_by_name.items() if name]  # an entry without a name cannot be referred to
+        entries_by_name[name] = JsonView(entry).part(body)
+    entries_by_name.pop("", None)  # an entry without a name cannot be referred to
+    return entries_by_name
 
 
 def _find_wrong_types(value: object, expected: object, key: str = "") -> Iterator[tuple[str, str]]:
@@ -383,8 +389,7 @@ def _find_wrong_types(value: object, expected: object, key: str = "") -> Iterato
             yield key, "mapping"
 
 
-def _make_paths_absolute(entry: Mapping[str, object], section: str, path: Path) -> dict[str, Any]:
-    stated = JsonView(entry).part(_BODIES[section])
+def _make_paths_absolute(stated: JsonView, section: str, path: Path) -> JsonView:
     body, base = dict(stated.json), path.absolute().parent
     for key in _PATHS.get(section, ()):
         if stated.flag(key):
@@ -392,24 +397,18 @@ def _make_paths_absolute(entry: Mapping[str, object], section: str, path: Path) 
     command = stated.text("exec", "command")
     if os.sep in command and not Path(command).is_absolute():
         body["exec"] = {**body["exec"], "command": str(base / command)}
-    return {"name": entry["name"], _BODIES[section]: body}
+    return JsonView(body)
 
 
-def _build_contexts(merged: dict[str, Any], sources: Mapping[tuple[str, str], Path]) -> tuple[Context, ...]:
-    clusters = {entry["name"]: entry["cluster"] for entry in merged["clusters"]}
-    contexts = []
-    for entry in merged["contexts"]:
-        body = JsonView(entry["context"])
-        cluster = JsonView(clusters.get(body.get("cluster")))
-        contexts.append(
-            Context(
-                name=entry["name"],
-                cluster=body.text("cluster"),
-                user=body.text("user"),
-                server=cluster.text("server"),
-                namespace=body.get("namespace"),
-                file=sources["contexts", entry["name"]],
-                insecure=cluster.flag("insecure-skip-tls-verify"),
-            )
-        )
-    return tuple(contexts)
+def _build_context(name: str, entries: Mapping[EntryKey, JsonView], file: Path) -> Context:
+    body = entries["contexts", name]
+    cluster = JsonView(entries.get(("clusters", body.text("cluster"))))
+    return Context(
+        name=name,
+        cluster=body.text("cluster"),
+        user=body.text("user"),
+        server=cluster.text("server"),
+        namespace=body.get("namespace"),
+        file=file,
+        insecure=cluster.flag("insecure-skip-tls-verify"),
+    )

@@ -11,7 +11,7 @@ from collections import defaultdict
 from collections.abc import AsyncIterator, Awaitable, Callable, Hashable
 from dataclasses import replace
 from functools import cached_property, partial
-from typing import Any, NamedTuple, TypeVar, cast
+from typing import Any, NamedTuple, TypeGuard, TypeVar, cast
 
 from bevel_tui.clusters.kube.client import ApiError, Key, KubeClient, Objects, Selection, WatchEvent, identify
 from bevel_tui.clusters.remembered_answers import forget_answers, get_remembered_answers
@@ -61,19 +61,23 @@ class DeduplicatingClient(KubeClient):
         return None if item is None else _restore(item)
 
     async def _list(self, selection: Selection) -> tuple[Objects, str]:
-        send, namespace = partial(super()._list, selection), selection.namespace
         if selection.is_metadata_only or get_remembered_answers() is None:
-            return await send()
+            return await super()._list(selection)
+        kept, namespace = await self.remember_list(selection), selection.namespace
+        items = [item for (place, _), item in kept.items.items() if not namespace or place in (None, namespace)]
+        return list(map(_restore, items)), kept.version
+
+    async def remember_list(self, selection: Selection) -> _KeptList:
+        """Read a list for later callers, without the cost of a copy of its objects. Raises ApiError."""
+        send = partial(super()._list, selection)
 
         async def read() -> _KeptList:
             items, version = await send()
             return _KeptList({identify(item): marshal.dumps(item) for item in items}, version)
 
-        kept = await self._find_list(selection)
-        if kept is None:
-            kept = await self._ask_once(selection, read)
-        items = [item for (place, _), item in kept.items.items() if not namespace or place in (None, namespace)]
-        return list(map(_restore, items)), kept.version
+        if kept := await self._find_list(selection):
+            return kept
+        return await self._ask_once(selection, read)
 
     async def _follow(self, selection: Selection, version: str) -> AsyncIterator[WatchEvent]:
         async for event in super()._follow(selection, version):
@@ -113,7 +117,7 @@ class DeduplicatingClient(KubeClient):
         return cast("T", answer)
 
 
-def is_remembering(client: object) -> bool:
+def is_remembering(client: object) -> TypeGuard[DeduplicatingClient]:
     """Whether it pays to ask this client early. Programs may bring their own clients, which remember nothing."""
     return isinstance(client, DeduplicatingClient) and get_remembered_answers() is not None
 

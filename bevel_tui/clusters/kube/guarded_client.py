@@ -5,8 +5,7 @@ Jobs, pods, workloads and other objects that a deployment creates again need no 
 
 from __future__ import annotations
 
-from typing import Literal
-
+from bevel_tui.clusters.kube.client import Propagation
 from bevel_tui.clusters.kube.deduplicating_client import DeduplicatingClient
 from bevel_tui.records.kubernetes.permit import require_permit
 from bevel_tui.records.network_record import FOUNDING_SUFFIX
@@ -34,7 +33,7 @@ class GuardedClient(DeduplicatingClient):
         self,
         ref: ObjectRef,
         *,
-        propagation: Literal["Background", "Foreground", "Orphan"] = "Background",
+        propagation: Propagation = "Background",
         uid: str | None = None,
         version: str | None = None,
     ) -> bool:

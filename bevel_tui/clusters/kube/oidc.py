@@ -90,20 +90,11 @@ async def _request_tokens(config: Mapping[str, str]) -> JsonView:
 async def _request_json(
     tls: ssl.SSLContext, url: str, form: Mapping[str, str] | None = None, headers: Mapping[str, str] | None = None
 ) -> JsonView:
-    import aiohttp
-
     if not url.startswith("https://") and not proxies.is_loopback(url):
         raise ValueError(f"{url} is not https")
-    proxy = proxies.of_environment(url)
-    async with (
-        aiohttp.ClientSession(
-            connector=proxies.make_connector(proxy, tls=tls),
-            timeout=aiohttp.ClientTimeout(total=_PATIENCE),
-            raise_for_status=True,
-            headers=headers,
-        ) as session,
-        session.request("GET" if form is None else "POST", url, data=form, proxy=proxies.for_request(proxy)) as answer,
-    ):
+    method = "GET" if form is None else "POST"
+    async with proxies.send_request(method, url, tls, _PATIENCE, data=form, headers=headers) as answer:
+        answer.raise_for_status()
         document = await answer.json(content_type=None)
         if not isinstance(document, dict):
             raise TypeError("its response is not a JSON object")

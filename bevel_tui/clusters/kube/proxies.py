@@ -7,10 +7,11 @@ addresses never use a proxy, NO_PROXY accepts networks (10.0.0.0/8) and ports, a
 
 from __future__ import annotations
 
+import contextlib
 import ipaddress
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import AsyncIterator, Mapping
 from typing import TYPE_CHECKING, Any
 from urllib.parse import unquote, urlsplit
 
@@ -100,6 +101,21 @@ def make_connector(
         limit=0,
         ssl=_expect_server_name(tls, server_name) if server_name else tls,
     )
+
+
+@contextlib.asynccontextmanager
+async def send_request(
+    method: str, url: str, tls: ssl.SSLContext, seconds: float, **options: Any
+) -> AsyncIterator[aiohttp.ClientResponse]:
+    """Send one request through the environment's proxy. The `options` are aiohttp's, and so are the errors."""
+    import aiohttp
+
+    proxy, timeout = of_environment(url), aiohttp.ClientTimeout(total=seconds)
+    async with (
+        aiohttp.ClientSession(connector=make_connector(proxy, tls=tls), timeout=timeout) as session,
+        session.request(method, url, proxy=for_request(proxy), **options) as response,
+    ):
+        yield response
 
 
 def dial(proxy: str, host: str, port: int, *, timeout: float) -> socket.socket:

@@ -172,9 +172,7 @@ class Transport:
             raise ApiError(401, "Unauthorized", " ".join((error.message, *error.details)), login=error) from None
 
     def _build_url(self, path: str, query: Sequence[tuple[str, str]]) -> str:
-        if not query:
-            return f"{self.server}{path}"
-        return f"{self.server}{path}?{urlencode(query)}"
+        return f"{self.server}{path}?{urlencode(query)}" if query else f"{self.server}{path}"
 
     def _build_headers(self, credential: Credential) -> CIMultiDict[str]:
         from multidict import CIMultiDict

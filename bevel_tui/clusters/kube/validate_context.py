@@ -51,8 +51,8 @@ def find_usable_entry(kubeconfig: Kubeconfig, name: str) -> ContextEntry:
             remedy="Add it to the kubeconfig, or correct the context: "
             f"kubectl config set-context {quoted(name)} --cluster=... --user=...",
         )
-    cluster = JsonView(kubeconfig.entries["clusters", context.cluster]).part("cluster")
-    user = JsonView(kubeconfig.entries.get(("users", context.user))).part("user")
+    cluster = kubeconfig.entries["clusters", context.cluster]
+    user = JsonView(kubeconfig.entries.get(("users", context.user)))
     for kind, entry_name, reasons in (
         ("user", context.user, _check_user(user)),
         ("cluster", context.cluster, _check_cluster(cluster)),

@@ -13,6 +13,7 @@ from datetime import datetime
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.local.configuration import render_corefile
 from bevel_tui.clusters.local_networks import LocalNetwork, locate_kubeconfig, name_context
+from bevel_tui.clusters.stop_pause_retry import limit_time
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.readiness import judge_readiness
 from bevel_tui.records.objects import KubeObject, Pod
@@ -48,14 +49,12 @@ async def configure_dns(local: LocalNetwork, cluster: str) -> bool:
 async def wait_for_pods(local: LocalNetwork, cluster: str, node_start: str) -> None:
     """Wait until the lasting pods are ready. `node_start` is a time in ISO 8601. The deployment explains pods that stay away."""
     since = datetime.fromisoformat(node_start).replace(microsecond=0)
-    async with await _connect(local, cluster) as client:
-        with suppress(TimeoutError):
-            async with asyncio.timeout(_PATIENCE):
-                while True:
-                    await asyncio.sleep(_PAUSE)
-                    with suppress(ApiError):
-                        if has_started([Pod(obj) for obj in await client.list("v1", "Pod", None)], since):
-                            return
+    async with await _connect(local, cluster) as client, limit_time(_PATIENCE):
+        while True:
+            await asyncio.sleep(_PAUSE)
+            with suppress(ApiError):
+                if has_started([Pod(obj) for obj in await client.list("v1", "Pod", None)], since):
+                    return
 
 
 def has_started(pods: Sequence[Pod], node_start: datetime) -> bool:

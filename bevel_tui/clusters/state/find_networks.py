@@ -6,42 +6,37 @@ they agree on the identities of its clusters.
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Iterable, Mapping, Sequence
-from contextlib import nullcontext
+from contextlib import nullcontext, suppress
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
-from bevel_tui.clusters.connect_clusters import connect_client
+from bevel_tui.clusters.connect_clusters import SANDBOX_DESCRIPTION, connect_client
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube import contexts, logins
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.state import inventory, recorded_state
-from bevel_tui.clusters.state.recorded_state import StoredHistory
+from bevel_tui.clusters.kube.contexts import ContextChoice
+from bevel_tui.clusters.kube.deduplicating_client import is_remembering
+from bevel_tui.clusters.state.recorded_state import read_history
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.plan.running import cluster_identities
+from bevel_tui.plan.running.stored_records import NETWORK_KEY, StoredHistory, group_records, recall_network, recall_uids
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.tasks import gather_or_stop
 
 #: seconds for one context to respond
 _PATIENCE = 10.0
-
-
-class ContextLocation(NamedTuple):
-    """A context. `kubeconfig` is set if the merged kubeconfig hides the context behind another one of its name."""
-
-    context: str
-    kubeconfig: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class RecordCopy:
     """The records of a network in one cluster. `cluster` is the network's name for it; empty if no record tells."""
 
-    place: ContextLocation
+    place: ContextChoice
     uid: str
     cluster: str
     history: StoredHistory
@@ -49,7 +44,7 @@ class RecordCopy:
     @property
     def recorded_uids(self) -> Mapping[str, str]:
         """The identities of the network's clusters, by their names."""
-        return recorded_state.recall_uids({"": self.history})
+        return recall_uids({"": self.history})
 
 
 @dataclass(slots=True)
@@ -78,14 +73,14 @@ class FoundNetwork:
 
     def has_several_operators(self) -> bool:
         """Whether the clusters were deployed for different organizations (`--as`). Raises BevelError."""
-        texts = {copy.history.last_inventory.get(inventory.NETWORK_KEY) for copy in self.copies}
+        texts = {copy.history.last_inventory.get(NETWORK_KEY) for copy in self.copies}
         networks = [parse_stored(text, source=f"the inventory of {self.name}") for text in texts if text]
         everybody = frozenset.intersection(*(_list_names(network) for network in networks)) if networks else frozenset()
         return len({everybody.intersection(managed_organizations(network)) for network in networks}) > 1
 
     def parse(self) -> Network:
         """Return the last preset with the contexts of this machine. Raises BevelError if it cannot be read."""
-        network = recorded_state.recall_network(self.name, [copy.history for copy in self.copies])
+        network = recall_network(self.name, [copy.history for copy in self.copies])
         clusters = []
         for cluster in network.clusters:
             places = [copy.place for copy in self.copies if copy.cluster == cluster.name]
@@ -137,8 +132,8 @@ async def find_networks(name: str | None, named_contexts: Sequence[str], kubecon
     merged = contexts.read(kubeconfig)
     if not merged.contexts:
         raise contexts.explain_missing_contexts(kubeconfig)
-    places = _list_places(merged)
-    chosen = [ContextLocation(merged.context(context).name) for context in named_contexts] or places
+    places = merged.list_choices()
+    chosen = [ContextChoice(merged.context(context).name) for context in named_contexts] or places
     with nullcontext() if named_contexts else logins.listing():
         copies, failures = await _read_places(chosen, name, kubeconfig)
     networks = _group_copies(copies)
@@ -147,11 +142,6 @@ async def find_networks(name: str | None, named_contexts: Sequence[str], kubecon
     reasons = {place.context: " ".join((error.message, *error.details)) for place, error in failures.items()}
     login_remedy = next((error.remedy for error in failures.values() if error.code is Code.ACCESS_DENIED), None)
     return NetworkSearch(tuple(networks), reasons, len(failures) == len(chosen), login_remedy)
-
-
-def _list_places(merged: contexts.Kubeconfig) -> list[ContextLocation]:
-    hidden_places = dict.fromkeys(ContextLocation(hidden.name, str(hidden.file)) for hidden in merged.hidden)
-    return [*(ContextLocation(context.name) for context in merged.contexts), *hidden_places]
 
 
 def _group_copies(copies: Iterable[tuple[str, RecordCopy]]) -> list[FoundNetwork]:
@@ -166,7 +156,7 @@ def _group_copies(copies: Iterable[tuple[str, RecordCopy]]) -> list[FoundNetwork
     return networks
 
 
-async def _add_other_clusters(network: FoundNetwork, places: Sequence[ContextLocation], kubeconfig: str | None) -> None:
+async def _add_other_clusters(network: FoundNetwork, places: Sequence[ContextChoice], kubeconfig: str | None) -> None:
     recorded_uids = network.copies[0].recorded_uids
     if recorded_uids.keys() <= {copy.cluster for copy in network.copies}:
         return
@@ -181,19 +171,19 @@ def _list_names(network: Network) -> frozenset[str]:
 
 def _read_managed_clusters(name: str, copy: RecordCopy) -> set[str]:
     try:
-        network = recorded_state.recall_network(name, [copy.history])
+        network = recall_network(name, [copy.history])
     except BevelError:  # of a newer version
         return set()
     return {organization.cluster for organization in network.organizations if organization.managed}
 
 
 async def _read_places(
-    places: Sequence[ContextLocation], name: str | None, kubeconfig: str | None
-) -> tuple[list[tuple[str, RecordCopy]], dict[ContextLocation, BevelError]]:
-    copies: dict[ContextLocation, list[tuple[str, RecordCopy]]] = {place: [] for place in places}
-    failures: dict[ContextLocation, BevelError] = {}
+    places: Sequence[ContextChoice], name: str | None, kubeconfig: str | None
+) -> tuple[list[tuple[str, RecordCopy]], dict[ContextChoice, BevelError]]:
+    copies: dict[ContextChoice, list[tuple[str, RecordCopy]]] = {place: [] for place in places}
+    failures: dict[ContextChoice, BevelError] = {}
 
-    async def read(place: ContextLocation) -> None:
+    async def read(place: ContextChoice) -> None:
         try:
             async with logins.time_limit(_PATIENCE):
                 client = await connect_client(place.context, place.kubeconfig or kubeconfig)
@@ -208,20 +198,24 @@ async def _read_places(
         except TimeoutError:
             failures[place] = BevelError(Code.CLUSTER_UNREACHABLE, f"no response within {_PATIENCE:.0f} s")
 
-    await asyncio.gather(*map(read, places))
+    await gather_or_stop(*map(read, places))
     return [copy for place in places for copy in copies[place]], failures
 
 
-async def _read_cluster(
-    client: ClusterClient, place: ContextLocation, name: str | None
-) -> list[tuple[str, RecordCopy]]:
-    async def read_histories() -> Mapping[str, recorded_state.StoredHistory]:
+async def _read_cluster(client: ClusterClient, place: ContextChoice, name: str | None) -> list[tuple[str, RecordCopy]]:
+    async def read_histories() -> Mapping[str, StoredHistory]:
         if name is None:
-            return recorded_state.group_records(await client.list("v1", "ConfigMap", HOME))
-        history = await recorded_state.read_history(client, name)  # this needs no permission to list
+            return group_records(await client.list("v1", "ConfigMap", HOME))
+        history = await read_history(client, name)  # this needs no permission to list
         return {name: history} if history.inventory or history.founding else {}
 
-    histories, uid = await asyncio.gather(read_histories(), _read_uid(client))
+    async def read_ahead() -> None:
+        """The command's next connection would need a round trip for this alone."""
+        if is_remembering(client):
+            with suppress(ApiError):
+                await client.get(SANDBOX_DESCRIPTION)
+
+    histories, uid, _ = await gather_or_stop(read_histories(), _read_uid(client), read_ahead())
     return [
         (network, RecordCopy(place, uid, history.name_cluster(uid), history)) for network, history in histories.items()
     ]

@@ -53,8 +53,7 @@ async def _set_mark(access: ConnectedCluster, network: str, mark_text: str | Non
         stored_inventory["metadata"].pop("managedFields", None)
         try:
             await access.client.replace(stored_inventory)
+            return
         except ApiError as error:
             if error.reason != "Conflict" or not attempts_left:
                 raise
-            continue
-        return

@@ -22,7 +22,7 @@ from bevel_tui.plan.running.stored_records import (
 )
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.readiness import is_being_deleted
-from bevel_tui.records.labels import HOME, NETWORK, RESTORED, network_labels, object_name
+from bevel_tui.records.labels import HOME, RESTORED, network_labels, object_name
 from bevel_tui.records.objects import KubeObject, MutableObject, Object, get_mutable
 from bevel_tui.records.steps import ObjectRef
 
@@ -30,7 +30,7 @@ from bevel_tui.records.steps import ObjectRef
 GONE = 90.0
 
 ref = inventory_ref
-__all__ = ["MATRIX", "NETWORK_KEY", "OWED", "TRANSACTION", "read_backup_time", "ref"]
+__all__ = ["MATRIX", "NETWORK_KEY", "OWED", "TRANSACTION", "ref"]
 
 
 def document(network: str, text: str, plan: str, cluster: str, *, owed: str | None = None) -> MutableObject:
@@ -78,12 +78,6 @@ async def read(client: ClusterClient, network: str) -> dict[str, str] | None:
     """Return the data of an inventory, or None. Raises ApiError."""
     record = await client.get(ref(network))
     return None if record is None else dict(KubeObject(record).data)
-
-
-async def networks(client: ClusterClient) -> dict[str, str]:
-    """Return every network with an inventory in a cluster: name -> Network as YAML. Raises ApiError."""
-    records = map(KubeObject, await client.list("v1", "ConfigMap", HOME, labels=NETWORK))
-    return {record.labels[NETWORK]: record.data[NETWORK_KEY] for record in records if NETWORK_KEY in record.data}
 
 
 async def remove(client: ClusterClient, network: str) -> bool:

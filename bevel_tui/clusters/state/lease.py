@@ -24,7 +24,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.kube.api_errors import ApiError, suppress_status
 from bevel_tui.clusters.state.inventory import ensure_home
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, network_labels, object_name
@@ -126,13 +126,10 @@ async def delete_dead_lease(client: ClusterClient, network: str, now: Callable[[
 
 async def _delete_unchanged(client: ClusterClient, network: str, lease: _LeaseView) -> bool:
     """Delete a Lease. Return False if it has changed since it was read. A takeover keeps the uid. Raises ApiError."""
-    try:
+    with suppress_status(409):
         await client.delete(lease_ref(network), version=lease.resource_version)
-    except ApiError as error:
-        if error.status != 409:
-            raise
-        return False
-    return True
+        return True
+    return False
 
 
 async def is_held(client: ClusterClient, network: str) -> bool:
@@ -188,18 +185,14 @@ class Lease:
             last_holder = await self._find_dead_holder(_LeaseView(lease)) if lease is not None else last_holder
             if turn is not None and not await turn():
                 return None
-            try:
+            with suppress_status(404, 409):  # another run changed or deleted the Lease: read it again
                 if lease is None:
                     self._held = await self._client.create(self._build_lease())
                 else:
                     lease["spec"] = self._build_spec(transitions=int(lease["spec"].get("leaseTransitions") or 0) + 1)
                     self._held = await self._client.replace(lease)
-            except ApiError as error:
-                if error.status not in {404, 409}:
-                    raise
-                continue  # another run changed or deleted the Lease: read it again
-            self._renewing = asyncio.create_task(self._renew(), name=f"lease {self._cluster}")
-            return last_holder
+                self._renewing = asyncio.create_task(self._renew(), name=f"lease {self._cluster}")
+                return last_holder
         raise self._refused("someone", None)
 
     async def ours(self) -> bool:

@@ -13,10 +13,8 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 
-from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.state import inventory
 from bevel_tui.network.history import Past, to_data
 from bevel_tui.plan.running import cluster_identities, fingerprints
@@ -25,10 +23,7 @@ from bevel_tui.plan.running.stored_records import (
     STOPPED_PREFIX,
     StoredHistory,
     founding_ref,
-    group_records,
-    list_stopped_presets,
     make_history,
-    recall_fingerprints,
     recall_network,
     recall_uids,
     select_inventory,
@@ -39,30 +34,7 @@ from bevel_tui.records.objects import MutableObject
 from bevel_tui.tasks import gather_all
 
 ref = founding_ref
-__all__ = [
-    "LEAVING_KEY",
-    "StoredHistory",
-    "group_records",
-    "list_stopped_presets",
-    "recall_fingerprints",
-    "recall_network",
-    "recall_uids",
-    "ref",
-    "select_inventory",
-]
-
-
-async def read(network: str, clusters: Mapping[str, ConnectedCluster]) -> dict[str, StoredHistory]:
-    """Return the stored data of a network by cluster. Raises BevelError if a cluster does not respond."""
-    histories = await gather_all(_read_history(access, network) for access in clusters.values())
-    return dict(zip(clusters, histories, strict=True))
-
-
-async def _read_history(access: ConnectedCluster, network: str) -> StoredHistory:
-    try:
-        return await read_history(access.client, network)
-    except ApiError as error:
-        raise cluster_error(access.client, error) from None
+__all__ = ["LEAVING_KEY", "StoredHistory", "recall_network", "recall_uids", "ref", "select_inventory"]
 
 
 async def read_history(client: ClusterClient, network: str) -> StoredHistory:
@@ -76,7 +48,7 @@ def document(
     keys: Mapping[str, fingerprints.Fingerprint] | None = None,
     uids: Mapping[str, str] | None = None,
 ) -> MutableObject:
-    """Return the ConfigMap for a past. It has no network label, so that `inventory.networks` does not include it.
+    """Return the ConfigMap for a past. It has no network label, because that label selects the inventories.
 
     A label for each organization with keys tells diagnosis about them, which reads no values of ConfigMaps. `keys` are
     the fingerprints of the organizations, and `uids` the identities of the clusters.

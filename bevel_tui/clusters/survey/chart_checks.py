@@ -9,16 +9,17 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
-from typing import TYPE_CHECKING
 
+from bevel_tui.clusters.helm import bevel_release
+from bevel_tui.clusters.helm.chart_sources import ChartLocator, parse
+from bevel_tui.clusters.helm.private_copy import corrected_content
+from bevel_tui.network.model import Charts, ChartSource, Network
+from bevel_tui.plan.build import build
+from bevel_tui.records.checks import CheckStatus
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.survey import Answer
 from bevel_tui.tasks import gather_all
-
-if TYPE_CHECKING:
-    from bevel_tui.clusters.helm.chart_sources import ChartLocator
-    from bevel_tui.network.model import ChartSource, Network
-    from bevel_tui.records.checks import CheckStatus
 
 
 @dataclass(frozen=True, slots=True, order=True)
@@ -40,8 +41,6 @@ async def check_charts(
     progress: Callable[[str], None] | None = None,
 ) -> list[Answer]:
     """Check the charts that `network` needs, or else all ledger charts. The two sources are those of the command line."""
-    from bevel_tui.clusters.helm.chart_sources import ChartLocator, parse
-    from bevel_tui.network.model import Charts
 
     preset = Charts() if network is None else network.charts
     locator = ChartLocator()
@@ -69,9 +68,6 @@ async def check_charts(
 
 def _list_needs(network: Network | None) -> list[_Need]:
     """Raises BevelError if the network has no plan."""
-    from bevel_tui.clusters.helm import bevel_release
-    from bevel_tui.plan.build import build
-    from bevel_tui.records.steps import ReleaseStep
 
     if network is None:
         return [_Need("ledger", name, pin.version) for name, pin in bevel_release.load_release().charts.items()]
@@ -83,8 +79,6 @@ async def _check_source(
     locator: ChartLocator, source: ChartSource | None, needs: Sequence[_Need], *, are_required: bool
 ) -> list[Answer]:
     """Return an answer for each kind of result. Without `are_required`, nobody knows yet which of the charts are needed."""
-    from bevel_tui.clusters.helm import bevel_release
-    from bevel_tui.clusters.helm.private_copy import corrected_content
 
     release, origin = bevel_release.load_release(), needs[0].origin
     errors: dict[str, BevelError] = {}

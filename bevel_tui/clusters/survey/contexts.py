@@ -11,9 +11,10 @@ import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable
 from contextlib import nullcontext
 from dataclasses import replace
-from typing import Any, Protocol
+from importlib import import_module
+from typing import Any
 
-from bevel_tui.clusters.connect_clusters import LOG_IN_AGAIN
+from bevel_tui.clusters.connect_clusters import LOG_IN_AGAIN, SANDBOX_DESCRIPTION
 from bevel_tui.clusters.kube import logins
 from bevel_tui.clusters.kube.api_errors import AccessError
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
@@ -21,16 +22,15 @@ from bevel_tui.clusters.kube.contexts import Context, Kubeconfig
 from bevel_tui.clusters.kube.credentials import load_credentials, uses_plugin
 from bevel_tui.clusters.survey import providers
 from bevel_tui.clusters.survey.permissions import find_missing_rights
+from bevel_tui.plan.running.cluster_identities import SYSTEM
 from bevel_tui.plan.running.rights import Permission, describe_needs
 from bevel_tui.records.errors import REMEDY, BevelError, Code
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_GROUP
 from bevel_tui.records.network_record import HOME
-from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
-from bevel_tui.records.simulation import CONFIGMAP_NAME, CONFIGMAP_NAMESPACE
-from bevel_tui.records.steps import ObjectRef
+from bevel_tui.records.objects import JsonView, KubeObject, Object
 from bevel_tui.records.survey import SurveyRow
 from bevel_tui.records.text.shell import quoted
-from bevel_tui.tasks import run_tasks
+from bevel_tui.tasks import gather_or_stop, run_tasks
 
 #: timeouts in seconds for the version of a cluster, and then for all other data
 BUDGET = 3.0
@@ -58,20 +58,7 @@ NEEDS = tuple(
 )
 
 
-class SurveyClient(Protocol):
-    """Interface of the client that the survey uses. Tests provide their own."""
-
-    server: str
-
-    async def version(self) -> MutableObject: ...
-    async def request(self, method: str, path: str) -> Any: ...
-    async def get(self, ref: ObjectRef) -> MutableObject | None: ...
-    async def list(self, api_version: str, kind: str, namespace: str | None = None) -> list[MutableObject]: ...
-    async def create(self, obj: Object) -> MutableObject: ...
-    async def close(self) -> None: ...
-
-
-Connect = Callable[[Kubeconfig, str], Awaitable[SurveyClient]]
+Connect = Callable[[Kubeconfig, str], Awaitable[KubeClient]]
 
 
 def list_rows(kubeconfig: Kubeconfig) -> tuple[SurveyRow, ...]:
@@ -102,7 +89,7 @@ async def survey_contexts(
     Closing the generator early cancels all queries.
     """
     # takes at least 0.3 s; in a thread, so that the caller can draw the screen meanwhile
-    await asyncio.to_thread(_import_client)
+    await asyncio.to_thread(import_module, "bevel_tui.clusters.kube.official_client")
     rows = [_new_row(kubeconfig, c) for c in kubeconfig.contexts if contexts is None or c.name in set(contexts)]
     queue: asyncio.Queue[SurveyRow] = asyncio.Queue()
     gate = asyncio.Semaphore(AT_ONCE)
@@ -125,14 +112,6 @@ async def survey_contexts(
                 yield changed_row
 
 
-def _import_client() -> None:
-    import aiohttp
-
-    from bevel_tui.clusters.kube import official_client
-
-    _ = aiohttp, official_client
-
-
 def _merge_row(rows_by_context: dict[str, SurveyRow], row: SurveyRow) -> list[SurveyRow]:
     """Return the row, and the changed rows of other contexts of the same cluster. Each lists the others."""
     rows_by_context[row.context] = row
@@ -148,17 +127,17 @@ def _merge_row(rows_by_context: dict[str, SurveyRow], row: SurveyRow) -> list[Su
     return changed_rows
 
 
-async def _connect_client(kubeconfig: Kubeconfig, context: str) -> SurveyClient:
+async def _connect_client(kubeconfig: Kubeconfig, context: str) -> KubeClient:
     return KubeClient(await load_credentials(kubeconfig, context))
 
 
 async def _survey_context(
     kubeconfig: Kubeconfig, row: SurveyRow, tell: Callable[[SurveyRow], None], connect: Connect, budget: float
 ) -> None:
-    user = JsonView(kubeconfig.entries.get(("users", row.user))).part("user")
+    user = JsonView(kubeconfig.entries.get(("users", row.user)))
     row = replace(row, state="asking", has_plugin=uses_plugin(user))
     tell(row)
-    client: SurveyClient | None = None
+    client: KubeClient | None = None
     try:
         async with logins.time_limit(budget):
             client = await connect(kubeconfig, row.context)
@@ -202,7 +181,7 @@ def _mark_dead(row: SurveyRow, cause: str, remedy: str) -> SurveyRow:
     return replace(row, state="dead", cause=cause_line[:300], remedy=remedy, complete=True)
 
 
-async def _read_details(client: SurveyClient, row: SurveyRow) -> SurveyRow:
+async def _read_details(client: KubeClient, row: SurveyRow) -> SurveyRow:
     """Query everything except the version, in parallel. Data that is refused or late is listed in `unread`."""
     unread: list[str] = []
 
@@ -217,15 +196,15 @@ async def _read_details(client: SurveyClient, row: SurveyRow) -> SurveyRow:
             unread.append(f"{what}: no response in time")
         return None
 
-    system, apis, nodes, classes, services, deployments, rights, description, inventories = await asyncio.gather(
-        asked("namespace kube-system", client.get(ObjectRef("v1", "Namespace", "kube-system"))),
+    system, apis, nodes, classes, services, deployments, rights, description, inventories = await gather_or_stop(
+        asked("namespace kube-system", client.get(SYSTEM)),
         asked("API groups", client.request("GET", "/apis")),
         asked("nodes", client.list("v1", "Node")),
         asked("StorageClasses", client.list("storage.k8s.io/v1", "StorageClass")),
         asked("Services", client.list("v1", "Service")),
         asked("Deployments", client.list("apps/v1", "Deployment")),
         asked("rights", find_missing_rights(client, NEEDS)),
-        asked("sandbox", client.get(ObjectRef("v1", "ConfigMap", CONFIGMAP_NAME, CONFIGMAP_NAMESPACE))),
+        asked("sandbox", client.get(SANDBOX_DESCRIPTION)),
         asked("networks", client.list("v1", "ConfigMap", HOME)),
     )
     groups = [group.text("name") for group in JsonView(apis).parts("groups")]

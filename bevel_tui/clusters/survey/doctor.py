@@ -6,7 +6,6 @@ of charts. Only the checks of DNS resolvers and chart sources use the network, a
 
 from __future__ import annotations
 
-import asyncio
 import base64
 import os
 import platform
@@ -17,21 +16,19 @@ from collections.abc import Callable, Iterator, Mapping
 from datetime import UTC, date, datetime
 from importlib import metadata
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from bevel_tui import __version__, locations
+from bevel_tui.clusters.helm.choose_driver import choose
 from bevel_tui.clusters.kube import validate_context
 from bevel_tui.clusters.kube.contexts import Kubeconfig, read
 from bevel_tui.clusters.kube.credentials import uses_plugin
 from bevel_tui.clusters.survey.chart_checks import check_charts
+from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.versions.version_facts import list_unreviewed_defaults
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.objects import JsonView
 from bevel_tui.records.survey import Answer
 from bevel_tui.records.text.shell import quoted
-
-if TYPE_CHECKING:
-    from bevel_tui.network.model import Network
+from bevel_tui.tasks import gather_all, gather_or_stop
 
 #: packages whose versions a bug report needs
 PACKAGES = ("textual", "rich", "kubernetes", "pydantic", "dnspython", "questionary", "helm-python-sdk")
@@ -64,7 +61,7 @@ async def examine_machine(
         *check_folders(),
     ]
     chart_answers = check_charts(network, charts, gateway_charts, online=online, progress=progress)
-    network_answers = await asyncio.gather(check_resolvers(online), chart_answers)
+    network_answers = await gather_or_stop(check_resolvers(online), chart_answers)
     return [*answers, *(answer for group in network_answers for answer in group)]
 
 
@@ -91,8 +88,6 @@ def check_defaults(today: date) -> Answer:
 
 async def check_helm(environ: Mapping[str, str]) -> list[Answer]:
     """Return the Helm driver that a deployment would use."""
-    from bevel_tui.clusters.helm.choose_driver import choose
-
     try:
         driver = await choose(environ=environ)
     except BevelError as error:
@@ -163,15 +158,14 @@ def _check_certificates(kubeconfig: Kubeconfig) -> Iterator[Answer]:
     from cryptography import x509
 
     current_time = datetime.now(UTC)
-    for entry in kubeconfig.document["users"]:
-        user = entry["user"]
+    for name, user in kubeconfig.users.items():
         try:
             inline = user.get("client-certificate-data")
             pem = base64.b64decode(inline) if inline else Path(user["client-certificate"]).read_bytes()
             ends = x509.load_pem_x509_certificate(pem).not_valid_after_utc
         except (KeyError, OSError, ValueError):
             continue  # there is no certificate, or the connection reports the error
-        subject, end = f"user {entry['name']}", f"{ends:%Y-%m-%d %H:%M} UTC"
+        subject, end = f"user {name}", f"{ends:%Y-%m-%d %H:%M} UTC"
         remedy = "Download the kubeconfig again from its provider."
         if ends < current_time:
             yield _fail("kubeconfig", subject, f"the client certificate expired on {end}", remedy)
@@ -191,18 +185,15 @@ def _check_file(path: Path) -> Answer:
 def _check_plugins(kubeconfig: Kubeconfig, environ: Mapping[str, str]) -> Iterator[Answer]:
     """Check that the programs of the users' ``exec`` sections (client.authentication.k8s.io) are installed, each once."""
     checked_commands: set[str] = set()
-    for user in kubeconfig.document.get("users", ()):
-        if not uses_plugin(JsonView(user["user"])):
-            continue
-        plugin = user["user"]["exec"]
-        command = plugin.get("command")
-        if not isinstance(command, str) or command in checked_commands:
+    for name, user in kubeconfig.users.items():
+        command = user.value("exec", "command")
+        if not uses_plugin(user) or command is None or command in checked_commands:
             continue
         checked_commands.add(command)
         program_path = shutil.which(command, path=environ.get("PATH"))
         if program_path is None:
-            hint = " ".join(str(plugin.get("installHint") or f"Install {command} and put it on PATH.").split())
-            summary = f"user {user.get('name')} logs in with this plugin, which is not on PATH"
+            hint = " ".join((user.text("exec", "installHint") or f"Install {command} and put it on PATH.").split())
+            summary = f"user {name} logs in with this plugin, which is not on PATH"
             yield _fail("kubeconfig", f"exec {command}", summary, hint)
         else:
             yield _ok("kubeconfig", f"exec {command}", program_path)
@@ -275,7 +266,7 @@ async def check_resolvers(online: bool) -> list[Answer]:
             return _warn("dns", server, f"not responding ({type(error).__name__})", remedy)
         return _ok("dns", server, "responding")
 
-    return list(await asyncio.gather(*map(ask, servers)))
+    return await gather_all(map(ask, servers))
 
 
 def _ok(topic: str, subject: str, summary: str) -> Answer:

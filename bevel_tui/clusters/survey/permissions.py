@@ -8,22 +8,17 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterable
-from typing import Protocol
 
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.plan.running.rights import Permission
-from bevel_tui.records.objects import KubeObject, MutableObject, Object
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.tasks import gather_or_stop
 
 #: number of parallel reviews per cluster
 _AT_ONCE = 8
 
 
-class ReviewClient(Protocol):
-    """Interface of the client that the check uses."""
-
-    async def create(self, obj: Object) -> MutableObject: ...
-
-
-async def find_missing_rights(client: ReviewClient, needs: Iterable[Permission]) -> tuple[Permission, ...]:
+async def find_missing_rights(client: ClusterClient, needs: Iterable[Permission]) -> tuple[Permission, ...]:
     """Return the needs that are not allowed, sorted. Raises ApiError if the server does not respond.
 
     The first review checks whether the user may do everything, which is true for most users.
@@ -37,18 +32,18 @@ async def find_missing_rights(client: ReviewClient, needs: Iterable[Permission])
     return await _select_denied(client, [need for need in sorted_needs if need.namespace not in owned_namespaces])
 
 
-async def _select_denied(client: ReviewClient, needs: list[Permission]) -> tuple[Permission, ...]:
+async def _select_denied(client: ClusterClient, needs: list[Permission]) -> tuple[Permission, ...]:
     limit = asyncio.Semaphore(_AT_ONCE)
 
     async def ask(need: Permission) -> bool:
         async with limit:
             return await _is_allowed(client, need)
 
-    answers = await asyncio.gather(*map(ask, needs))
+    answers = await gather_or_stop(*map(ask, needs))
     return tuple(need for need, is_allowed in zip(needs, answers, strict=True) if not is_allowed)
 
 
-async def _is_allowed(client: ReviewClient, need: Permission) -> bool:
+async def _is_allowed(client: ClusterClient, need: Permission) -> bool:
     attributes = {"verb": need.verb, "group": need.group, "resource": need.resource}
     if need.namespace is not None:
         attributes["namespace"] = need.namespace

@@ -130,7 +130,7 @@ def _detect_gateway(service: KubeService) -> Literal["haproxy", "ambassador", "i
     return next((_GATEWAY_NAMES[name] for name in names if name in _GATEWAY_NAMES), None)
 
 
-def service_address(service: Object) -> str:
+def service_address(service: KubeService) -> str:
     """Return the external address or host name of a Service; empty if it has none."""
     return next(iter(balancer_addresses(service)), "")
 

@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING
 from bevel_tui.clusters.kube.api_errors import AccessError
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.transport import read_document
+from bevel_tui.plan.running.cluster_identities import SYSTEM
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import Access, AccessState
-from bevel_tui.records.steps import ObjectRef
 
 if TYPE_CHECKING:
     import aiohttp
@@ -48,7 +48,7 @@ async def measure_access(client: KubeClient) -> Access:
 
 async def _read_identity(client: KubeClient) -> str:
     try:
-        return KubeObject(await client.get(ObjectRef("v1", "Namespace", "kube-system"))).uid
+        return KubeObject(await client.get(SYSTEM)).uid
     except ApiError as error:
         if error.status == 401:
             raise
@@ -63,8 +63,8 @@ def _measure_skew(response: aiohttp.ClientResponse) -> float | None:
         return None
 
 
-def describe_unusable_access(error: BevelError, server: str = "") -> Access:
+def describe_unusable_access(error: BevelError) -> Access:
     """Return the access state for a context that cannot be opened."""
     if isinstance(error, AccessError):
-        return Access(error.state, " ".join((error.message, *error.details)), server)
-    return Access(_STATES.get(error.code, "broken"), error.message, server)
+        return Access(error.state, " ".join((error.message, *error.details)))
+    return Access(_STATES.get(error.code, "broken"), error.message)

@@ -24,6 +24,7 @@ from bevel_tui.plan.running.step_questions import UnpackedRecord
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.kubernetes.changed_objects import WORKLOADS
 from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot
+from bevel_tui.tasks import gather_or_stop
 
 #: kinds that no release contains, or whose changes say nothing about one
 _RESTLESS_KINDS = frozenset({"Pod", "Event", "EndpointSlice", "ReplicaSet", "Job", "Lease", "ResourceQuota"})
@@ -47,7 +48,7 @@ class ClusterComparison:
         async with self._lock:
             released = {release.namespace for release in snapshot.releases}
             versions = _hash_versions(snapshot, released & {*namespaces, *self._changes})
-            await asyncio.gather(*(self._compare(access, *each) for each in versions.items()))
+            await gather_or_stop(*(self._compare(access, *each) for each in versions.items()))
             return tuple(chain.from_iterable(self._changes.get(namespace, ()) for namespace in sorted(versions)))
 
     async def _compare(self, access: ConnectedCluster, namespace: str, version: int) -> None:

@@ -7,27 +7,10 @@ as they like, several may lead to one cluster, and different kubeconfigs may use
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from pathlib import Path
-from typing import NamedTuple, Protocol, TypeVar
+from typing import Protocol, TypeVar
 
+from bevel_tui.clusters.kube.contexts import ContextChoice
 from bevel_tui.records.snapshot import Access
-
-
-class ContextChoice(NamedTuple):
-    """A context of a kubeconfig. `kubeconfig` is an absolute path; None: the files of $KUBECONFIG."""
-
-    context: str
-    kubeconfig: str | None = None
-
-    @classmethod
-    def to(cls, context: str, kubeconfig: str | None) -> ContextChoice:
-        """Return the same way for the same file, whether it is named or the default."""
-        from bevel_tui.clusters.kube.contexts import kubeconfig_paths
-
-        if not kubeconfig:
-            return cls(context)
-        path = Path(kubeconfig).expanduser().absolute()
-        return cls(context) if kubeconfig_paths() == (path,) else cls(context, str(path))
 
 
 class WatchedCluster(Protocol):

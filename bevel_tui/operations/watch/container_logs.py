@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Iterable
+from collections.abc import Awaitable, Callable, Iterable, Sequence
 from typing import NamedTuple
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
@@ -12,6 +12,7 @@ from bevel_tui.diagnosis.logs.log_lines import TAIL, is_cut_stack_dump, select_t
 from bevel_tui.diagnosis.rules.failing_containers import has_failed_last_run
 from bevel_tui.diagnosis.rules.running_logs import RECENT, select_known_lines
 from bevel_tui.records.objects import ContainerStatus, Pod
+from bevel_tui.tasks import gather_or_stop
 
 AT_ONCE = 6
 #: number of lines for a crash in which Go prints the stacks of all goroutines
@@ -55,6 +56,22 @@ async def read_tail(client: KubeClient, request: LogRequest) -> tuple[str, ...]:
     return select_tail(lines)
 
 
+async def read_logs(
+    requests: Sequence[LogRequest], read: Callable[[LogRequest], Awaitable[tuple[str, ...]]]
+) -> dict[str, tuple[str, ...]]:
+    """Read a few logs at a time, and return them by their keys. One that cannot be read is empty: it is optional evidence."""
+    limit = asyncio.Semaphore(AT_ONCE)
+
+    async def read_one(request: LogRequest) -> tuple[str, tuple[str, ...]]:
+        try:
+            async with limit:
+                return request.key, await read(request)
+        except ApiError:
+            return request.key, ()
+
+    return dict(await gather_or_stop(*map(read_one, requests)))
+
+
 class ContainerLogs:
     """Last log lines of containers that failed, read once per restart. Lines of deleted pods are kept for a while."""
 
@@ -62,7 +79,6 @@ class ContainerLogs:
         self.lines: dict[str, tuple[str, ...]] = {}
         #: uid, container, restart count, and state: running but not ready, ended, or restarted since
         self._read: set[tuple[str, str, int, str]] = set()
-        self._limit = asyncio.Semaphore(AT_ONCE)
 
     def _take_unread(self, pod: Pod) -> list[LogRequest]:
         requests = []
@@ -80,19 +96,15 @@ class ContainerLogs:
         return requests
 
     async def read(self, client: KubeClient, pods: Iterable[Pod]) -> bool:
-        """Read the unread logs. Return True if there are new lines. Errors are ignored, because a log is optional evidence."""
+        """Read the unread logs. Return True if there are new lines."""
 
-        async def read_one(request: LogRequest) -> bool:
-            try:
-                async with self._limit:
-                    lines = await read_tail(client, request)
-            except ApiError:
-                return False
-            if lines:
-                self.lines[request.key] = lines
-            return bool(lines)
+        async def keep_tail(request: LogRequest) -> tuple[str, ...]:
+            if lines := await read_tail(client, request):
+                self.lines[request.key] = lines  # at once, because a reading that is cut short is not repeated
+            return lines
 
-        return any(await asyncio.gather(*(read_one(request) for pod in pods for request in self._take_unread(pod))))
+        logs = await read_logs([request for pod in pods for request in self._take_unread(pod)], keep_tail)
+        return any(logs.values())
 
 
 class RunningLogs:
@@ -113,17 +125,12 @@ class RunningLogs:
         if time.monotonic() < self._due:
             return False
         self._due = time.monotonic() + self.EVERY
-        limit = asyncio.Semaphore(AT_ONCE)
 
-        async def read_one(request: LogRequest) -> tuple[str, tuple[str, ...]]:
-            try:
-                async with limit:
-                    lines = await client.logs(*request.place, tail=self.LINES, since=self.SINCE, size=self.BYTES)
-            except ApiError:
-                lines = ()
-            return request.key, select_known_lines(lines)
+        async def read_known_lines(request: LogRequest) -> tuple[str, ...]:
+            lines = await client.logs(*request.place, tail=self.LINES, since=self.SINCE, size=self.BYTES)
+            return select_known_lines(lines)
 
         requests = list_running_containers(*(pod for pod in pods if pod.owner.kind == "StatefulSet"))
-        logs = await asyncio.gather(*map(read_one, requests[: self.CONTAINERS]))
-        last_lines, self.lines = self.lines, {key: lines for key, lines in logs if lines}
+        logs = await read_logs(requests[: self.CONTAINERS], read_known_lines)
+        last_lines, self.lines = self.lines, {key: lines for key, lines in logs.items() if lines}
         return last_lines != self.lines

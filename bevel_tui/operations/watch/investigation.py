@@ -7,7 +7,6 @@ namespace. Their errors are ignored, because all of this is optional evidence.
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
@@ -45,6 +44,7 @@ from bevel_tui.records.objects import (
     Workload,
 )
 from bevel_tui.records.snapshot import ClusterSnapshot
+from bevel_tui.tasks import gather_or_stop
 
 
 @dataclass(slots=True)
@@ -90,7 +90,7 @@ async def investigate(
         *find_certificate_waits(findings, related),
         *find_traffic_waits(findings, suspects),
     )
-    programs, backends = await asyncio.gather(
+    programs, backends = await gather_or_stop(
         _read_programs(client, snapshot, waits), _read_backends(client, snapshot, findings)
     )
     for objects in (related, programs, backends):
@@ -133,7 +133,7 @@ async def _read_programs(
 async def _list_workloads(client: KubeClient, waits: tuple[Wait, ...]) -> dict[str, Workload] | None:
     """The candidates for programs by their keys. None without the right to list workloads in all namespaces."""
     try:
-        lists = await asyncio.gather(*(client.list(API_VERSION[kind], kind) for kind in PROGRAMS))
+        lists = await gather_or_stop(*(client.list(API_VERSION[kind], kind) for kind in PROGRAMS))
     except ApiError:
         return None
     by_kind = dict(zip(PROGRAMS, lists, strict=True))

@@ -11,7 +11,7 @@ from collections.abc import AsyncIterator
 from functools import partial
 from pathlib import Path
 
-from bevel_tui.clusters.connect_clusters import close_connections, connect_some
+from bevel_tui.clusters.connect_clusters import close_connections, connect_client, connect_some
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.helm import driver
 from bevel_tui.clusters.helm.choose_driver import choose
@@ -25,7 +25,6 @@ from bevel_tui.clusters.read_answers import Readers
 from bevel_tui.clusters.read_revisions import installed_objects
 from bevel_tui.operations.deploy.install.changed_workloads import take_back_revision
 from bevel_tui.operations.watch.decide_repair import RepairProposal, RevisionObjects, decide_repair, find_network
-from bevel_tui.operations.watch.watch_one_cluster import Connect
 from bevel_tui.plan.running.running import Forbidden
 from bevel_tui.records.actions import Action, ActionDone
 from bevel_tui.records.errors import BevelError, Code
@@ -33,7 +32,7 @@ from bevel_tui.records.problem import Problem, ProblemError
 from bevel_tui.records.steps import ObjectRef
 
 
-async def perform(action: Action, kubeconfig: str | None, connect: Connect) -> ActionDone:
+async def perform(action: Action, kubeconfig: str | None) -> ActionDone:
     """Perform a restart-pod, rerun-job, rollback or put-back. Other actions are separate runs.
 
     Raises BevelError if the cluster cannot be used, or is not the recorded one. Other refusals are in the result.
@@ -43,7 +42,7 @@ async def perform(action: Action, kubeconfig: str | None, connect: Connect) -> A
     if action.kind not in _EXECUTORS:
         raise BevelError(Code.USAGE, f"{action.kind} is a run, not a change to a single object.")
     own_kubeconfig = action.kubeconfig or kubeconfig
-    client = await connect(action.context, own_kubeconfig)
+    client = await connect_client(action.context, own_kubeconfig)
     access = ConnectedCluster(action.cluster, action.context, Path(own_kubeconfig) if own_kubeconfig else None, client)
     readers: Readers = {RevisionObjects: lambda asked: installed_objects(client, asked.namespace, asked.secret)}
     try:

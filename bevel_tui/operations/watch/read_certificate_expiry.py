@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import asyncio
-
 from bevel_tui.diagnosis.certificate_list import Expiry, expiry
 from bevel_tui.operations.watch.watch import Watching, WatchScope, nothing_found
+from bevel_tui.tasks import gather_or_stop
 
 #: timeouts in seconds for the clusters to respond, and for their Secrets to be read
 _SETTLE, _READ = 30.0, 120.0
@@ -15,7 +14,7 @@ async def read_expiry(wanted: WatchScope) -> Expiry:
     """Return the certificates of networks. Raises the same errors as `watch.take_snapshot`."""
     async with Watching(wanted) as watching:
         await watching.settled(_SETTLE)
-        await asyncio.gather(*(feed.details_read(_READ) for feed in watching.feeds.values()))
+        await gather_or_stop(*(feed.details_read(_READ) for feed in watching.feeds.values()))
         snapshot = watching.now()
         if any("Secret" in cluster.unreadable for cluster in snapshot.clusters):
             await watching.probe()

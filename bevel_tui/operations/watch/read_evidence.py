@@ -9,7 +9,8 @@ import re
 from collections.abc import AsyncIterator, Iterable
 from contextlib import asynccontextmanager
 
-from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.api_errors import ApiError, suppress_status
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.operations.watch.watched_kinds import API_VERSION
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.kinds import find_kind
@@ -55,25 +56,20 @@ class ClusterReader:
 
     async def _list_secrets(self, namespace: str | None) -> list[Object]:
         _check_names(namespace)
-        try:
+        with suppress_status(403):
             return list(await self._client.list("v1", "Secret", namespace, fields=WITHOUT_HELM_RECORDS))
-        except ApiError as error:
-            if error.status == 403:
-                return []
-            raise
+        return []
 
 
 @asynccontextmanager
 async def open_reader(cluster: ClusterSnapshot, kubeconfig: str | None) -> AsyncIterator[ClusterReader]:
     """Connect to a cluster of a snapshot. Raises BevelError, also for errors of the API server within the block."""
-    client = await KubeClient.connect(cluster.context, cluster.kubeconfig or kubeconfig)
     try:
-        yield ClusterReader(client)
+        async with await KubeClient.connect(cluster.context, cluster.kubeconfig or kubeconfig) as client:
+            yield ClusterReader(client)
     except ApiError as error:
         code = Code.ACCESS_DENIED if error.status in (401, 403) else Code.CLUSTER_UNREACHABLE
         raise BevelError(code, f"Cluster {cluster.cluster} answered: {error.message}", remedy="") from None
-    finally:
-        await client.close()
 
 
 def _check_names(*names: str | None) -> None:

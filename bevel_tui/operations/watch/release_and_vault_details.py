@@ -11,12 +11,14 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from itertools import chain
 
+from bevel_tui.clusters.kube import proxies
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.tls import client_context
 from bevel_tui.clusters.secret_certificates import take_certificates
 from bevel_tui.operations.watch.container_logs import AT_ONCE
 from bevel_tui.operations.watch.watched_kinds import HELM_RELEASE
 from bevel_tui.plan.running.release_records import SECRET_PREFIX, decode
-from bevel_tui.records.labels import read_stored_revisions
+from bevel_tui.records.labels import NETWORK, read_stored_revisions
 from bevel_tui.records.objects import (
     WITHOUT_HELM_RECORDS,
     KubeObject,
@@ -26,19 +28,18 @@ from bevel_tui.records.objects import (
 )
 from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, ReleaseState, VaultHealth, VaultState
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.tasks import gather_or_stop
 
 
-def read_releases(
-    objects: Mapping[str, tuple[Object, ...]], words: Mapping[str, str], label: str
-) -> tuple[ReleaseState, ...]:
+def read_releases(objects: Mapping[str, tuple[Object, ...]], words: Mapping[str, str]) -> tuple[ReleaseState, ...]:
     """Return the newest revision of every release, from the labels of Helm's records, by kind of object.
 
     The records are Secrets or, with HELM_DRIVER=configmap, ConfigMaps. Flux may keep them in the namespace of the
     HelmRelease. Then a release is known by its objects, and has revision 0. `words` are the descriptions by
-    ``namespace/name`` of the record. `label` is the label with the name of the network.
+    ``namespace/name`` of the record.
     """
     newest: dict[tuple[str, str], ReleaseState] = {}
-    for release in list_revisions((*objects.get("Secret", ()), *objects.get("ConfigMap", ())), words, label):
+    for release in list_revisions((*objects.get("Secret", ()), *objects.get("ConfigMap", ())), words):
         key = (release.namespace, release.name)
         if key not in newest or newest[key].revision < release.revision:
             newest[key] = release
@@ -49,7 +50,7 @@ def read_releases(
     return tuple(newest[key] for key in sorted(newest))
 
 
-def list_revisions(objects: Iterable[Object], words: Mapping[str, str], label: str) -> Iterator[ReleaseState]:
+def list_revisions(objects: Iterable[Object], words: Mapping[str, str]) -> Iterator[ReleaseState]:
     """Yield a revision for each of Helm's records among the objects. The parameters are those of `read_releases`."""
     for record in map(KubeObject, objects):
         labels = record.labels
@@ -61,7 +62,7 @@ def list_revisions(objects: Iterable[Object], words: Mapping[str, str], label: s
                 revision=int(labels.get("version") or 0),
                 status=labels.get("status") or "unknown",
                 modified=float(stamp) if stamp.isdigit() else None,
-                network=labels.get(label),
+                network=labels.get(NETWORK),
                 description=words.get(f"{record.namespace}/{record.name}", ""),
                 revisions=read_stored_revisions(labels),
             )
@@ -124,8 +125,8 @@ async def read_certificates(
         certificates[namespace, name] = await asyncio.to_thread(take_certificates, secret) if secret else ()
 
     counts = Counter(namespace for namespace, _ in places if namespace in own_namespaces)
-    await asyncio.gather(*(read_namespace(namespace) for namespace, count in counts.items() if count > AT_ONCE))
-    await asyncio.gather(*(read_secret(*place) for place in places if place not in certificates))
+    await gather_or_stop(*(read_namespace(namespace) for namespace, count in counts.items() if count > AT_ONCE))
+    await gather_or_stop(*(read_secret(*place) for place in places if place not in certificates))
     return certificates
 
 
@@ -154,20 +155,9 @@ async def vault_health(address: str, namespaces: set[str], seconds: float = 5.0)
     """Request the health of a Vault, without a token. TLS is verified with this machine's trust store."""
     import aiohttp
 
-    from bevel_tui.clusters.kube import proxies
-    from bevel_tui.clusters.kube.tls import client_context
-
-    sorted_namespaces = tuple(sorted(namespaces))
-    url = f"{address}/v1/sys/health"
-    proxy = proxies.of_environment(url)
+    url, sorted_namespaces = f"{address}/v1/sys/health", tuple(sorted(namespaces))
     try:
-        async with (
-            aiohttp.ClientSession(
-                connector=proxies.make_connector(proxy, tls=client_context()),
-                timeout=aiohttp.ClientTimeout(total=seconds),
-            ) as session,
-            session.get(url, allow_redirects=False, proxy=proxies.for_request(proxy)) as response,
-        ):
+        async with proxies.send_request("GET", url, client_context(), seconds, allow_redirects=False) as response:
             state = _HEALTH.get(response.status, "strange")
             return VaultHealth(address, state, f"HTTP {response.status}", sorted_namespaces)
     except aiohttp.ClientConnectorCertificateError as error:

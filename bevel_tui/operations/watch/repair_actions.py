@@ -237,7 +237,7 @@ def _find_last_complete(cluster: ClusterSnapshot, release: ReleaseState) -> int:
 
     Helm marks a complete revision as superseded when the next one begins; a failed one stays failed.
     """
-    revisions = list_revisions(cluster.of("Secret"), {}, "")
+    revisions = list_revisions(cluster.of("Secret"), {})
     own = (one for one in revisions if (one.namespace, one.name) == (release.namespace, release.name))
     complete = (one.revision for one in own if one.status in {"superseded", "deployed"})
     return max((revision for revision in complete if revision < release.revision), default=0)

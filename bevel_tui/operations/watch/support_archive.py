@@ -16,10 +16,13 @@ import sys
 import tarfile
 from collections.abc import Iterator
 from datetime import UTC, datetime
+from importlib.metadata import PackageNotFoundError, version
 from pathlib import Path
 
 import bevel_tui
 from bevel_tui.network.load import parse_stored
+from bevel_tui.plan import render
+from bevel_tui.plan.build import build
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.masking.redaction import Redaction
@@ -28,12 +31,9 @@ from bevel_tui.records.snapshot_file import from_tree, to_tree
 from bevel_tui.records.text.text_files import replace_file
 
 
-def write(snapshot: Snapshot, diagnosis: Diagnosis, path: Path, *, secrets: tuple[str, ...] = ()) -> tuple[str, ...]:
-    """Write the archive, readable by its owner only, and return the names of its files. Raises OSError.
-
-    `secrets` are values that are masked in all files.
-    """
-    redaction = Redaction(secrets)
+def write(snapshot: Snapshot, diagnosis: Diagnosis, path: Path) -> tuple[str, ...]:
+    """Write the archive, readable by its owner only, and return the names of its files. Raises OSError."""
+    redaction = Redaction()
     files = dict(_render_files(snapshot, diagnosis, redaction))
     files["REDACTED.txt"] = redaction.page()
     raw = io.BytesIO()
@@ -96,17 +96,13 @@ def _list_releases(cluster: ClusterSnapshot) -> str:
 
 
 def _describe_plan(document: str) -> str:
-    from bevel_tui.plan.build import build
-    from bevel_tui.plan.render import text
-
     try:
-        return text(build(parse_stored(document, source="the inventory"))) + "\n"
+        return render.text(build(parse_stored(document, source="the inventory"))) + "\n"
     except BevelError:
         return ""
 
 
 def _collect_versions(snapshot: Snapshot) -> dict[str, object]:
-    from importlib.metadata import PackageNotFoundError, version
 
     packages = {}
     for name in ("kubernetes", "textual", "pydantic", "aiohttp", "dnspython", "helm-python-sdk"):

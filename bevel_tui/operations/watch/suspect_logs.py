@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections import Counter
 from collections.abc import Mapping
 
-from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.diagnosis.causes.server_lookup import find_mentioned_servers
 from bevel_tui.diagnosis.logs.log_lines import select_complaints, select_harmless_events
 from bevel_tui.diagnosis.messages.log_topics import Topic, select_program_lines
@@ -15,10 +14,10 @@ from bevel_tui.diagnosis.object_fields import has_ready_containers
 from bevel_tui.diagnosis.rules.failing_containers import has_failed_last_run
 from bevel_tui.diagnosis.rules.stalled_containers import find_overdue_containers, select_failing_loop
 from bevel_tui.operations.watch.container_logs import (
-    AT_ONCE,
     LogRequest,
     is_running,
     list_running_containers,
+    read_logs,
     read_tail,
 )
 from bevel_tui.records.findings import Finding
@@ -38,24 +37,19 @@ class LogReader:
 
     def __init__(self, client: KubeClient) -> None:
         self._client = client
-        self._limit = asyncio.Semaphore(AT_ONCE)
+
         self._lines: dict[str, tuple[str, ...]] = {}
 
     async def read(self, requests: list[LogRequest]) -> dict[str, tuple[str, ...]]:
         """Return the lines for each request by its key. A log that cannot be read is empty."""
         new_requests = {request.key: request for request in requests if request.key not in self._lines}
-        logs = await asyncio.gather(*map(self._fetch, new_requests.values()))
-        self._lines |= zip(new_requests, logs, strict=True)
+        self._lines |= await read_logs(list(new_requests.values()), self._fetch)
         return {request.key: self._lines[request.key] for request in requests}
 
     async def _fetch(self, request: LogRequest) -> tuple[str, ...]:
-        async with self._limit:
-            try:
-                if request.is_running:
-                    return await self._client.logs(*request.place, tail=_LINES, since=_SINCE)
-                return await read_tail(self._client, request)
-            except ApiError:
-                return ()
+        if request.is_running:
+            return await self._client.logs(*request.place, tail=_LINES, since=_SINCE)
+        return await read_tail(self._client, request)
 
 
 async def read_program_logs(

@@ -10,24 +10,25 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import time
-from collections.abc import AsyncGenerator, Callable, Iterable, Mapping
-from dataclasses import dataclass, field, replace
+from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass, replace
 from functools import cache, partial
 from itertools import chain, starmap
 
-from bevel_tui.clusters.connect_clusters import simulation_of
+from bevel_tui.clusters.connect_clusters import connect_client, simulation_of
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube import logins
-from bevel_tui.clusters.kube.client import ApiError, KubeClient
-from bevel_tui.clusters.kube.deduplicating_client import is_remembering
-from bevel_tui.clusters.kube.guarded_client import GuardedClient
+from bevel_tui.clusters.kube.client import ApiError, KubeClient, Selection
+from bevel_tui.clusters.kube.contexts import ContextChoice, explain_missing_contexts, read
+from bevel_tui.clusters.kube.deduplicating_client import DeduplicatingClient, is_remembering
 from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.clusters.nodes.node_answers import NodeAnswers
 from bevel_tui.clusters.remembered_answers import forget_answers, remember_answers
-from bevel_tui.clusters.state.recorded_state import list_stopped_presets
+from bevel_tui.clusters.stop_pause_retry import limit_time
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
 from bevel_tui.diagnosis.relations.network_presence import at_work, is_stopped
 from bevel_tui.diagnosis.rules.flux import KUSTOMIZE_API
+from bevel_tui.diagnosis.suspects import Suspects, find_suspects
 from bevel_tui.network.context_option import use_access_of
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
@@ -36,19 +37,20 @@ from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.network.save import dump
 from bevel_tui.operations.watch.changed_objects import ClusterComparison
 from bevel_tui.operations.watch.check_answers import CheckAnswers
-from bevel_tui.operations.watch.cluster_matching import ContextChoice, match_clusters, snapshot_names
+from bevel_tui.operations.watch.cluster_matching import match_clusters, snapshot_names
 from bevel_tui.operations.watch.last_run import read_last_failure
 from bevel_tui.operations.watch.watch_one_cluster import ClusterFeed, Connect
 from bevel_tui.operations.watch.watched_kinds import API_VERSION, KINDS
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.proposal import Planner, remember_plans
 from bevel_tui.plan.network_facts import build_network_facts, rename_clusters
+from bevel_tui.plan.running.stored_records import list_stopped_presets
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import MutableObject, get_mutable
 from bevel_tui.records.snapshot import LedgerFigures, ListedVoters, NetworkFacts, Snapshot
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.tasks import gather_outcomes, run_tasks, stop_tasks
+from bevel_tui.tasks import gather_or_stop, gather_outcomes, run_tasks, stop_tasks
 
 #: seconds within which changes are combined; between two snapshots without a change; maximum age of a cluster's
 #: snapshot
@@ -58,13 +60,9 @@ AGED = 3.0
 #: seconds after which the first snapshot is taken without slow clusters
 PATIENCE = 4.0
 #: parallel lists in a cluster. Each further one costs a TLS handshake, and each further batch a round trip
-_AT_ONCE = 16
+_AT_ONCE = 12
 #: seconds for a comparison of all clusters with their releases
 _COMPARISON = 30.0
-
-
-async def connect(context: str, kubeconfig: str | None) -> KubeClient:
-    return await GuardedClient.connect(context, kubeconfig)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -81,7 +79,7 @@ class WatchScope:
     kubeconfig: str | None = None
     probe: float | None = None
     namespaces: frozenset[str] = frozenset()
-    connect: Connect = field(default=connect)
+    connect: Connect = connect_client
 
 
 class Watching:
@@ -103,6 +101,8 @@ class Watching:
         self.nodes: dict[str, NodeAnswers] = {}
         #: the ledger's own lists by network, while its consensus seems to have stopped
         self.voters: dict[str, tuple[ListedVoters, ...]] = {}
+        #: every snapshot needs the ways several times, and each costs a search for kubeconfig files
+        self._choose_way = cache(ContextChoice.to)
         self._named = bool(wanted.networks or wanted.contexts)
         self._preset_names = frozenset(network.name for network in wanted.networks)
         self._documents: dict[str, Network] = {network.name: network for network in wanted.networks}
@@ -121,7 +121,6 @@ class Watching:
         self._probers: list[asyncio.Task[None]] = []
 
     async def __aenter__(self) -> Watching:
-        from bevel_tui.clusters.kube.contexts import explain_missing_contexts, read
 
         merged = read(self.wanted.kubeconfig)
         for context in self.wanted.contexts:
@@ -134,10 +133,8 @@ class Watching:
             self._add_feed(context, self.wanted.kubeconfig)
         if not self._named:
             with logins.listing():
-                for listed in merged.contexts:
-                    self._add_feed(listed.name, self.wanted.kubeconfig)
-                for hidden in merged.hidden:  # another file of $KUBECONFIG has the same names, as those of k3s do
-                    self._add_feed(hidden.name, str(hidden.file))
+                for listed in merged.list_choices():
+                    self._add_feed(listed.context, listed.kubeconfig or self.wanted.kubeconfig)
         self._start_probers()
         return self
 
@@ -193,7 +190,7 @@ class Watching:
             async with logins.time_limit(within):
                 while True:
                     feeds = tuple(self.feeds.values())
-                    await asyncio.gather(*(feed.settled.wait() for feed in feeds))
+                    await gather_or_stop(*(feed.settled.wait() for feed in feeds))
                     if len(feeds) == len(self.feeds):
                         return True
         return False
@@ -201,14 +198,13 @@ class Watching:
     async def read_again(self, within: float) -> None:
         """List the objects of all clusters again, for at most `within` seconds."""
         forget_answers()
-        with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(within):
-                await asyncio.gather(*(feed.read_again() for feed in self._list_shown_feeds()))
+        async with limit_time(within):
+            await gather_or_stop(*(feed.read_again() for feed in self._list_shown_feeds()))
 
     async def snapshots(self, *, patience: float = PATIENCE) -> AsyncGenerator[Snapshot, None]:
         """Yield snapshots without end. The first one waits `patience` seconds for slow clusters."""
-        with contextlib.suppress(TimeoutError):
-            await asyncio.wait_for(self.settled(patience), patience)  # also during a login
+        async with limit_time(patience):  # also during a login
+            await self.settled(patience)
         last: Snapshot | None = None
         while True:
             self._changed.clear()
@@ -216,10 +212,9 @@ class Watching:
             if last is None or _is_different(last, snapshot):
                 last = snapshot
                 yield snapshot
-            with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(TICK):
-                    await self._changed.wait()
-                    await asyncio.sleep(DEBOUNCE)
+            async with limit_time(TICK):
+                await self._changed.wait()
+                await asyncio.sleep(DEBOUNCE)
 
     def now(self) -> Snapshot:
         """Return the current snapshot of all clusters."""
@@ -254,29 +249,26 @@ class Watching:
 
         await self.settled(PATIENCE)  # the recorded state of a network decides which addresses are checked
         selected = [running for running in self.running_networks() if network in {None, running.name}]
-        await asyncio.gather(
+        await gather_or_stop(
             *(probe_once(self, one) for one in selected), *(ask_nodes_once(self, one.name) for one in selected)
         )
 
     async def investigate(self, within: float) -> None:
         """Read more about the problems of the clusters, for at most `within` seconds: the programs that should have acted, the
         logs of components that do not answer, and manual changes, also outside the namespaces of networks."""
-        from bevel_tui.diagnosis.suspects import Suspects, find_suspects
 
         snapshot = self.now()
         suspects = find_suspects(snapshot)
-        with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(within), asyncio.TaskGroup() as group:
-                for feed in self._list_shown_feeds():
-                    feed_suspects = suspects.get(feed.name, Suspects())
-                    group.create_task(feed.investigate(feed_suspects))
-                    group.create_task(self._compare_cluster(snapshot, feed, feed_suspects.namespaces))
+        async with limit_time(within), asyncio.TaskGroup() as group:
+            for feed in self._list_shown_feeds():
+                feed_suspects = suspects.get(feed.name, Suspects())
+                group.create_task(feed.investigate(feed_suspects))
+                group.create_task(self._compare_cluster(snapshot, feed, feed_suspects.namespaces))
 
     async def compare(self, within: float) -> None:
         """Search for manual changes in the namespaces of the networks, for at most `within` seconds."""
-        with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(within):
-                await asyncio.gather(*map(partial(self._compare_cluster, self.now()), self._list_shown_feeds()))
+        async with limit_time(within):
+            await gather_or_stop(*map(partial(self._compare_cluster, self.now()), self._list_shown_feeds()))
 
     async def _compare_for_ever(self) -> None:
         await self.settled(PATIENCE)
@@ -302,10 +294,8 @@ class Watching:
         Raises BevelError(CLUSTER_UNREACHABLE) if the object cannot be read.
         """
         client = self._find_client(cluster)
-        try:
+        with _explain_failed_read(f"{kind} {name}"):
             obj = await client.get(ObjectRef(API_VERSION.get(kind, "v1"), kind, name, namespace))
-        except ApiError as error:
-            raise BevelError(Code.CLUSTER_UNREACHABLE, f"{kind} {name} cannot be read: {error.message}") from None
         if obj is not None and kind == "Secret":
             for values in ("data", "stringData"):
                 if obj.get(values):
@@ -326,12 +316,9 @@ class Watching:
     ) -> tuple[str, ...]:
         """Return the last log lines of a container, with `timestamps` each begins with its time. Raises
         BevelError(CLUSTER_UNREACHABLE)."""
-        try:
-            return await self._find_client(cluster).logs(
-                namespace, pod, container, previous=previous, tail=tail, timestamps=timestamps
-            )
-        except ApiError as error:
-            raise BevelError(Code.CLUSTER_UNREACHABLE, f"The log for {pod} cannot be read: {error.message}") from None
+        client = self._find_client(cluster)
+        with _explain_failed_read(f"The log for {pod}"):
+            return await client.logs(namespace, pod, container, previous=previous, tail=tail, timestamps=timestamps)
 
     async def follow(
         self, cluster: str, namespace: str, pod: str, container: str, *, tail: int = 50, timestamps: bool = False
@@ -339,11 +326,9 @@ class Watching:
         """Yield the log lines of a container until it ends, with `timestamps` each begins with its time. Raises
         BevelError(CLUSTER_UNREACHABLE)."""
         client = self._find_client(cluster)
-        try:
+        with _explain_failed_read(f"The log for {pod}"):
             async for line in client.follow_logs(namespace, pod, container, tail=tail, timestamps=timestamps):
                 yield line
-        except ApiError as error:
-            raise BevelError(Code.CLUSTER_UNREACHABLE, f"The log for {pod} cannot be read: {error.message}") from None
 
     async def read_pod_metrics(self, cluster: str, namespace: str) -> list[MutableObject]:
         """Return the PodMetrics of a namespace. The list is empty without a metrics API, or without the right to read it."""
@@ -361,7 +346,7 @@ class Watching:
     # ------------------------------------------------------------ clusters and networks
 
     def _add_feed(self, context: str, kubeconfig: str | None) -> None:
-        way = ContextChoice.to(context, kubeconfig)
+        way = self._choose_way(context, kubeconfig)
         if way in self.feeds:
             return
         feed = ClusterFeed(
@@ -371,7 +356,7 @@ class Watching:
             inventory=self._add_found_networks,
             follows_changes=not self._is_single,
         )
-        feed.own_kubeconfig = "" if way == ContextChoice.to(context, self.wanted.kubeconfig) else way.kubeconfig or ""
+        feed.own_kubeconfig = "" if way == self._choose_way(context, self.wanted.kubeconfig) else way.kubeconfig or ""
         self.feeds[way] = feed
         self._tasks[way] = asyncio.create_task(feed.run(), name=f"feed {context}")
 
@@ -421,7 +406,6 @@ class Watching:
             self._add_network(current, dump(current))
 
     def _add_network(self, network: Network, document: str) -> None:
-        from bevel_tui.clusters.kube.contexts import read
 
         self._documents[network.name] = network
         self._texts[network.name] = document
@@ -447,7 +431,7 @@ class Watching:
     def _match_feeds(self, network: Network) -> dict[str, ClusterFeed]:
         """Return the observed clusters of a network by their names in it."""
         ways = {
-            cluster.name: ContextChoice.to(cluster.context, cluster.kubeconfig or self.wanted.kubeconfig)
+            cluster.name: self._choose_way(cluster.context, cluster.kubeconfig or self.wanted.kubeconfig)
             for cluster in network.clusters
         }
         return match_clusters(network.name, ways, tuple(self.feeds.values()), certain=self._is_from_preset(network))
@@ -464,7 +448,7 @@ class Watching:
     def _list_shown_feeds(self) -> tuple[ClusterFeed, ...]:
         """Return the clusters of the snapshot: those of networks, and those of the contexts that the user named."""
         used = {id(feed) for network in self._documents.values() for feed in self._match_feeds(network).values()}
-        named_ways = {ContextChoice.to(context, self.wanted.kubeconfig) for context in self.wanted.contexts}
+        named_ways = {self._choose_way(context, self.wanted.kubeconfig) for context in self.wanted.contexts}
         return tuple(feed for way, feed in self.feeds.items() if id(feed) in used or way in named_ways)
 
     def _update_feeds(self) -> None:
@@ -503,12 +487,20 @@ class Watching:
         return self._shown_facts[network][1]
 
 
-async def _ask_first_questions(client: KubeClient) -> None:
+@contextlib.contextmanager
+def _explain_failed_read(subject: str) -> Iterator[None]:
+    try:
+        yield
+    except ApiError as error:
+        raise BevelError(Code.CLUSTER_UNREACHABLE, f"{subject} cannot be read: {error.message}") from None
+
+
+async def _ask_first_questions(client: DeduplicatingClient) -> None:
     limit = asyncio.Semaphore(_AT_ONCE)
 
     async def ask(api_version: str, kind: str, namespace: str | None) -> None:
         async with limit:
-            await client.list(api_version, kind, namespace)
+            await client.remember_list(Selection(api_version, kind, namespace))
 
     kinds = [(each.api_version, each.kind, each.place) for each in KINDS if not each.metadata_only]
     lists = starmap(ask, [("v1", "ConfigMap", HOME), *kinds, (KUSTOMIZE_API, "Kustomization", None)])
@@ -579,9 +571,9 @@ async def _read_once(
         running = watching.running_networks()
         # a stopped network whose data is gone only matters to somebody who names it
         judged = watching.networks() if wanted.networks else running
-        verdicts, are_well, _ = await asyncio.gather(
-            asyncio.gather(*(read_verdict(watching, network, within) for network in judged)),
-            asyncio.gather(*(examine_once(watching, network) for network in running if probe)),
+        verdicts, are_well, _ = await gather_or_stop(
+            gather_or_stop(*(read_verdict(watching, network, within) for network in judged)),
+            gather_or_stop(*(examine_once(watching, network) for network in running if probe)),
             watching.compare(within),
         )
         if not all(are_well):  # the cause may be a change since the objects were listed

@@ -9,19 +9,19 @@ import asyncio
 import contextlib
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable
+from itertools import starmap
 from typing import TypeVar
 
 from bevel_tui.clusters.connect_clusters import simulation_of
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.contexts import ContextChoice
 from bevel_tui.clusters.kube.logins import time_limit
-from bevel_tui.clusters.state.inventory import NETWORK_KEY
-from bevel_tui.clusters.state.recorded_state import group_records
+from bevel_tui.clusters.stop_pause_retry import limit_time
 from bevel_tui.diagnosis.relations.awaited_controllers import PROGRAMS, has_stopped_serving
 from bevel_tui.diagnosis.rules.dependencies import ROUTES
 from bevel_tui.diagnosis.suspects import Suspects
 from bevel_tui.operations.watch import container_logs, release_and_vault_details
 from bevel_tui.operations.watch.api_access import describe_unusable_access, measure_access
-from bevel_tui.operations.watch.cluster_matching import ContextChoice
 from bevel_tui.operations.watch.investigation import Evidence, investigate
 from bevel_tui.operations.watch.watched_kinds import (
     KINDS,
@@ -31,11 +31,12 @@ from bevel_tui.operations.watch.watched_kinds import (
     reduce_to_identity,
 )
 from bevel_tui.plan.running.release_records import SECRET_PREFIX
+from bevel_tui.plan.running.stored_records import NETWORK_KEY, group_records
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.labels import HOME, NETWORK
+from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import KubeObject, MutableObject, Object, Pod, Workload
 from bevel_tui.records.snapshot import Access, CertificateFacts, ChangedObject, ClusterSnapshot, VaultHealth
-from bevel_tui.tasks import run_tasks
+from bevel_tui.tasks import gather_or_stop, run_tasks
 
 #: seconds between two attempts to connect: minimum and maximum
 _FIRST, _LONGEST = 2.0, 30.0
@@ -137,7 +138,7 @@ class ClusterFeed:
             self.context,
             self.access,
             {watched.kind: message for watched, (_, message) in self._refused.items() if not watched.extra},
-            release_and_vault_details.read_releases(self._tuples, self._words, NETWORK),
+            release_and_vault_details.read_releases(self._tuples, self._words),
             tuple(fact for facts in self._certificates.values() for fact in facts),
             tuple(self._vaults.values()),
             self.simulated,
@@ -181,7 +182,8 @@ class ClusterFeed:
     async def details_read(self, within: float) -> None:
         """Wait until logs and other details of the current objects are read, at most `within` seconds."""
         if self.client is not None:
-            await _wait_until_woken(within, self._details_done)
+            async with limit_time(within):
+                await self._details_done.wait()
 
     def show_changes(self, changes: tuple[ChangedObject, ...]) -> None:
         """Put the objects that differ from their releases into the snapshot."""
@@ -277,7 +279,7 @@ class ClusterFeed:
         async with asyncio.TaskGroup() as group:
             for watched in KINDS:
                 group.create_task(self._follow(client, watched, synced[watched.kind]))
-            await asyncio.gather(*(event.wait() for event in synced.values()))
+            await gather_or_stop(*(event.wait() for event in synced.values()))
             self.limits = len(self._refused)
             self.settled.set()
             self._report_change()
@@ -320,7 +322,7 @@ class ClusterFeed:
         async with asyncio.TaskGroup() as group:
             for place, event in zip(places, events, strict=True):
                 group.create_task(one(place, event))
-            await asyncio.gather(*(event.wait() for event in events))
+            await gather_or_stop(*(event.wait() for event in events))
             if refusals:
                 self._refused[watched] = next(iter(refusals.items()))
             if len(refusals) == len(places):
@@ -428,7 +430,8 @@ class ClusterFeed:
                 self._report_change()
             self._details_done.set()
             await asyncio.sleep(0.2)
-            await _wait_until_woken(_SURVEY, self._details)
+            async with limit_time(_SURVEY):
+                await self._details.wait()
 
     async def _read_helm_errors(self, client: KubeClient, snapshot: ClusterSnapshot) -> bool:
         updated = False
@@ -456,9 +459,7 @@ class ClusterFeed:
     async def _read_vault_health(self, addresses: dict[str, set[str]]) -> bool:
         if self.simulated:
             return False  # a simulated Vault's address does not respond; the logs of its pods show errors
-        health = await asyncio.gather(
-            *(release_and_vault_details.vault_health(address, namespaces) for address, namespaces in addresses.items())
-        )
+        health = await gather_or_stop(*starmap(release_and_vault_details.vault_health, addresses.items()))
         last_vaults, self._vaults = self._vaults, {vault.address: vault for vault in health}
         return last_vaults != self._vaults
 
@@ -484,9 +485,3 @@ def _affects_others(obj: KubeObject) -> bool:
         return bool(names & _FOR_ALL) or has_stopped_serving(Workload(obj))
     # admission and conversion webhooks may run in any namespace, and routes there may use the same host names
     return obj.kind in {"EndpointSlice", "Service", *ROUTES}
-
-
-async def _wait_until_woken(seconds: float, wake: asyncio.Event) -> None:
-    with contextlib.suppress(TimeoutError):
-        async with asyncio.timeout(seconds):
-            await wake.wait()

@@ -30,16 +30,15 @@ from bevel_tui.records.objects import (
 class WatchedKind(NamedTuple):
     """One watched kind.
 
-    `metadata_only`: the server sends only the metadata, so that values of Secrets are not transferred. `optional`: the
-    cluster may lack the kind. `place`: the only relevant namespace. `extra`: the kind only helps to explain problems,
-    so missing permissions are not reported.
+    `metadata_only`: the server sends only the metadata, so that values of Secrets are not transferred. `place`: the only
+    relevant namespace. `extra`: the kind only helps to explain problems, so missing permissions are not reported.
     """
 
     api_version: str
     kind: str
     namespaced: bool = True
     metadata_only: bool = False
-    optional: bool = False
+
     place: str | None = None
     extra: bool = False
 
@@ -72,17 +71,17 @@ KINDS: tuple[WatchedKind, ...] = (
     WatchedKind("networking.k8s.io/v1", "NetworkPolicy", extra=True),
     WatchedKind("storage.k8s.io/v1", "StorageClass", namespaced=False),
     WatchedKind("apiextensions.k8s.io/v1", "CustomResourceDefinition", namespaced=False),
-    WatchedKind(_ADMISSION, "ValidatingWebhookConfiguration", namespaced=False, optional=True),
-    WatchedKind(_ADMISSION, "MutatingWebhookConfiguration", namespaced=False, optional=True),
-    WatchedKind(AMBASSADOR_API, "Mapping", optional=True),
-    WatchedKind(AMBASSADOR_API, "TCPMapping", optional=True),
-    WatchedKind(AMBASSADOR_API, "Host", optional=True),
-    WatchedKind(AMBASSADOR_API, "Listener", optional=True),
-    *(WatchedKind(GATEWAY_API, kind, optional=True, extra=True) for kind in GATEWAY_API_ROUTES),
-    WatchedKind("helm.toolkit.fluxcd.io/v2", "HelmRelease", optional=True),
-    WatchedKind("monitoring.coreos.com/v1", "Prometheus", optional=True, extra=True),
-    WatchedKind("monitoring.coreos.com/v1", "ServiceMonitor", optional=True, extra=True),
-    WatchedKind("monitoring.coreos.com/v1", "PrometheusRule", optional=True, extra=True),
+    WatchedKind(_ADMISSION, "ValidatingWebhookConfiguration", namespaced=False),
+    WatchedKind(_ADMISSION, "MutatingWebhookConfiguration", namespaced=False),
+    WatchedKind(AMBASSADOR_API, "Mapping"),
+    WatchedKind(AMBASSADOR_API, "TCPMapping"),
+    WatchedKind(AMBASSADOR_API, "Host"),
+    WatchedKind(AMBASSADOR_API, "Listener"),
+    *(WatchedKind(GATEWAY_API, kind, extra=True) for kind in GATEWAY_API_ROUTES),
+    WatchedKind("helm.toolkit.fluxcd.io/v2", "HelmRelease"),
+    WatchedKind("monitoring.coreos.com/v1", "Prometheus", extra=True),
+    WatchedKind("monitoring.coreos.com/v1", "ServiceMonitor", extra=True),
+    WatchedKind("monitoring.coreos.com/v1", "PrometheusRule", extra=True),
 )
 
 API_VERSION = {watched.kind: watched.api_version for watched in KINDS}

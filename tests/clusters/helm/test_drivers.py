@@ -170,4 +170,4 @@ async def test_a_wheel_that_does_not_load(tmp_path: Path, monkeypatch: pytest.Mo
     with pytest.raises(BevelError) as caught:
         await driver.run(operation)
     assert caught.value.code is Code.HELM_MISSING
-    assert "cannot be loaded" in caught.value.message
+    assert "helm-python-sdk" in caught.value.message

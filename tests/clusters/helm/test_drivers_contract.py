@@ -13,6 +13,7 @@ import os
 import socket
 import stat
 import tempfile
+import time
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
@@ -242,9 +243,10 @@ async def test_a_hook_that_fails(site: Site) -> None:
 
 
 async def test_a_hook_that_does_not_end_in_its_time(site: Site) -> None:
+    began = time.monotonic()
     done = await site.run("install", chart(site.folder, hook=HANGING), hook_timeout=2)
     assert (done.ok, done.reason) == (False, "hook"), done
-    assert done.seconds > 1.5
+    assert time.monotonic() - began > 1.5
 
 
 async def test_hooks_can_be_left_out(site: Site) -> None:

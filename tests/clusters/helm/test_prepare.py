@@ -196,11 +196,12 @@ async def test_our_own_charts_are_no_placeholders() -> None:
         assert (located.is_placeholder, located.source) == (False, "own")
 
 
-async def test_placeholders_are_refused_where_clusters_are_real() -> None:
+async def test_a_real_cluster_gets_no_placeholder() -> None:
+    some = charts()
+    some.keep_placeholders()
     with pytest.raises(BevelError) as caught:
-        await charts(placeholders=True).locate(step(cluster="real"))
-    assert caught.value.code is Code.STAND_IN_REFUSED
-    assert "real" in caught.value.message
+        await some.locate(step(cluster="real"))  # Bevel has no chart of this name
+    assert caught.value.code is Code.CHART_MISSING
 
 
 async def test_a_real_chart_is_patched(source: ChartSource, tmp_path: Path) -> None:

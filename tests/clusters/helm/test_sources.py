@@ -253,7 +253,7 @@ async def test_repository_refusals(web: Web, tmp_path: Path, locator: ChartLocat
 
 async def test_unreachable(locator: ChartLocator) -> None:
     error = await missing(locator, "one", "1.1.0", ChartSource(repository="http://127.0.0.1:9/charts"))
-    assert "cannot be reached" in error.details[0]
+    assert "127.0.0.1:9/charts/index.yaml" in error.details[0] and "--charts" in error.remedy
 
 
 async def test_unpublished_charts_say_what_to_do(locator: ChartLocator) -> None:
@@ -350,5 +350,6 @@ def test_a_cache_that_cannot_be_written_is_no_error(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
     cache = Cache(tmp_path / "file" / "below")
     data = gzip.compress(b"x")
-    cache.put(sha(data), data)
-    assert cache.get(sha(data)) is None
+    downloads = [data, data]
+    assert [cache.fetch(sha(data), downloads.pop) for _ in range(2)] == [data, data]
+    assert not downloads

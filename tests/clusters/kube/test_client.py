@@ -435,7 +435,7 @@ async def test_inline_certificates_leave_no_file_and_bad_ones_are_said(
     with pytest.raises(BevelError) as caught:
         await KubeClient.connect("c", path, verify=False)
     assert caught.value.code is Code.KUBECONFIG
-    assert "not valid base64" in caught.value.message
+    assert "client-certificate-data" in caught.value.message and "base64" in caught.value.message
     assert list(scratch.iterdir()) == []
 
 

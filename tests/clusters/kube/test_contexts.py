@@ -44,8 +44,7 @@ def test_merge_takes_the_first_definition_and_skips_missing_files(
     assert merged.context("shared").server == "https://a"
     assert merged.context("west").file == tmp_path / "b/config"
     assert merged.current == "east"
-    authorities = {c["name"]: c["cluster"]["certificate-authority"] for c in merged.document["clusters"]}
-    assert authorities["west"] == str(tmp_path / "b/ca.crt")
+    assert merged.entries["clusters", "west"]["certificate-authority"] == str(tmp_path / "b/ca.crt")
 
 
 def test_an_explicit_file_turns_merging_off(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -159,13 +159,12 @@ def test_merging_agrees_with_kubectl(tmp_path: Path, monkeypatch: pytest.MonkeyP
     said = subprocess.run([kubectl, "config", "view", "--raw"], capture_output=True, text=True, check=True).stdout
     theirs = yaml.safe_load(said)
     for section in ("clusters", "users", "contexts"):
-        ours = {entry["name"]: entry for entry in merged.document[section]}
-        for entry in merged.document[section]:  # kubectl shows paths as they were written
-            for body in (entry.get("cluster"), entry.get("user")):
-                for key in {"certificate-authority", "tokenFile"} & set(body or {}):
-                    assert Path(body[key]).is_absolute()
-                    body[key] = Path(body[key]).name
-        assert ours == {entry["name"]: entry for entry in theirs[section]}
+        ours = {name: dict(body) for (place, name), body in merged.entries.items() if place == section}
+        for body in ours.values():  # kubectl shows paths as they were written
+            for key in {"certificate-authority", "tokenFile"} & body.keys():
+                assert Path(body[key]).is_absolute()
+                body[key] = Path(body[key]).name
+        assert ours == {entry["name"]: entry[section.removesuffix("s")] for entry in theirs[section]}
     assert merged.current == theirs["current-context"]
 
 

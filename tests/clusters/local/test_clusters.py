@@ -176,7 +176,7 @@ async def test_later_starts_tell_of_lost_memory_and_pruned_containers(machine: M
         del state["containers"][local.clusters["west"].node]
     reports: list[str] = []
     await start_clusters(use_local_clusters(api.load(NAME)), reports.append)
-    assert "docker no longer has cluster west." in reports[0]
+    assert reports[0].startswith("warning:") and "west" in reports[0] and "east" not in reports[0]
     with machine.edit() as state:
         state["info"]["docker"]["MemTotal"] = 2 << 30
     with pytest.raises(BevelError, match="no room"):

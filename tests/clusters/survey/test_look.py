@@ -130,7 +130,7 @@ async def test_each_waits_for_itself_only(tmp_path: Path) -> None:
     assert all(row.complete for row in last.values())
     assert "Connection refused" in last["dead"].cause and last["dead"].remedy
     assert "access denied" in last["denied"].cause
-    assert "no response within 0.3 s" in last["hangs"].cause
+    assert "0.3 s" in last["hangs"].cause
     assert "odd. line 3" in last["odd"].cause
     assert "surprise" in last["broken"].cause
     assert clusters["hangs"].closed

@@ -208,7 +208,7 @@ async def test_release_is_rolled_back_unless_its_data_may_be_newer(ground: Groun
         "Pod", "ledger-", lambda pod: ready(pod) and pod["spec"]["containers"][0]["image"].endswith("2.0")
     )
     done = await api.act(await ground.offered("Release", "demo", "rollback"), kubeconfig=ground.kubeconfig)
-    assert not done.ok and done.message.startswith("Nothing was changed.")
+    assert not done.ok and "2.0" in done.message
     assert await tag() == "three"
 
 

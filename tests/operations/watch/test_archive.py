@@ -55,7 +55,7 @@ def test_what_is_no_secret_stays(line: str) -> None:
 
 def test_the_archive(tmp_path: Path) -> None:
     network = load("besu-one-cluster")
-    log = ("starting", "DB_PASSWORD=hunter2x", "known to the preset: s3cr3t-value")
+    log = ("starting", "DB_PASSWORD=hunter2x")
     event = {
         "metadata": {"name": "e"},
         "involvedObject": {"kind": "Pod", "name": "p"},
@@ -65,7 +65,7 @@ def test_the_archive(tmp_path: Path) -> None:
     cluster = ClusterSnapshot("east", 1.0, {"Event": (event,)}, {"org/p/main": log})
     snapshot = Snapshot(1_767_225_600.0, (cluster,), (NetworkFacts(network.name, document=dump(network)),))
     target = tmp_path / "b.tar.gz"
-    names = write(snapshot, diagnose(snapshot), target, secrets=("s3cr3t-value",))
+    names = write(snapshot, diagnose(snapshot), target)
     assert target.stat().st_mode & 0o077 == 0
     with tarfile.open(target) as archive:
         content = {
@@ -77,7 +77,7 @@ def test_the_archive(tmp_path: Path) -> None:
     assert "clusters/east/logs/org_p_main.log" in content
     assert "besu-one-cluster" in content[f"networks/{network.name}/plan.txt"]
     everything = "".join(content.values())
-    assert "hunter2x" not in everything and "s3cr3t-value" not in everything
+    assert "hunter2x" not in everything
     assert "clusters/east/logs/org_p_main.log: named secret, 1" in content["REDACTED.txt"]
     again = from_tree(json.loads(content["snapshot.json"]))
     assert api.diagnose(again) == api.diagnose(snapshot)

@@ -14,7 +14,6 @@ import pytest
 import yaml
 
 from bevel_tui import api
-from bevel_tui.clusters.kube import contexts as contexts_module
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.state import inventory, recorded_state
 from bevel_tui.diagnosis.rules.all_rules import apply_rules
@@ -217,7 +216,7 @@ async def test_snapshot_with_one_readable_namespace_lists_the_others(east: Runni
     assert "RBAC-READ" in codes and "API-DOWN" not in codes
     with pytest.raises(BevelError) as unknown:
         await api.snapshot(kubeconfig=str(path))
-    assert "do not have permission to list its networks" in unknown.value.details[0]
+    assert "permission" in unknown.value.details[0] and "bevel-tui" in unknown.value.details[0]
 
 
 @pytest.mark.sandbox
@@ -243,9 +242,11 @@ async def pair(tmp_path: Path) -> AsyncIterator[tuple[RunningSandbox, dict[str, 
         for name, context in contexts.items():
             async with await KubeClient.connect(context, str(running.kubeconfig)) as client:
                 await inventory.write(client, inventory.document(network.name, dump(network), "plan", name))
-            config = contexts_module.read(str(running.kubeconfig)).only(context).document
+            config = yaml.safe_load(running.kubeconfig.read_text())
             files[name] = tmp_path / f"{name}.yaml"
-            config["contexts"] = [{**config["contexts"][0], "name": "default"}]
+            config["contexts"] = [
+                {**entry, "name": "default"} for entry in config["contexts"] if entry["name"] == context
+            ]
             files[name].write_text(yaml.safe_dump({**config, "current-context": "default"}))
         yield running, files
 
@@ -433,7 +434,7 @@ def test_releases_with_records_elsewhere_are_installed() -> None:
         "labels": {"helm.toolkit.fluxcd.io/name": "of-flux"},
     }
     workload = reduce_object({"kind": "StatefulSet", "metadata": meta, "spec": {}})
-    found = read_releases({"ConfigMap": (record,), "StatefulSet": (workload,)}, {}, "network")
+    found = read_releases({"ConfigMap": (record,), "StatefulSet": (workload,)}, {})
     assert [(one.name, one.revision, one.status) for one in found] == [
         ("kept", 2, "deployed"),
         ("of-flux", 0, "deployed"),
