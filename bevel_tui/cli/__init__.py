@@ -15,6 +15,7 @@ from bevel_tui import __version__
 from bevel_tui.cli.common import help_format
 from bevel_tui.cli.common import options as shared
 from bevel_tui.cli.common.command_names import ALIASES, COMMANDS, EVERYDAY, HIDDEN, MODULES, SECTIONS, SHOWS_ALL
+from bevel_tui.cli.common.run_settings import SettingsDefaults, require_valid_settings
 from bevel_tui.clusters.remembered_answers import WAITING_AGE, remember_answers
 from bevel_tui.records.errors import BevelError, ExitCode
 
@@ -99,13 +100,13 @@ def cli(ctx: click.Context, /, preset: str | None, **options: Any) -> None:
     bevel-tui deploy --preset FILE     deploy the network that FILE describes
     """
     if ctx.invoked_subcommand is not None:
-        _refuse_misplaced_options(ctx, (*options, "preset", "contexts", "namespaces"))
+        _refuse_misplaced_options(ctx, ("own", *options, "preset", "contexts", "namespaces"))
         if ctx.invoked_subcommand in _READING_COMMANDS:
             ctx.with_resource(remember_answers(WAITING_AGE))
         return
-    shared.require_valid_settings(ctx)
+    require_valid_settings(ctx)
     if preset is None:
-        if any(ctx.get_parameter_source(name) is click.core.ParameterSource.COMMANDLINE for name in options):
+        if _list_given(ctx, ("own", *options)):
             raise click.UsageError("--preset is missing: specify a file or a shipped preset.")
         from bevel_tui.cli import setup
 
@@ -118,9 +119,12 @@ def cli(ctx: click.Context, /, preset: str | None, **options: Any) -> None:
     ctx.exit(deploy(preset, **options))
 
 
+def _list_given(ctx: click.Context, names: tuple[str, ...]) -> list[str]:
+    return [name for name in names if ctx.get_parameter_source(name) is click.core.ParameterSource.COMMANDLINE]
+
+
 def _refuse_misplaced_options(ctx: click.Context, names: tuple[str, ...]) -> None:
-    misplaced = [name for name in names if ctx.get_parameter_source(name) is click.core.ParameterSource.COMMANDLINE]
-    if flags := ", ".join(_FLAGS.get(name, f"--{name.replace('_', '-')}") for name in misplaced):
+    if flags := ", ".join(_FLAGS.get(name, f"--{name.replace('_', '-')}") for name in _list_given(ctx, names)):
         raise click.UsageError(f"{flags} must come after the command: bevel-tui {ctx.invoked_subcommand} {flags} ...")
 
 
@@ -150,7 +154,7 @@ def main(program: str | None = None, arguments: list[str] | None = None) -> NoRe
 
 def _run_command(program: str | None, arguments: list[str] | None) -> int:
     try:
-        result = cli.main(arguments, prog_name=program, standalone_mode=False, default_map=shared.SettingsDefaults())
+        result = cli.main(arguments, prog_name=program, standalone_mode=False, default_map=SettingsDefaults())
         sys.stdout.flush()  # flush now, so that write errors are reported
     except click.exceptions.Exit as done:
         return done.exit_code

@@ -34,15 +34,7 @@ if TYPE_CHECKING:
     help="Search only this namespace. Repeatable.",
 )
 @click.option("--name", help="Name of the network in the preset. Default: derived from the founder and the platform.")
-@click.option(
-    "--file",
-    "-o",
-    "--output",
-    "output",
-    type=options.PlaceOrFormat("yaml", "json"),
-    metavar="FILE",
-    help="Preset file to write. Default: standard output, as with `-o yaml` or `-o json`.",
-)
+@options.preset_file
 @click.option("--force", is_flag=True, help="Overwrite FILE.")
 @options.kubeconfig
 def command(

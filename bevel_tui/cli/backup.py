@@ -50,17 +50,12 @@ from bevel_tui.cli.common.signals import cancel_on_signals
     multiple=True,
     help="Save volumes only for this release, for example supplychain-ca. Repeatable. Default: all.",
 )
-@click.option(
-    "--vault",
-    metavar="URL",
-    help="HashiCorp Vault address to use from this machine, or `none` to skip Vault. Default: vault.address in the preset.",
-)
+@options.vault
 @options.kubeconfig
 @options.yes
 @options.color
 def command(
     preset: str | None,
-    own: tuple[str, ...],
     recipients: tuple[str, ...],
     folder: Path,
     volumes: Literal["none", "snapshot", "copy"],
@@ -91,7 +86,7 @@ def command(
 
     if releases and volumes == "none":
         raise click.UsageError("--release needs --volumes.")
-    network = options.load_deployed(preset, own)
+    network = options.load_deployed(preset)
     keys = read_recipients(recipients)  # a wrong key is reported before any cluster is asked
     if volumes != "none":
         stopped_nodes = ", ".join(releases) or "each node with volumes"

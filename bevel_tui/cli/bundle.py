@@ -10,8 +10,7 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.cli.diagnose import get_snapshot
-from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.cli.diagnose import explain_failed_write, get_snapshot
 
 
 @click.command(cls=help_format.ClickCommand)
@@ -28,7 +27,6 @@ from bevel_tui.records.errors import BevelError, Code
 @options.kubeconfig
 def command(
     preset: str | None,
-    own: tuple[str, ...],
     file: Path | None,
     path: Path | None,
     no_checks: bool,
@@ -43,13 +41,11 @@ def command(
     Examples:
       bevel-tui bundle
     """
-    snapshot, _ = get_snapshot(file, preset, own, kubeconfig, probe=not no_checks)
+    snapshot, _ = get_snapshot(file, preset, kubeconfig, probe=not no_checks)
     stamp = datetime.fromtimestamp(snapshot.taken, UTC).strftime("%Y%m%d-%H%M%S")
     target = path or Path(f"bevel-tui-bundle-{stamp}.tar.gz")
-    try:
+    with explain_failed_write(target):
         names = api.bundle(snapshot, target)
-    except OSError as error:
-        raise BevelError(Code.USAGE, f"{target} cannot be written: {error.strerror or error}.") from None
     sys.stdout.write(f"{target}\n")
     sys.stderr.write(
         f"{len(names)} files, secrets masked. Before you send the archive, read the included REDACTED.txt.\n"

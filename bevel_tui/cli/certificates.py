@@ -28,22 +28,18 @@ from bevel_tui.records.errors import ExitCode
     help="Exit with code 7 if a certificate expires within the period of --within (default: 90d).",
 )
 @options.snapshot
-@click.option("-o", "--output", type=click.Choice(["text", "json"]), default="text", show_default=True)
+@options.output("text", "json")
 @options.kubeconfig
 @options.color
-@click.pass_context
 def command(
-    ctx: click.Context,
-    /,
     preset: str | None,
-    own: tuple[str, ...],
     within: float | None,
     judge: bool,
     file: Path | None,
     output: str,
     kubeconfig: str | None,
     color: str,
-) -> None:
+) -> int:
     """List a network's certificates across all its clusters, sorted by expiry date.
 
     Without a preset, the command lists certificates for all networks in your contexts. It reads no private keys and
@@ -63,7 +59,7 @@ def command(
     from bevel_tui.cli.output.pager import paged
     from bevel_tui.diagnosis.certificate_list import SOON
 
-    networks, contexts, namespaces = options.choose_scope(file, preset, own)
+    networks, contexts, namespaces = options.choose_scope(file, preset)
     if file is not None:
         expiry = api.expiry(api.load_snapshot(file))
     else:
@@ -74,5 +70,5 @@ def command(
         with paged():
             certificates.text(results(colour=color), expiry, within)
     if judge and expiry.within(SOON if within is None else within):
-        ctx.exit(ExitCode.FINDINGS)
-    ctx.exit(ExitCode.CLUSTER if expiry.missing and (judge or not expiry.certificates) else ExitCode.OK)
+        return ExitCode.FINDINGS
+    return ExitCode.CLUSTER if expiry.missing and (judge or not expiry.certificates) else ExitCode.OK

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import sys
-from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Literal
+from typing import TYPE_CHECKING, Any
 
 import click
 
@@ -25,7 +24,7 @@ _ANSWERED = frozenset({ExitCode.OK, ExitCode.UNREACHABLE})
 
 @click.command(cls=help_format.ClickCommand)
 @options.preset
-@click.option("-o", "--output", type=click.Choice(["text", "wide", "json", "junit"]), default="text", show_default=True)
+@options.output("text", "wide", "json", "junit")
 @click.option(
     "--from",
     "vantage",
@@ -35,7 +34,12 @@ _ANSWERED = frozenset({ExitCode.OK, ExitCode.UNREACHABLE})
     help="Where to run the checks: on this machine, in a short-lived pod in every cluster, or both.",
 )
 @click.option(
-    "--wait", type=options.Duration(), default=0.0, metavar="TIME", help="How long to keep retrying failed checks."
+    "--wait",
+    "retry",
+    type=options.Duration(),
+    default=0.0,
+    metavar="TIME",
+    help="How long to keep retrying failed checks.",
 )
 @click.option(
     "--transaction",
@@ -57,8 +61,7 @@ _ANSWERED = frozenset({ExitCode.OK, ExitCode.UNREACHABLE})
 )
 @options.kubeconfig
 @options.color
-@click.pass_context
-def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
+def command(preset: str | None, output: str, color: str, watch: bool, interval: float, **run_fields: Any) -> int:
     """Test that names resolve to gateways, that gateways route to the ledger, and that the ledger works.
 
     Without a preset, the command checks the network in your contexts.
@@ -72,50 +75,25 @@ def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
       bevel-tui check --transaction
       bevel-tui check -o junit      for a CI job
     """
-    arguments = CheckArguments(**given)
-    if arguments.watch and arguments.output == "junit":
+    if watch and output == "junit":
         raise click.UsageError(
             "--watch runs until you press Ctrl+C, so it cannot write a JUnit document: use -o text, wide or json."
         )
-    network = options.load_deployed(preset, arguments.own, decide=False)
-    ctx.exit(asyncio.run(_run_checks(network, arguments)))
+    network = options.load_deployed(preset, decide=False)
+    run = api.RunOptions(**run_fields, journal=False)
+    return asyncio.run(_run_checks(network, run, output, color, interval if watch else None))
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class CheckArguments:
-    """The options of `bevel-tui check`, as given."""
-
-    own: tuple[str, ...]
-    output: str
-    vantage: Literal["here", "clusters", "both"]
-    wait: float
-    transaction: bool
-    fail_on_exposure: bool
-    watch: bool
-    interval: float
-    kubeconfig: str | None
-    color: str
-
-
-async def _run_checks(network: Network, arguments: CheckArguments) -> int:
-    """Print the results on stdout. There is no progress, because it takes seconds."""
-
-    run = api.RunOptions(
-        kubeconfig=arguments.kubeconfig,
-        journal=False,
-        vantage=arguments.vantage,
-        retry=arguments.wait,
-        transaction=arguments.transaction,
-        fail_on_exposure=arguments.fail_on_exposure,
-    )
+async def _run_checks(network: Network, run: api.RunOptions, output: str, color: str, interval: float | None) -> int:
+    """Print the results on stdout; with an `interval`, again and again. There is no progress, because it takes seconds."""
     with cancel_on_signals() as cancel:
-        if arguments.watch:
-            return await _watch_checks(network, arguments, run, cancel)
+        if interval is not None:
+            return await _watch_checks(network, run, output, color, interval, cancel)
         view = await _run_round(network, run, cancel)
     finished = view.finished
     if finished is None or finished.exit_code not in _ANSWERED:
         return _show_failure(view)
-    _show_results(network, arguments, view)
+    _show_results(network, view, output, color)
     return finished.exit_code
 
 
@@ -128,24 +106,26 @@ async def _run_round(network: Network, run: api.RunOptions, cancel: Cancellation
     return view
 
 
-def _show_results(network: Network, arguments: CheckArguments, view: RunView) -> None:
+def _show_results(network: Network, view: RunView, output: str, color: str) -> None:
     from bevel_tui.cli.output import checks
     from bevel_tui.cli.output.choose_renderer import results
 
     code = view.finished.exit_code if view.finished else None
-    if arguments.output == "json":
+    if output == "json":
         text = checks.to_json(view.checks, network=network.name, simulated=view.simulated, exit_code=code)
         sys.stdout.write(text + "\n")
-    elif arguments.output == "junit":
+    elif output == "junit":
         from bevel_tui.cli.output.junit import to_junit
 
         sys.stdout.write(to_junit(view.checks, network=network.name) + "\n")
     else:
-        printer = results(colour=arguments.color)
-        checks.text(printer, view.checks, simulated=view.simulated, wide=arguments.output == "wide")
+        printer = results(colour=color)
+        checks.text(printer, view.checks, simulated=view.simulated, wide=output == "wide")
 
 
-async def _watch_checks(network: Network, arguments: CheckArguments, run: api.RunOptions, cancel: Cancellation) -> int:
+async def _watch_checks(
+    network: Network, run: api.RunOptions, output: str, color: str, interval: float, cancel: Cancellation
+) -> int:
     """Repeat the checks until Ctrl+C. Print all results once, then only changes; with JSON, one document per round.
 
     The exit code is that of the last complete round. A cluster that cannot be read for a while does not end the watch.
@@ -153,7 +133,7 @@ async def _watch_checks(network: Network, arguments: CheckArguments, run: api.Ru
     from bevel_tui.cli.output import checks
     from bevel_tui.cli.output.check_watch import CheckWatcher
 
-    watching = CheckWatcher(arguments.color, wide=arguments.output == "wide")
+    watching = CheckWatcher(color, wide=output == "wide")
     code = int(ExitCode.OK)
     while True:
         view = await _run_round(network, run, cancel)
@@ -161,7 +141,7 @@ async def _watch_checks(network: Network, arguments: CheckArguments, run: api.Ru
             return code
         finished = view.finished
         code = finished.exit_code if finished else int(ExitCode.FAILED)
-        if arguments.output == "json":
+        if output == "json":
             text = checks.to_json(
                 view.checks, network=network.name, simulated=view.simulated, exit_code=code, indent=None
             )
@@ -171,7 +151,7 @@ async def _watch_checks(network: Network, arguments: CheckArguments, run: api.Ru
         else:
             watching.trouble(finished.error if finished and finished.error else "bevel-tui could not run the checks.")
         sys.stdout.flush()  # in a pipe, flush after each round
-        if await cancel.pause(arguments.interval):
+        if await cancel.pause(interval):
             return code
 
 

@@ -3,18 +3,16 @@
 from __future__ import annotations
 
 import asyncio
-import sys
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.confirmation import describe_contexts
-from bevel_tui.cli.common.effects_question import confirm_effects, needs_new_consent
+from bevel_tui.cli.common.effects_question import confirm_effects, needs_new_consent, print_preview
 from bevel_tui.cli.common.run_output import show_run, write_summary
 from bevel_tui.cli.common.signals import cancel_on_signals
-from bevel_tui.cli.deploy import RUN_BUDGET
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:
@@ -28,24 +26,9 @@ if TYPE_CHECKING:
 @options.charts
 @options.timeout
 @options.yes
-@click.option("-o", "--output", type=click.Choice(["text", "plain", "jsonl"]), default="text", show_default=True)
+@options.output("text", "plain", "jsonl")
 @options.color
-@click.pass_context
-def command(
-    ctx: click.Context,
-    /,
-    *,
-    preset: str | None,
-    own: tuple[str, ...],
-    dry_run: bool,
-    kubeconfig: str | None,
-    charts: str | None,
-    gateway_charts: str | None,
-    timeout: float | None,
-    yes: bool,
-    output: str,
-    color: str,
-) -> None:
+def command(preset: str | None, dry_run: bool, yes: bool, output: str, color: str, **run_fields: Any) -> int:
     """Secure a network that bevel-tui 0.1 or 0.2 deployed with insecure defaults.
 
     bevel-tui generates new passwords, and stops exposing administration APIs. Nodes restart one at a time. If you
@@ -57,20 +40,13 @@ def command(
       bevel-tui close my-network
     """
 
-    network = options.load_network(options.require_preset(preset), own, decide=False)
+    network = options.load_network(preset, decide=False)
     _refuse_adopted_network(network)
-    run_options = api.RunOptions(
-        kubeconfig=kubeconfig,
-        charts=charts,
-        gateway_charts=gateway_charts,
-        timeout=timeout or RUN_BUDGET,
-        journal=not dry_run,
-        close=True,
-        left_alone=options.get_left_alone(),
-    )
+    run_options = api.RunOptions(**run_fields, journal=not dry_run, close=True, left_alone=options.get_left_alone())
     if dry_run:
-        ctx.exit(_print_changes(network, run_options, output))
-    ctx.exit(asyncio.run(_close_network(network, run_options, output, color, yes=yes)))
+        print_preview(network, run_options, as_json=output == "jsonl")
+        return ExitCode.OK
+    return asyncio.run(_close_network(network, run_options, output, color, yes=yes))
 
 
 def _refuse_adopted_network(network: Network) -> None:
@@ -80,15 +56,6 @@ def _refuse_adopted_network(network: Network) -> None:
             f"All of your organizations in network {network.name} are adopted, and their releases keep their values.",
             remedy="Close them with the tool that deployed them. This command shows what is open: bevel-tui check --preset FILE",
         )
-
-
-def _print_changes(network: Network, run_options: api.RunOptions, output: str) -> int:
-    from bevel_tui.cli.output import changes
-
-    render_changes = changes.to_json if output == "jsonl" else changes.text
-    text = render_changes(network.name, asyncio.run(api.preview(network, run_options)))
-    sys.stdout.write(text.removesuffix("\n") + "\n")
-    return ExitCode.OK
 
 
 async def _close_network(network: Network, run_options: api.RunOptions, output: str, color: str, *, yes: bool) -> int:

@@ -44,7 +44,6 @@ if TYPE_CHECKING:
 @options.kubeconfig
 def command(
     preset: str | None,
-    own: tuple[str, ...],
     output: Path | None,
     offline: bool,
     identity: str | None,
@@ -65,7 +64,7 @@ def command(
         raise click.UsageError(
             "--identity reads a key from a cluster into a file: omit --offline, -o text and -o json."
         )
-    network = options.load_network(preset, own, decide=False) if offline else options.load_deployed(preset, own)
+    network = options.load_network(preset, decide=False) if offline else options.load_deployed(preset)
     if network.has_undecided_domains:
         raise BevelError(
             Code.USAGE,

@@ -18,6 +18,9 @@ from bevel_tui.api import contracts
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.confirmation import can_ask, confirm, describe_contexts
 from bevel_tui.cli.common.effects_question import confirm_effects
+from bevel_tui.cli.common.output_file import write_output
+from bevel_tui.cli.common.run_output import show_run, write_summary
+from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.records.errors import BevelError, Code
 
 if TYPE_CHECKING:
@@ -63,7 +66,7 @@ _request = options.options(
         metavar="AMOUNT",
         help="Currency to send, in its smallest unit (wei).",
     ),
-    click.option("-o", "--output", type=click.Choice(["text", "json"]), default="text", show_default=True),
+    options.output("text", "json"),
     options.kubeconfig,
     options.color,
 )
@@ -128,22 +131,22 @@ def contract_deploy(**given: Any) -> None:
     fields = {name: given[name] for name in ("path", "name", "address", "registry", "collections", "policy")}
     source = ContractSource(**fields, **_read_request(given))
     preset = options.require_preset(given["preset"])
-    network = options.load_network(preset, given["own"], decide=False)
+    network = options.load_network(preset, decide=False)
     if local := find_local_network(network):
         source = replace(source, default_registry=local.registry)
     preset_text = None
-    run_options = _make_run_options(given)
+    run_options = api.RunOptions(
+        **{name: given[name] for name in ("kubeconfig", "charts", "gateway_charts", "timeout")}
+    )
     # `deploy --local` with a name deploys the stored preset, so a local network keeps the contract without a file
     if (local and options.is_name(preset, network)) or contracts.add_contract(network, source) is None:
-        network = options.load_deployed(preset, given["own"], decide=False)
+        network = options.load_deployed(preset, decide=False)
     else:
         preset_text = _edit_preset(preset, source)
         source = replace(source, preset_folder=Path(preset).absolute().parent)
         run_options = _confirm_run(network, source, run_options, given["yes"])
     result = asyncio.run(_deploy_contract(network, source, given, run_options))
     if preset_text is not None:
-        from bevel_tui.cli.common.output_file import write_output
-
         write_output(preset_text, Path(given["preset"]))
         click.echo(f"The contract was added to {given['preset']}.", err=True)
     if not result.changed:
@@ -156,7 +159,7 @@ def contract_deploy(**given: Any) -> None:
 def contract_invoke(**given: Any) -> None:
     """Call a function in a transaction, wait for the commit, and print the block and the result."""
     call = _read_call(given)
-    network = options.load_deployed(given["preset"], given["own"])
+    network = options.load_deployed(given["preset"])
     _print_result(asyncio.run(contracts.invoke_contract(network, call, kubeconfig=given["kubeconfig"])), given)
 
 
@@ -165,7 +168,7 @@ def contract_invoke(**given: Any) -> None:
 def contract_query(**given: Any) -> None:
     """Call a function without a transaction, and print only its result. The command changes nothing."""
     call = _read_call(given)
-    network = options.load_deployed(given["preset"], given["own"])
+    network = options.load_deployed(given["preset"])
     result = asyncio.run(contracts.query_contract(network, call, kubeconfig=given["kubeconfig"]))
     _print_result(result, given, only_value=True)
 
@@ -287,22 +290,9 @@ def _confirm_repeated_call(network: Network, run_options: api.RunOptions) -> Non
         confirm("Make this call again?", yes=False, details=(repeated,), remedy=remedy)
 
 
-def _make_run_options(given: dict[str, Any]) -> api.RunOptions:
-    from bevel_tui.cli.deploy import RUN_BUDGET
-
-    return api.RunOptions(
-        kubeconfig=given["kubeconfig"],
-        charts=given["charts"],
-        gateway_charts=given["gateway_charts"],
-        timeout=given["timeout"] or RUN_BUDGET,
-    )
-
-
 async def _deploy_contract(
     network: Network, source: ContractSource, given: dict[str, Any], run_options: api.RunOptions
 ) -> ContractResult:
-    from bevel_tui.cli.common.run_output import show_run, write_summary
-    from bevel_tui.cli.common.signals import cancel_on_signals
 
     async def show(events: AsyncIterator[AnyEvent]) -> None:
         code, view = await show_run(events, "text", given["color"])

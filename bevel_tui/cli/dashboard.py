@@ -11,6 +11,8 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
+from bevel_tui.cli.common.run_settings import read_appearance, read_run_settings
+from bevel_tui.cli.common.tls_buffers import shrink_tls_buffers
 from bevel_tui.records.errors import BevelError, Code
 
 if TYPE_CHECKING:
@@ -38,17 +40,7 @@ PROBE = 30.0
     help="Interval between rounds of reachability checks. Default: 30s.",
 )
 @click.option("--no-probe", is_flag=True, help="Run reachability checks only when you press r.")
-@click.pass_context
-def command(
-    ctx: click.Context,
-    /,
-    preset: str | None,
-    own: tuple[str, ...],
-    kubeconfig: str | None,
-    readonly: bool,
-    probe: float,
-    no_probe: bool,
-) -> None:
+def command(preset: str | None, kubeconfig: str | None, readonly: bool, probe: float, no_probe: bool) -> int:
     """Watch and repair networks in a full-screen dashboard. Without a preset or context, the dashboard shows all networks in your
     contexts.
 
@@ -59,7 +51,6 @@ def command(
       bevel-tui dashboard
       bevel-tui dashboard my-network --readonly
     """
-    from bevel_tui.cli.common.tls_buffers import shrink_tls_buffers
 
     if not options.shows_screens():
         raise BevelError(
@@ -68,7 +59,7 @@ def command(
             remedy="Without a terminal, use bevel-tui diagnose or bevel-tui check.",
         )
     shrink_tls_buffers()
-    network = options.load_deployed(preset, own) if preset is not None else None
+    network = options.load_deployed(preset) if preset is not None else None
     contexts = () if network is not None else options.named_contexts()
     every = None if no_probe else probe
     namespaces = options.named_namespaces()
@@ -79,10 +70,10 @@ def command(
         probe=every,
         namespaces=namespaces,
     )
-    from bevel_tui import settings
+
     from bevel_tui.ui.app import BevelApp
 
-    chosen = settings.load()
+    appearance = read_appearance()
     with api.terminal_taken():
         first = build_screen(
             watching,
@@ -94,9 +85,7 @@ def command(
             contexts=contexts,
             namespaces=namespaces,
         )
-        app = BevelApp(first, theme=chosen.theme, keymap=chosen.keymap)
-        code = app.run()
-    ctx.exit(code or 0)
+        return BevelApp(first, **appearance).run() or 0
 
 
 def build_screen(
@@ -119,7 +108,6 @@ def build_screen(
     `network`: show only this one. `setup`: the state of the wizard, if the dashboard was opened from it.
     """
     from bevel_tui.api.inventory import read_deployed
-    from bevel_tui.cli.common.run_settings import read_run_settings
     from bevel_tui.cli.connect import write_files
     from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
     from bevel_tui.ui.dashboard.overview_screen import DashboardScreen

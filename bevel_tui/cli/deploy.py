@@ -6,12 +6,14 @@ Simulated clusters run in a child process, so that a deployment treats them like
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
-from dataclasses import dataclass, replace
+import sys
+import time
+from collections.abc import AsyncIterator, Callable
+from contextlib import aclosing, asynccontextmanager
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import click
 
@@ -20,28 +22,26 @@ from bevel_tui.cli.common import help_format
 from bevel_tui.cli.common import options as shared
 from bevel_tui.cli.common.confirmation import describe_contexts
 from bevel_tui.cli.common.effects_question import confirm_effects, needs_new_consent
-from bevel_tui.cli.common.local_deployment import deploy_in_started_clusters, start_local_clusters
 from bevel_tui.cli.common.options import is_served, shows_screens
 from bevel_tui.cli.common.run_output import onto_path, show_run, write_summary
+from bevel_tui.cli.common.run_settings import read_appearance
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.cli.common.tls_buffers import shrink_tls_buffers
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.views.confirmation_text import size
 
 if TYPE_CHECKING:
+    from bevel_tui.clusters.stop_pause_retry import Cancellation
     from bevel_tui.network.model import Network
+    from bevel_tui.records.events import AnyEvent
+    from bevel_tui.ui.deployment.session import StartClusters
     from bevel_tui.views.state import RunView
-
-
-#: seconds for a whole run without --timeout
-RUN_BUDGET = 3600.0
 
 
 @click.command(cls=help_format.ClickCommand)
 @shared.preset
 @shared.deployment
-@click.pass_context
-def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
+def command(preset: str | None, **given: Any) -> int:
     """Deploy the network defined in a preset to its clusters, or apply preset changes.
 
     Subsequent runs apply only what has changed. If a run is interrupted, the next run resumes it.
@@ -54,27 +54,18 @@ def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
       bevel-tui deploy besu-haproxy --sandbox       rehearse
       bevel-tui deploy besu-haproxy --local         run on this machine, with kind
     """
-    ctx.exit(deploy(shared.require_preset(preset), **given))
+    return deploy(shared.require_preset(preset), **given)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class DeployArguments:
-    """The options of `bevel-tui deploy`, as given."""
+class DeployArguments(NamedTuple):
+    """The options of `bevel-tui deploy` that are no fields of `RunOptions`."""
 
-    own: tuple[str, ...]
     sandbox: bool
-    kubeconfig: str | None
-    charts: str | None
-    gateway_charts: str | None
-    timeout: float | None
-    allow_destructive: tuple[str, ...]
-    forget_clusters: tuple[str, ...]
-    corrections: bool
     yes: bool
     output: str
     color: str
     speed: float
-    local: bool = False
+    local: bool
 
     @property
     def needs_consent(self) -> bool:
@@ -82,36 +73,30 @@ class DeployArguments:
         return not (self.sandbox or self.local or self.yes)
 
 
-def deploy(preset: str, **options: object) -> int:
-    """Deploy. Raises BevelError for errors before the run starts."""
+def deploy(preset: str, **given: Any) -> int:
+    """Deploy, with the fields of `DeployArguments` and `RunOptions`. Raises BevelError for errors before the run starts."""
     shrink_tls_buffers()
-    return asyncio.run(_run_deployment(preset, DeployArguments(**options)))  # type: ignore[arg-type]
+    options = DeployArguments(*map(given.pop, DeployArguments._fields))
+    return asyncio.run(_run_deployment(preset, options, api.RunOptions(**given)))
 
 
-async def _run_deployment(preset: str, options: DeployArguments) -> int:
+async def _run_deployment(preset: str, options: DeployArguments, given_options: api.RunOptions) -> int:
     from bevel_tui.clusters.local_networks import is_local
 
     _refuse_conflicting_options(options)
-    network = shared.load_network(preset, options.own, decide=False, local=options.local)
+    network = shared.load_network(preset, decide=False, local=options.local)
     preset_file = preset if shared.get_found_network() is None else None
-    plan = api.plan(network)
-    for source in (options.charts, options.gateway_charts):
+    if options.sandbox or is_local(network) or options.output == "screen":
+        api.plan(network)  # a network without a plan is refused before clusters or screens start
+    for source in (given_options.charts, given_options.gateway_charts):
         _must_exist(source)
-    start_clusters = partial(start_local_clusters, preset) if is_local(network) and not options.sandbox else None
+    start_clusters = partial(_start_local_clusters, preset) if is_local(network) and not options.sandbox else None
     # a question needs running clusters, and JSON lines begin with run-started
     if start_clusters is not None and (options.needs_consent or options.output == "jsonl"):
         network, start_clusters = await start_clusters(network, None), None
-    run_options = api.RunOptions(
-        kubeconfig=options.kubeconfig,
-        charts=options.charts,
-        gateway_charts=options.gateway_charts,
-        timeout=options.timeout or RUN_BUDGET,
-        allow_destructive=options.allow_destructive,
-        forget_clusters=options.forget_clusters,
-        corrections=options.corrections,
-        left_alone=shared.get_left_alone(),
-    )
+    run_options = replace(given_options, left_alone=shared.get_left_alone())
     if options.needs_consent:
+        plan = api.plan(network)
         run_options = await confirm_effects(
             f"Deploy network {network.name}: {size(plan)} to {describe_contexts(network)}?",
             network,
@@ -120,24 +105,83 @@ async def _run_deployment(preset: str, options: DeployArguments) -> int:
             remedy="Add --yes to deploy without a prompt, or --sandbox to rehearse on simulated clusters.",
         )
     if options.output == "screen":
-        from bevel_tui.cli.common.deployment_screen import deploy_on_screen
-
-        simulate = partial(_open_clusters, options=options) if options.sandbox else None
-        flags = shared.repeat_options(options.own)
-        code, view = await deploy_on_screen(preset_file, network, run_options, flags, simulate, start_clusters)
+        code, view = await _deploy_on_screen(preset_file, network, options, run_options, start_clusters)
     else:
         with cancel_on_signals() as cancel:
-            async with _open_clusters(network, options) as (network, kubeconfig):
+            async with _open_clusters(network, options, run_options.kubeconfig) as (network, kubeconfig):
                 run_options = replace(run_options, kubeconfig=kubeconfig)
-                events = deploy_in_started_clusters(network, run_options, cancel, start_clusters)
+                events = _deploy_in_started_clusters(network, run_options, cancel, start_clusters)
                 code, view = await show_run(events, options.output, options.color)
     if options.output == "jsonl":  # JSON lines describe one run
         return code
     if needs_new_consent(view):
-        return await _run_deployment(preset, options)
+        return await _run_deployment(preset, options, given_options)
     if options.output != "screen" or not is_served():
-        _write_result(view, network, preset_file, options)
+        _write_result(view, network, preset_file, options, given_options.kubeconfig)
     return code
+
+
+async def _deploy_on_screen(
+    preset_file: str | None,
+    network: Network,
+    options: DeployArguments,
+    run_options: api.RunOptions,
+    start_clusters: StartClusters | None,
+) -> tuple[int, RunView]:
+    """Show the run on a screen. Simulated clusters stay until the user leaves it. Raises BevelError."""
+    from bevel_tui.ui.app import BevelApp
+    from bevel_tui.ui.deployment.run_screen import DeployScreen
+    from bevel_tui.ui.deployment.session import Deployment
+
+    deployment = Deployment(
+        network=network,
+        options=run_options,
+        preset=preset_file,
+        clusters=partial(_open_clusters, options=options, kubeconfig=None) if options.sandbox else None,
+        start_clusters=start_clusters,
+        flags=shared.repeat_options(),
+        rehearsal=options.sandbox,
+    )
+    app = BevelApp(DeployScreen(deployment), **read_appearance())
+    code = await app.run_async()
+    view = app.sessions[0].view
+    return view.finished.exit_code if view.finished is not None else code or 0, view
+
+
+async def _deploy_in_started_clusters(
+    network: Network, run_options: api.RunOptions, cancel: Cancellation, start_clusters: StartClusters | None
+) -> AsyncIterator[AnyEvent]:
+    """The events of a deployment, after those of starting its clusters."""
+    from bevel_tui.views.deployment.preparation import Preparation
+
+    if start_clusters is not None:
+        preparation = Preparation(partial(start_clusters, network), cancel)
+        async for event in preparation.follow():
+            yield event
+        network = preparation.result
+    async with aclosing(api.deploy(network, run_options, cancel=cancel)) as events:
+        async for event in events:
+            yield event
+
+
+async def _start_local_clusters(preset: str, network: Network, emit: Callable[[AnyEvent], None] | None) -> Network:
+    """Create or start the clusters, and return the network to deploy. Raises BevelError.
+
+    A name cannot have edits, so it stands for the preset that the clusters store, with what other commands have added.
+    """
+    from bevel_tui.api.inventory import read_deployed
+    from bevel_tui.cli.output.text_stream import TextStream
+    from bevel_tui.clusters.local.containers import start_clusters
+    from bevel_tui.records.events import Notice
+
+    def warn(text: str) -> None:
+        if emit is None:
+            TextStream(sys.stderr).line(text)
+        else:
+            emit(Notice(time=time.time(), level="warning", text=text.removeprefix("warning: ")))
+
+    await start_clusters(network, warn, emit)
+    return (await read_deployed(network) if shared.is_name(preset, network) else None) or network
 
 
 def _refuse_conflicting_options(options: DeployArguments) -> None:
@@ -149,7 +193,9 @@ def _refuse_conflicting_options(options: DeployArguments) -> None:
         raise BevelError(Code.USAGE, message, remedy="Omit one of the options.")
 
 
-def _write_result(view: RunView, network: Network, preset_file: str | None, options: DeployArguments) -> None:
+def _write_result(
+    view: RunView, network: Network, preset_file: str | None, options: DeployArguments, kubeconfig: str | None
+) -> None:
     from bevel_tui.cli.output import short_summary
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.clusters.local_networks import is_local
@@ -158,8 +204,8 @@ def _write_result(view: RunView, network: Network, preset_file: str | None, opti
     steps = after(
         view.finished,
         preset_file,
-        flags=shared.repeat_options(options.own),
-        kubeconfig=options.kubeconfig,
+        flags=shared.repeat_options(),
+        kubeconfig=kubeconfig,
         rehearsal=options.sandbox,
         records_missing=bool(view.list_missing_domains()),
         checks=view.checks,
@@ -173,10 +219,12 @@ def _write_result(view: RunView, network: Network, preset_file: str | None, opti
 
 
 @asynccontextmanager
-async def _open_clusters(network: Network, options: DeployArguments) -> AsyncIterator[tuple[Network, str | None]]:
+async def _open_clusters(
+    network: Network, options: DeployArguments, kubeconfig: str | None
+) -> AsyncIterator[tuple[Network, str | None]]:
     """Yield the Network and the kubeconfig: the given ones, or those of simulated clusters that end with the context."""
     if not options.sandbox:
-        yield network, options.kubeconfig
+        yield network, kubeconfig
         return
     from bevel_tui.sandbox.practice import simulate_clusters
 

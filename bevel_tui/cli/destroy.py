@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import sys
 from dataclasses import replace
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import click
 
@@ -15,7 +15,6 @@ from bevel_tui.cli.common.confirmation import can_ask, confirm, describe_context
 from bevel_tui.cli.common.effects_question import needs_new_consent
 from bevel_tui.cli.common.run_output import show_run, write_summary
 from bevel_tui.cli.common.signals import cancel_on_signals
-from bevel_tui.cli.deploy import RUN_BUDGET
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text.shell import quoted
 
@@ -37,23 +36,9 @@ if TYPE_CHECKING:
 @options.forget
 @options.timeout
 @options.yes
-@click.option("-o", "--output", type=click.Choice(["text", "jsonl"]), default="text", show_default=True)
+@options.output("text", "jsonl")
 @options.color
-@click.pass_context
-def command(
-    ctx: click.Context,
-    /,
-    preset: str | None,
-    own: tuple[str, ...],
-    purge_data: bool,
-    kubeconfig: str | None,
-    allow_destructive: tuple[str, ...],
-    forget_clusters: tuple[str, ...],
-    timeout: float | None,
-    yes: bool,
-    output: str,
-    color: str,
-) -> None:
+def command(preset: str | None, yes: bool, output: str, color: str, **run_fields: Any) -> int:
     """Uninstall a network's nodes. Without --purge-data, its volumes and keys are kept, and `deploy` resumes it.
 
     \b
@@ -65,14 +50,8 @@ def command(
     name = options.require_preset(preset)
     if yes:
         _refuse_guess(is_named=preset is not None)
-    network = options.load_network(name, own, decide=False)
-    run_options = api.RunOptions(
-        kubeconfig=kubeconfig,
-        purge_data=purge_data,
-        allow_destructive=allow_destructive,
-        forget_clusters=forget_clusters,
-        timeout=timeout or RUN_BUDGET,
-    )
+    network = options.load_network(name, decide=False)
+    run_options = api.RunOptions(**run_fields)
 
     async def run() -> tuple[int, RunView]:
         confirmed = run_options if yes else await _confirm_removal(network, run_options)
@@ -82,8 +61,8 @@ def command(
 
     code, view = asyncio.run(run())
     if output == "text":
-        write_summary(view, color, _next_steps(view, _name_target(network, name, own, kubeconfig)))
-    ctx.exit(code)
+        write_summary(view, color, _next_steps(view, _name_target(network, name, run_options.kubeconfig)))
+    return code
 
 
 def _refuse_guess(*, is_named: bool) -> None:
@@ -103,13 +82,15 @@ def _refuse_guess(*, is_named: bool) -> None:
     )
 
 
-def _name_target(network: Network, preset: str, own: tuple[str, ...], kubeconfig: str | None) -> str:
+def _name_target(network: Network, preset: str, kubeconfig: str | None) -> str:
     """The arguments with which a later command reaches this network."""
     # with a file, --as would make the next deployment forget the other organizations of this operator
-    has_own_way = kubeconfig or options.repeat_options() or any(cluster.kubeconfig for cluster in network.clusters)
+    has_own_way = options.repeat_options(kubeconfig, with_own=False) or any(
+        cluster.kubeconfig for cluster in network.clusters
+    )
     needs_file = options.get_found_network() is None and has_own_way
     target = f"--preset {quoted(preset)}" if needs_file else network.name
-    return target + options.repeat_options(own, kubeconfig)
+    return target + options.repeat_options(kubeconfig)
 
 
 async def _confirm_removal(network: Network, run_options: api.RunOptions) -> api.RunOptions:

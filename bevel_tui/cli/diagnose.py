@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -29,29 +31,21 @@ if TYPE_CHECKING:
     help="Save the snapshot to this file. If the name ends in .gz, the file is compressed.",
 )
 @click.option("--no-checks", is_flag=True, help="Skip the reachability checks. Read only objects, events and logs.")
-@click.option(
-    "-o",
-    "--output",
-    type=click.Choice(["text", "wide", "json", "prompt"]),
-    default="text",
-    show_default=True,
-    help="wide: with the evidence and the consequences. prompt: the findings, with secrets masked, as text to paste into an AI assistant.",
+@options.output(
+    *("text", "wide", "json", "prompt"),
+    text="wide: with the evidence and the consequences. prompt: the findings, with secrets masked, as text to paste into an AI assistant.",
 )
 @options.kubeconfig
 @options.color
-@click.pass_context
 def command(
-    ctx: click.Context,
-    /,
     preset: str | None,
-    own: tuple[str, ...],
     file: Path | None,
     save: Path | None,
     no_checks: bool,
     output: str,
     kubeconfig: str | None,
     color: str,
-) -> None:
+) -> int:
     """Find problems in a network across all its clusters. Root causes are listed first.
 
     Without a preset, the command reads all networks in the contexts specified with --context, or in the kubeconfig. With -n, it
@@ -72,14 +66,15 @@ def command(
     from bevel_tui.views.local_findings import adapt_findings
     from bevel_tui.views.one_network import select_network
 
-    snapshot, network = get_snapshot(file, preset, own, kubeconfig, probe=not no_checks)
+    snapshot, network = get_snapshot(file, preset, kubeconfig, probe=not no_checks)
     if save is not None:
-        save_snapshot(snapshot, save)
+        with explain_failed_write(save):
+            api.save_snapshot(snapshot, save)
     with paged():
         diagnosis = api.diagnose(snapshot, kubeconfig=kubeconfig)
         snapshot, diagnosis = select_network(snapshot, diagnosis, network)
         has_file = preset is not None and options.get_found_network() is None
-        preset_option = f"--preset {quoted(preset or '')}{options.repeat_options(own)}" if has_file else ""
+        preset_option = f"--preset {quoted(preset or '')}{options.repeat_options()}" if has_file else ""
         diagnosis = adapt_findings(diagnosis, snapshot, preset_option=preset_option)
         if output == "prompt":
             _print_prompt(snapshot, diagnosis, kubeconfig, is_live=file is None)
@@ -90,17 +85,17 @@ def command(
             status.print_diagnosis(printer, snapshot, diagnosis, kubeconfig=kubeconfig, wide=output == "wide")
             if no_checks and not diagnosis.findings:
                 printer.line("Addresses were not checked (--no-checks). To test them, run bevel-tui check.")
-    ctx.exit(exit_code(snapshot, diagnosis))
+    return exit_code(snapshot, diagnosis)
 
 
 def get_snapshot(
-    file: Path | None, preset: str | None, own: tuple[str, ...], kubeconfig: str | None, *, probe: bool
+    file: Path | None, preset: str | None, kubeconfig: str | None, *, probe: bool
 ) -> tuple[Snapshot, str | None]:
     """The snapshot from a file, or a new one, and the name of the preset's network. Raises BevelError, or UsageError if
     both are given."""
     from bevel_tui.cli.common.status_preview import open_preview
 
-    networks, contexts, namespaces = options.choose_scope(file, preset, own)
+    networks, contexts, namespaces = options.choose_scope(file, preset)
     if file is not None:
         return api.load_snapshot(file), None
     with open_preview() as show:
@@ -112,10 +107,11 @@ def get_snapshot(
     return snapshot, networks[0].name if networks else None
 
 
-def save_snapshot(snapshot: Snapshot, path: Path) -> None:
-    """Save a snapshot. Raises BevelError(usage) when the file cannot be written."""
+@contextmanager
+def explain_failed_write(path: Path) -> Iterator[None]:
+    """Raise BevelError(usage) if the block cannot write the file."""
     try:
-        api.save_snapshot(snapshot, path)
+        yield
     except OSError as error:
         raise BevelError(Code.USAGE, f"{path} cannot be written: {error.strerror or error}.") from None
 

@@ -22,7 +22,7 @@ PROVIDERS = ("aws", "azure", "gcp", "digitalocean")
 
 @click.command(cls=help_format.ClickCommand)
 @options.preset
-@click.option("-o", "--output", type=click.Choice([*FORMS, "json"]), default="table", show_default=True)
+@options.output(*FORMS, "json")
 @click.option("--cluster", metavar="NAME", help="Show only the records for this cluster's domain.")
 @click.option("--zone", metavar="NAME", help="Show only the records in this DNS zone.")
 @click.option(
@@ -32,19 +32,15 @@ PROVIDERS = ("aws", "azure", "gcp", "digitalocean")
 )
 @options.kubeconfig
 @options.color
-@click.pass_context
 def command(
-    ctx: click.Context,
-    /,
     preset: str | None,
-    own: tuple[str, ...],
     output: Form | Literal["json"],
     cluster: str | None,
     zone: str | None,
     provider: str | None,
     kubeconfig: str | None,
     color: str,
-) -> None:
+) -> int:
     """Show the DNS records to create, in your DNS provider's format.
 
     The table also shows the current answer from each name server. The exit code is 5 if a domain does not resolve to
@@ -59,7 +55,7 @@ def command(
     from bevel_tui.cli.output import dns
     from bevel_tui.cli.output.choose_renderer import results
 
-    network = options.load_network(options.require_preset(preset), own)
+    network = options.load_network(preset)
     if cluster is not None and cluster not in {network_cluster.name for network_cluster in network.clusters}:
         raise click.UsageError(f"The preset has no cluster named {cluster}.")
     domain_states = asyncio.run(api.domains(network, api.RunOptions(kubeconfig=kubeconfig, journal=False)))
@@ -76,4 +72,4 @@ def command(
         dns.print_table(results(colour=color), states)
     else:
         dns.print_changes(states, output, provider)
-    ctx.exit(ExitCode.OK if all(state.ready for state in states) else ExitCode.UNREACHABLE)
+    return ExitCode.OK if all(state.ready for state in states) else ExitCode.UNREACHABLE

@@ -23,14 +23,10 @@ from bevel_tui.records.survey import Answer
 @options.kubeconfig
 @options.charts
 @click.option("--offline", is_flag=True, help="Do not contact resolvers or clusters, and do not download charts.")
-@click.option("-o", "--output", type=click.Choice(["text", "wide", "json"]), default="text", show_default=True)
+@options.output("text", "wide", "json")
 @options.color
-@click.pass_context
 def command(
-    ctx: click.Context,
-    /,
     preset: str | None,
-    own: tuple[str, ...],
     roles: str | None,
     kubeconfig: str | None,
     charts: str | None,
@@ -38,7 +34,7 @@ def command(
     offline: bool,
     output: str,
     color: str,
-) -> None:
+) -> int:
     """Check this machine's setup: versions, Helm, the kubeconfig and its plugins, the terminal, DNS and the charts.
 
     The command checks the charts that --preset needs, or all of Bevel's charts, and downloads them to the cache if necessary.
@@ -53,11 +49,11 @@ def command(
       bevel-tui doctor --preset my-network.yaml --roles east > roles.yaml
     """
     if roles is not None:
-        ctx.exit(print_missing_roles(options.require_preset(preset), own, roles, kubeconfig))
+        return print_missing_roles(preset, roles, kubeconfig)
     from bevel_tui.cli.output import doctor
     from bevel_tui.cli.output.choose_renderer import results
 
-    network = options.load_network(preset, own, decide=False) if preset else None
+    network = options.load_network(preset, decide=False) if preset else None
     examination = api.doctor(
         kubeconfig=kubeconfig,
         charts=charts,
@@ -77,13 +73,13 @@ def command(
         sys.stdout.write(doctor.to_json(answers) + "\n")
     else:
         doctor.text(results(colour=color), answers, wide=output == "wide")
-    ctx.exit(ExitCode.FAILED if any(answer.status == "failed" for answer in answers) else ExitCode.OK)
+    return ExitCode.FAILED if any(answer.status == "failed" for answer in answers) else ExitCode.OK
 
 
-def print_missing_roles(preset: str, own: tuple[str, ...], cluster: str, kubeconfig: str | None) -> int:
+def print_missing_roles(preset: str | None, cluster: str, kubeconfig: str | None) -> int:
     """Print namespaces, roles and bindings that the cluster's owner can apply. Raises BevelError."""
 
-    network = options.load_network(preset, own, decide=False)
+    network = options.load_network(preset, decide=False)
     names = [network_cluster.name for network_cluster in network.clusters]
     if cluster not in names:
         raise click.UsageError(f"The preset has no cluster named {cluster!r}. Its clusters are {', '.join(names)}.")

@@ -52,7 +52,6 @@ ALERT_RULES = "alert-rules"
 @click.option("--force", is_flag=True, help="Overwrite existing files.")
 def command(
     preset: str | None,
-    own: tuple[str, ...],
     form: str | None,
     output: Path | None,
     force: bool,
@@ -73,7 +72,7 @@ def command(
     form = form or options.chosen_format()
     if form is None:
         raise click.UsageError("--format is missing: choose network-yaml, flux, argocd, helmfile or alert-rules.")
-    network = _keep_versions(options.load_network(options.require_preset(preset), own, decide=False), form)
+    network = _keep_versions(options.load_network(preset, decide=False), form)
     if form == ALERT_RULES:
         write_alert_rules(network, _require_folder(output), force=force)
         return

@@ -52,13 +52,11 @@ _bundle = click.argument("bundle", type=click.Path(path_type=Path))
     help="Bundle file to write. Default: NETWORK-for-ORG.handoff.yaml in the current folder.",
 )
 @options.kubeconfig
-def export_bundle(
-    preset: str | None, own: tuple[str, ...], receivers: tuple[str, ...], output: Path | None, kubeconfig: str | None
-) -> None:
+def export_bundle(preset: str | None, receivers: tuple[str, ...], output: Path | None, kubeconfig: str | None) -> None:
     """Write a bundle for other operators, with all public data that is available so far. The command does not change the clusters."""
     from bevel_tui.clusters.state.bundle_file import save_bundle
 
-    network = options.load_network(options.require_preset(preset), own)
+    network = options.load_network(preset)
     bundle = asyncio.run(api.hand_over(network, receivers, api.RunOptions(kubeconfig=kubeconfig, journal=False)))
     path = output or Path(f"{network.name}-for-{'-'.join(bundle.receivers)}.handoff.yaml")
     save_bundle(bundle, path)
@@ -87,14 +85,13 @@ def export_bundle(
 @options.kubeconfig
 def import_bundle(
     preset: str | None,
-    own: tuple[str, ...],
     bundle: Path,
     digest: str | None,
     allow_destructive: tuple[str, ...],
     kubeconfig: str | None,
 ) -> None:
     """Check a bundle against your plan and store it in your clusters. Any run that is waiting for the bundle then continues."""
-    network = options.load_network(options.require_preset(preset), own)
+    network = options.load_network(preset)
     opened_bundle = api.open_bundle(bundle)
     if digest is not None and not hmac.compare_digest(opened_bundle.digest.encode(), digest.strip().lower().encode()):
         raise BevelError(
@@ -118,9 +115,9 @@ def import_bundle(
 @command.command("show")
 @options.preset
 @_bundle
-def show_bundle(preset: str | None, own: tuple[str, ...], bundle: Path) -> None:
+def show_bundle(preset: str | None, bundle: Path) -> None:
     """Show the contents of a bundle. With --preset, also show whether your plan needs the bundle. The command changes nothing."""
-    opened_bundle = api.open_bundle(bundle, options.load_network(preset, own) if preset is not None else None)
+    opened_bundle = api.open_bundle(bundle, options.load_network(preset) if preset is not None else None)
     _write_lines(*_describe_bundle(opened_bundle, values=True))
     if preset is not None:
         _write_lines("Your plan needs everything in this bundle.")

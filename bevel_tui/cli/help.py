@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import difflib
-from collections.abc import Callable
 
 import click
 
 from bevel_tui.cli.common.command_names import SHOWS_ALL
+from bevel_tui.records.errors import EXIT, REMEDY, BevelError, Code
 
 
 @click.command(hidden=True)
@@ -26,7 +26,7 @@ def command(ctx: click.Context, /, path: tuple[str, ...]) -> None:
         command_name, child = _find_command(context, name)
         if child is None:
             with paged():
-                _explain_code(name, write=write_markdown)
+                write_markdown(_explain_code(name))
             return
         context = click.Context(child, info_name=command_name, parent=context)
     with paged():
@@ -41,11 +41,10 @@ def _find_command(context: click.Context, name: str) -> tuple[str | None, click.
     return command_name, child
 
 
-def _explain_code(code: str, *, write: Callable[[str], None]) -> None:
-    """Raises BevelError(USAGE) for an unknown code."""
-    from bevel_tui.records.errors import BevelError, Code
+def _explain_code(code: str) -> str:
+    """What a code means and what to do, as Markdown. Upper and lower case are equal. Raises BevelError(USAGE)."""
 
-    text = _find_explanation(code)
+    text = _explain_diagnosis(code.upper()) or _explain_check(code.lower()) or _explain_error(code.lower())
     if text is None:
         similar_codes = " or ".join(_list_similar_codes(code))
         raise BevelError(
@@ -53,19 +52,13 @@ def _explain_code(code: str, *, write: Callable[[str], None]) -> None:
             f"There is no command or code named {code!r}.",
             remedy=f"Did you mean {similar_codes}?" if similar_codes else "bevel-tui help all lists the commands.",
         )
-    write(text)
-
-
-def _find_explanation(code: str) -> str | None:
-    """What a code means and what to do, as Markdown. None for an unknown code. Upper and lower case are equal."""
-    return _explain_diagnosis(code.upper()) or _explain_check(code.lower()) or _explain_error(code.lower())
+    return text
 
 
 def _list_similar_codes(code: str) -> list[str]:
     """Known codes that resemble this one."""
     from bevel_tui.diagnosis.catalogue import BY_CODE
     from bevel_tui.reachability.catalogue import KINDS
-    from bevel_tui.records.errors import Code
 
     codes = [*BY_CODE, *(kind.id for kind in KINDS), *(f.code for kind in KINDS for f in kind.failures), *Code]
     by_lower = {str(known_code).lower(): str(known_code) for known_code in codes}
@@ -102,7 +95,6 @@ def _explain_check(code: str) -> str | None:
 
 
 def _explain_error(code: str) -> str | None:
-    from bevel_tui.records.errors import EXIT, REMEDY, Code
 
     if code not in set(Code):
         return None

@@ -23,18 +23,12 @@ _COPY = {"skopeo": "skopeo copy --all docker://{source} docker://{target}", "cra
 
 @click.command(cls=help_format.ClickCommand)
 @options.preset
-@click.option(
-    "-o",
-    "--output",
-    type=click.Choice(["text", "json", *_COPY]),
-    default="text",
-    show_default=True,
-    help="skopeo, crane: a shell script that copies the images to `pods.mirror` and downloads the charts.",
+@options.output(
+    *("text", "json", *_COPY),
+    text="skopeo, crane: a shell script that copies the images to `pods.mirror` and downloads the charts.",
 )
 @options.charts
-def command(
-    preset: str | None, own: tuple[str, ...], output: str, charts: str | None, gateway_charts: str | None
-) -> None:
+def command(preset: str | None, output: str, charts: str | None, gateway_charts: str | None) -> None:
     """List every image and chart that a preset needs, including those of hooks, gateways, checks and backups.
 
     Each line has an image, followed by its name in the mirror if the preset has `pods.mirror`. Lines that begin with #
@@ -47,7 +41,7 @@ def command(
     """
     from bevel_tui.records.network import BEVEL_DEFAULTS
 
-    network = options.load_network(options.require_preset(preset), own, decide=False)
+    network = options.load_network(preset, decide=False)
     sources = api.RunOptions(charts=charts, gateway_charts=gateway_charts)
     images = asyncio.run(api.list_images(network, sources, progress=lambda text: click.echo(text, err=True)))
     needed_charts = api.list_charts(network)

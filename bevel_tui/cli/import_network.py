@@ -23,15 +23,7 @@ if TYPE_CHECKING:
 
 @click.command(cls=help_format.ClickCommand)
 @click.argument("file", type=click.Path(path_type=Path), metavar="NETWORK.YAML")
-@click.option(
-    "--file",
-    "-o",
-    "--output",
-    "output",
-    type=options.PlaceOrFormat("yaml", "json"),
-    metavar="FILE",
-    help="Preset file to write. Default: standard output, as with `-o yaml` or `-o json`.",
-)
+@options.preset_file
 @click.option(
     "--name",
     help="Name of the network. Default: network.name in the file, or a name derived from the platform and env.type.",

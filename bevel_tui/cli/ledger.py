@@ -15,6 +15,7 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
+from bevel_tui.cli.common.run_settings import read_appearance
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
@@ -41,18 +42,10 @@ BLOCKS = 20
     metavar="ORG",
     help="Show only this organization's nodes, blocks and transactions.",
 )
-@click.option(
-    "-o",
-    "--output",
-    type=click.Choice(["text", "json"]),
-    default="text",
-    show_default=True,
-    help="With --follow, JSON output contains one object per line.",
-)
+@options.output("text", "json", text="With --follow, JSON output contains one object per line.")
 @options.kubeconfig
 @options.color
-@click.pass_context
-def command(ctx: click.Context, /, entry: str | None, preset: str | None, own: tuple[str, ...], **given: Any) -> None:
+def command(entry: str | None, preset: str | None, **given: Any) -> int:
     """Show each node's block height and the latest blocks and transactions.
 
     In a terminal, the command opens a live view of the ledger. If you specify a block number, block hash or transaction
@@ -71,14 +64,14 @@ def command(ctx: click.Context, /, entry: str | None, preset: str | None, own: t
     arguments = LedgerArguments(**given)
     if entry is not None and (arguments.follow or arguments.since is not None):
         raise click.UsageError("--follow and --since apply only to lists: omit them to print one block or transaction.")
-    network = options.load_deployed(preset, own)
+    network = options.load_deployed(preset)
     _require_known_names(network, arguments)
     if entry is not None:
-        ctx.exit(asyncio.run(_print_entry(network, entry, arguments)))
+        return asyncio.run(_print_entry(network, entry, arguments))
     is_plain = arguments.output == "text" and not arguments.follow and arguments.since is None
     if is_plain and options.shows_screens():
-        ctx.exit(_open_screen(network, arguments))
-    ctx.exit(asyncio.run(_print_ledger(network, arguments)))
+        return _open_screen(network, arguments)
+    return asyncio.run(_print_ledger(network, arguments))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -103,11 +96,11 @@ def _require_known_names(network: Network, arguments: LedgerArguments) -> None:
 
 
 async def _print_entry(network: Network, name: str, arguments: LedgerArguments) -> int:
-    from bevel_tui.api.ledger import open_ledger_entry
+
     from bevel_tui.cli.output import ledger
     from bevel_tui.cli.output.choose_renderer import results
 
-    entry = await open_ledger_entry(network, name, channel=arguments.channel, kubeconfig=arguments.kubeconfig)
+    entry = await api.open_ledger_entry(network, name, channel=arguments.channel, kubeconfig=arguments.kubeconfig)
     if entry is None:
         raise BevelError(
             Code.USAGE,
@@ -122,12 +115,11 @@ async def _print_entry(network: Network, name: str, arguments: LedgerArguments) 
 
 
 def _open_screen(network: Network, arguments: LedgerArguments) -> int:
-    from bevel_tui import settings
+
     from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.ui.app import BevelApp
     from bevel_tui.ui.dashboard.ledger_screen import LedgerScreen
 
-    chosen = settings.load()
     screen = LedgerScreen(
         network,
         kubeconfig=arguments.kubeconfig,
@@ -139,7 +131,7 @@ def _open_screen(network: Network, arguments: LedgerArguments) -> int:
         find_simulated=partial(_has_simulated_cluster, network, arguments.kubeconfig),
     )
     with api.terminal_taken():
-        return BevelApp(screen, theme=chosen.theme, keymap=chosen.keymap).run() or 0
+        return BevelApp(screen, **read_appearance()).run() or 0
 
 
 async def _has_simulated_cluster(network: Network, kubeconfig: str | None) -> bool:
@@ -151,7 +143,7 @@ async def _has_simulated_cluster(network: Network, kubeconfig: str | None) -> bo
 
 async def _print_ledger(network: Network, arguments: LedgerArguments) -> int:
     """Print heights and blocks, with --follow until Ctrl+C. Returns the exit code."""
-    from bevel_tui.api.ledger import follow_ledger
+
     from bevel_tui.cli.output import ledger
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.views.ledger_explorer import LedgerView
@@ -164,7 +156,7 @@ async def _print_ledger(network: Network, arguments: LedgerArguments) -> int:
         ledger.write_start(printer, network.name, network.platform.type)
 
     async def read() -> None:
-        async with aclosing(follow_ledger(network, query, kubeconfig=arguments.kubeconfig)) as entries:
+        async with aclosing(api.follow_ledger(network, query, kubeconfig=arguments.kubeconfig)) as entries:
             async for given_entry in entries:
                 if (entry := view.apply(given_entry)) is not None:
                     _print_news(printer, entry, arguments)

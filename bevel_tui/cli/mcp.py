@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 @options.preset
 @options.snapshot
 @options.kubeconfig
-def command(preset: str | None, own: tuple[str, ...], file: Path | None, kubeconfig: str | None) -> None:
+def command(preset: str | None, file: Path | None, kubeconfig: str | None) -> None:
     """Give your AI assistant read-only diagnostics over the Model Context Protocol. Secrets are masked.
 
     The assistant's client starts this command and talks to it on standard input and output. bevel-tui sends nothing to a
@@ -42,7 +42,7 @@ def command(preset: str | None, own: tuple[str, ...], file: Path | None, kubecon
     from bevel_tui.cli.assistant.evidence import EvidenceReader
     from bevel_tui.cli.assistant.server import build_server
 
-    networks, contexts, namespaces = options.choose_scope(file, preset, own)
+    networks, contexts, namespaces = options.choose_scope(file, preset)
     saved = None if file is None else api.load_snapshot(file)
 
     async def take_snapshot() -> Snapshot:

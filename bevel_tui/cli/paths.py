@@ -7,11 +7,11 @@ from pathlib import Path
 
 import click
 
-from bevel_tui.cli.common import help_format
+from bevel_tui.cli.common import help_format, options
 
 
 @click.command(cls=help_format.ClickCommand)
-@click.option("-o", "--output", type=click.Choice(["text", "json"]), default="text", show_default=True)
+@options.output("text", "json")
 def command(output: str) -> None:
     """Show the folders for settings, runs and caches, and list the available settings."""
     from bevel_tui import locations

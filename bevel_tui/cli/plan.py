@@ -11,7 +11,8 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.cli.common.effects_question import judge_changes
+from bevel_tui.cli.common.effects_question import judge_changes, print_preview
+from bevel_tui.garbage_collection import pause_garbage_collection
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:
@@ -20,7 +21,7 @@ if TYPE_CHECKING:
 
 @click.command(cls=help_format.ClickCommand)
 @options.preset
-@click.option("-o", "--output", type=click.Choice(["text", "json", "mermaid"]), default="text", show_default=True)
+@options.output("text", "json", "mermaid")
 @click.option("--diff", is_flag=True, help="Read the clusters and show what would change, and why.")
 @click.option("--exit-code", is_flag=True, help="Like --diff, but exit with code 6 if anything would change.")
 @click.option(
@@ -31,8 +32,9 @@ if TYPE_CHECKING:
 @options.allow
 @options.forget
 @options.corrections
-@click.pass_context
-def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
+def command(
+    preset: str | None, output: str, diff: bool, exit_code: bool, manifests: str | None, **run_fields: Any
+) -> int:
     """Show the steps of a deployment. The command works offline unless you use --diff or --exit-code.
 
     \b
@@ -42,67 +44,31 @@ def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
       bevel-tui plan my-network.yaml --manifests peer0
     """
     from bevel_tui.cli.output.pager import paged
-
-    with paged():
-        code = plan(options.require_preset(preset), **given)
-    ctx.exit(code)
-
-
-def plan(
-    preset: str,
-    *,
-    own: tuple[str, ...],
-    output: str,
-    diff: bool,
-    exit_code: bool,
-    manifests: str | None,
-    kubeconfig: str | None,
-    charts: str | None,
-    gateway_charts: str | None,
-    allow_destructive: tuple[str, ...],
-    forget_clusters: tuple[str, ...],
-    corrections: bool,
-) -> int:
-    """Print the plan or the changes. With --exit-code, exit 6 if something would change."""
-    from bevel_tui.garbage_collection import pause_garbage_collection
     from bevel_tui.plan.build import refuse_new_network
 
-    network = options.load_network(preset, own, decide=False)
-    if manifests is not None:
-        if diff or exit_code or output == "mermaid":
-            raise BevelError(Code.USAGE, "--manifests cannot be combined with --diff, --exit-code or -o mermaid.")
-        from bevel_tui.cli.output.manifests import print_manifests
+    with paged():
+        network = options.load_network(preset, decide=False)
+        run_options = api.RunOptions(**run_fields, left_alone=options.get_left_alone(), journal=False)
+        if manifests is not None:
+            if diff or exit_code or output == "mermaid":
+                raise BevelError(Code.USAGE, "--manifests cannot be combined with --diff, --exit-code or -o mermaid.")
+            from bevel_tui.cli.output.manifests import print_manifests
 
-        sources = api.RunOptions(charts=charts, gateway_charts=gateway_charts)
-        asyncio.run(print_manifests(network, manifests, sources, as_json=output == "json"))
-        return ExitCode.OK
-    if not (diff or exit_code):
-        if charts is None:
-            refuse_new_network(network)
-        with pause_garbage_collection():
-            _print_plan(network, output)
-        return ExitCode.OK
-    if output == "mermaid":
-        raise BevelError(Code.USAGE, "--diff does not support Mermaid output: use -o text or -o json.")
-    run_options = api.RunOptions(
-        kubeconfig=kubeconfig,
-        charts=charts,
-        gateway_charts=gateway_charts,
-        allow_destructive=allow_destructive,
-        forget_clusters=forget_clusters,
-        corrections=corrections,
-        left_alone=options.get_left_alone(),
-        journal=False,
-    )
-    return _print_changes(network, run_options, output, exit_code=exit_code)
+            asyncio.run(print_manifests(network, manifests, run_options, as_json=output == "json"))
+        elif diff or exit_code:
+            return _print_changes(network, run_options, output, exit_code=exit_code)
+        else:
+            if run_options.charts is None:
+                refuse_new_network(network)
+            with pause_garbage_collection():
+                _print_plan(network, output)
+    return ExitCode.OK
 
 
 def _print_changes(network: Network, run_options: api.RunOptions, output: str, *, exit_code: bool) -> int:
-    from bevel_tui.cli.output import changes
-
-    preview = asyncio.run(api.preview(network, run_options))
-    render_changes = changes.to_json if output == "json" else changes.text
-    sys.stdout.write(render_changes(network.name, preview).removesuffix("\n") + "\n")
+    if output == "mermaid":
+        raise BevelError(Code.USAGE, "--diff does not support Mermaid output: use -o text or -o json.")
+    preview = print_preview(network, run_options, as_json=output == "json")
     sys.stdout.flush()
     if output == "text":
         sys.stderr.writelines(f"note: {note}\n" for note in preview.notes)

@@ -39,11 +39,10 @@ if TYPE_CHECKING:
 @click.option("--dry-run", is_flag=True, help="Show what would be renewed without making changes.")
 @options.kubeconfig
 @options.yes
-@click.option("-o", "--output", type=click.Choice(["text", "jsonl"]), default="text", show_default=True)
+@options.output("text", "jsonl")
 @options.color
 def command(
     preset: str | None,
-    own: tuple[str, ...],
     within: float,
     ca: bool,
     new_keys: tuple[str, ...],
@@ -75,7 +74,7 @@ def command(
     from bevel_tui.platforms.registry import platform
     from bevel_tui.views.renewal import describe_renewal, list_renewal_pauses
 
-    network = options.load_deployed(preset, own)
+    network = options.load_deployed(preset)
 
     printer = results(colour=color)
 

@@ -7,13 +7,13 @@ from typing import Literal
 
 import click
 
-from bevel_tui.cli.common import help_format
+from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.output_file import write_output
 
 
 @click.command(cls=help_format.ClickCommand)
 @click.argument("run", required=False, metavar="[RUN]")
-@click.option("-o", "--output", type=click.Choice(["md", "html", "json"]), default="md", show_default=True)
+@options.output("md", "html", "json")
 @click.option(
     "--file", type=click.Path(path_type=Path, dir_okay=False), help="Report file to write. Default: standard output."
 )

@@ -32,11 +32,7 @@ from bevel_tui.records.errors import BevelError, Code
     metavar="CONTEXT",
     help="kubeconfig context for the target cluster. Default: the context in the backup.",
 )
-@click.option(
-    "--vault",
-    metavar="URL",
-    help="HashiCorp Vault address to use from this machine, or `none` to skip Vault. Default: vault.address in the preset.",
-)
+@options.vault
 @click.option(
     "--storage-class",
     metavar="NAME",

@@ -13,7 +13,7 @@ import click
 
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.options import is_served, shows_screens
-from bevel_tui.cli.common.run_settings import read_run_settings
+from bevel_tui.cli.common.run_settings import read_appearance, read_run_settings
 from bevel_tui.garbage_collection import exempt_from_garbage_collection
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 
@@ -39,8 +39,7 @@ _TO_DEMO = -1
 )
 @options.kubeconfig
 @options.speed
-@click.pass_context
-def command(ctx: click.Context, /, plain: bool, output: Path | None, kubeconfig: str | None, speed: float) -> None:
+def command(plain: bool, output: Path | None, kubeconfig: str | None, speed: float) -> int:
     """Open the wizard to choose clusters, a ledger and organizations, then save a preset and deploy it.
 
     \b
@@ -48,7 +47,7 @@ def command(ctx: click.Context, /, plain: bool, output: Path | None, kubeconfig:
       bevel-tui setup
       bevel-tui setup --plain --file my-network.yaml
     """
-    ctx.exit((ask_questions if plain else run_wizard)(kubeconfig=kubeconfig, output=output, speed=speed))
+    return (ask_questions if plain else run_wizard)(kubeconfig=kubeconfig, output=output, speed=speed)
 
 
 def run_wizard(*, kubeconfig: str | None = None, output: Path | None = None, speed: float = 1.0) -> int:
@@ -83,19 +82,14 @@ def _run_demo() -> int:
 
 def build_wizard(kubeconfig: str | None, output: Path | None, speed: float) -> tuple[BevelApp, Setup]:
     """The application with its start screen, and the state of the wizard. Raises BevelError for invalid settings."""
-    from bevel_tui import locations
+
     from bevel_tui.clusters.kube.contexts import kubeconfig_paths
     from bevel_tui.ui.app import BevelApp
     from bevel_tui.ui.wizard.recent_presets import RecentPresets
     from bevel_tui.ui.wizard.session import Setup, has_contexts
     from bevel_tui.ui.wizard.start import StartScreen
 
-    appearance: dict[str, Any] = {}
-    if locations.settings_file().exists():  # the first frame appears earlier without the model of the settings
-        from bevel_tui import settings
-
-        chosen = settings.load()
-        appearance = {"theme": chosen.theme, "keymap": chosen.keymap}
+    appearance = read_appearance()
     setup = Setup(build_hooks(speed), kubeconfig, output, RecentPresets(), read_run_settings())
     first = StartScreen(setup, clusters=has_contexts(kubeconfig_paths(kubeconfig)))
     return BevelApp(first, **appearance), setup
@@ -228,18 +222,12 @@ def ask_questions(*, kubeconfig: str | None = None, output: Path | None = None, 
 
     return deploy(
         str(outcome.path),
-        own=(),
         sandbox=outcome.sandbox,
         local=setup.is_local,
         kubeconfig=setup.kubeconfig,
-        charts=setup.run_settings.get("charts"),
-        gateway_charts=setup.run_settings.get("gateway_charts"),
-        timeout=setup.run_settings.get("timeout"),
-        allow_destructive=(),
-        forget_clusters=(),
-        corrections=False,
         yes=False,  # simulated clusters need no confirmation
         output="plain",
         color="never",
         speed=speed,
+        **setup.run_settings,
     )

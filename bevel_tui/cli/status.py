@@ -16,21 +16,12 @@ from bevel_tui.cli.diagnose import exit_code, get_snapshot
 @options.preset
 @options.snapshot
 @click.option("--no-checks", is_flag=True, help="Skip the reachability checks, and do not query the ledger nodes.")
-@click.option("-o", "--output", type=click.Choice(["text", "json"]), default="text", show_default=True)
+@options.output("text", "json")
 @options.kubeconfig
 @options.color
-@click.pass_context
 def command(
-    ctx: click.Context,
-    /,
-    preset: str | None,
-    own: tuple[str, ...],
-    file: Path | None,
-    no_checks: bool,
-    output: str,
-    kubeconfig: str | None,
-    color: str,
-) -> None:
+    preset: str | None, file: Path | None, no_checks: bool, output: str, kubeconfig: str | None, color: str
+) -> int:
     """Show whether the ledger takes transactions, and the state of its clusters, organizations, pods and releases.
 
     Without a preset, the command shows all networks in your contexts. It changes nothing.
@@ -46,11 +37,11 @@ def command(
     from bevel_tui.views.one_network import select_network
     from bevel_tui.views.overview import overview
 
-    snapshot, network = get_snapshot(file, preset, own, kubeconfig, probe=not no_checks)
+    snapshot, network = get_snapshot(file, preset, kubeconfig, probe=not no_checks)
     snapshot, diagnosis = select_network(snapshot, api.diagnose(snapshot, kubeconfig=kubeconfig), network)
     network_overview = overview(snapshot, diagnosis)
     if output == "json":
         sys.stdout.write(status.to_json(network_overview, diagnosis, snapshot) + "\n")
     else:
         status.text(results(colour=color), network_overview, diagnosis, snapshot, kubeconfig=kubeconfig)
-    ctx.exit(exit_code(snapshot, diagnosis))
+    return exit_code(snapshot, diagnosis)

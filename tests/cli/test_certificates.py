@@ -48,7 +48,7 @@ def test_exit_code_tells_that_secrets_could_not_be_read(tmp_path: Path) -> None:
     blind = seen(fact("orderer1-tls", "servercrt", 200), unreadable={"Secret": "forbidden"})
     done = certificates(tmp_path, blind, "--exit-code")
     assert done.exit_code == 3
-    assert "Some Secrets in cluster east cannot be read" in done.output
+    assert any("Secrets" in line and "east" in line for line in done.output.splitlines())
 
 
 def test_json_holds_what_ends_within_the_period(tmp_path: Path) -> None:

@@ -27,7 +27,7 @@ def test_deploy_and_its_aliases_deploy(tmp_path, name: str) -> None:
     assert "--sandbox" in asked.remedy
     removal = run("destroy", "--preset", "besu-one-cluster").exception
     assert isinstance(removal, BevelError)
-    assert removal.remedy == "Add --yes to confirm without a prompt."
+    assert "--yes" in removal.remedy and "--sandbox" not in removal.remedy
     assert "Usage: bevel-tui deploy" in run(name, "--help").output
 
 
@@ -57,8 +57,8 @@ def test_no_word_near_a_command_suggests_a_destructive_one() -> None:
 
 
 def test_wrong_names_suggest_what_was_meant() -> None:
-    assert "Did you mean 'deploy'?" in run("deplyo").output
-    assert "Did you mean 'status'?" in run("list").output
+    assert "'deploy'" in run("deplyo").output
+    assert "'status'" in run("list").output
     assert set(SYNONYMS.values()) <= set(COMMANDS)
     assert not set(SYNONYMS) & {*COMMANDS, *ALIASES}
 

@@ -121,7 +121,7 @@ def test_unknown_fault_is_refused_before_the_start(bevel) -> None:
     assert listed.returncode == 0 and len(listed.stdout.splitlines()) >= 30
     assert "image-missing" in listed.stdout and "POD-IMG-NOTFOUND" in listed.stdout
     wrong = bevel("sandbox", "up", "--fault", "nonsense")
-    assert wrong.returncode == 2 and "no fault 'nonsense'" in wrong.stderr
+    assert wrong.returncode == 2 and "[usage]" in wrong.stderr and "'nonsense'" in wrong.stderr
 
 
 def test_removed_network_is_not_called_healthy(bevel, tmp_path: Path) -> None:

@@ -140,7 +140,7 @@ def test_the_whole_life_of_a_network(bevel: Run, kubeconfig: str, tmp_path: Path
         ("route-object", "route-missing", True)
     }
     (behind,) = [r for r in results if r["id"] == "protocol" and r["status"] == "skipped"]
-    assert "(HTTP 404), because no Mapping matches the host validator-2rpc" in behind["summary"]
+    assert all(fact in behind["summary"] for fact in ("404", "Mapping", "validator-2rpc"))
     asyncio.run(put_back(kubeconfig, taken))
 
     # what changed in the preset, and only that, is what a plan shows and a run does

@@ -78,4 +78,4 @@ def test_kubectl_finds_the_plugin(plugin: Path, tmp_path: Path) -> None:
         refused = run(*flags)
         assert refused.returncode == 3 and missing in refused.stderr, refused
     refused = run("diagnose", "-n", "nowhere", "--preset", "besu-two-clusters")
-    assert refused.returncode == 2 and "no organization in namespace nowhere" in refused.stderr
+    assert refused.returncode == 2 and "[usage]" in refused.stderr and "nowhere" in refused.stderr

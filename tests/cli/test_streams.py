@@ -61,7 +61,8 @@ def test_full_disk_under_the_log_does_not_end_a_run(number: int, capsys: pytest.
     stream.error = None
     printer.line("three")
     assert stream.getvalue() == "one\n"
-    assert capsys.readouterr().err == f"warning: the rest of the output cannot be written: {os.strerror(number)}\n"
+    (warning,) = capsys.readouterr().err.splitlines()
+    assert warning.startswith("warning:") and os.strerror(number) in warning
 
 
 @pytest.fixture

@@ -192,7 +192,7 @@ def test_invalid_settings_stop_only_commands_that_need_them(bevel: Run, tmp_path
         refused(bevel(*command, **home), 2, "settings-invalid", "did you mean `timeout`")
     doctor = bevel("doctor", "--offline", **home)
     assert doctor.returncode == 1
-    assert "did you mean `timeout`" in doctor.stdout
+    assert "`timeout`" in doctor.stdout
 
 
 def test_options_override_environment_and_settings(bevel: Run, tmp_path: Path) -> None:

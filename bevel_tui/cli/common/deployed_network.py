@@ -6,6 +6,7 @@ import asyncio
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from pathlib import Path
 
 from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.clusters.state.find_networks import FoundNetwork, NetworkSearch, find_networks
@@ -13,7 +14,13 @@ from bevel_tui.network import shipped
 from bevel_tui.network.context_option import use_contexts
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import seen_by
-from bevel_tui.plan.running.stored_records import NETWORK_KEY, parse_inventory
+from bevel_tui.plan.running.stored_records import (
+    NETWORK_KEY,
+    find_completed_network,
+    is_unfinished,
+    parse_inventory,
+    read_facts,
+)
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.records.text.spelling_suggestions import find_nearest
@@ -43,7 +50,7 @@ class NotDeployedError(BevelError):
 def find_deployed_network(name: str | None, contexts: Sequence[str], kubeconfig: str | None) -> DeployedNetwork:
     """Find the network of this name, or the only one. `contexts`: the values of --context. Raises BevelError."""
     try:
-        search = asyncio.run(find_networks(name, [_CLUSTER.sub("", context) for context in contexts], kubeconfig))
+        search = _search(name, contexts, kubeconfig)
     except BevelError as error:
         raise NotDeployedError(error.code, error.message, details=error.details, remedy=error.remedy) from None
     networks = search.networks
@@ -55,20 +62,25 @@ def find_deployed_network(name: str | None, contexts: Sequence[str], kubeconfig:
     return DeployedNetwork(network, networks[0], tuple(search.failures))
 
 
-def refuse_mistyped_name(name: str, contexts: Sequence[str], kubeconfig: str | None) -> None:
-    """Raise BevelError if a deployed network has nearly this name, and no shipped preset is nearer."""
+def _search(name: str | None, contexts: Sequence[str], kubeconfig: str | None) -> NetworkSearch:
+    return asyncio.run(find_networks(name, [_CLUSTER.sub("", context) for context in contexts], kubeconfig))
+
+
+def refuse_unknown_name(name: str, contexts: Sequence[str], kubeconfig: str | None) -> None:
+    """Raise BevelError for a name that no network has, unless the kubeconfig is unusable or the user probably means a preset."""
     try:
-        search = asyncio.run(find_networks(None, [_CLUSTER.sub("", context) for context in contexts], kubeconfig))
+        search = _search(None, contexts, kubeconfig)
     except BevelError:
         return
     deployed_names = [network.name for network in search.networks]
     nearest = find_nearest(name, [*deployed_names, *shipped.names()])
     if nearest in deployed_names:
-        raise BevelError(
-            Code.PRESET_MISSING,
-            f"There is no network, file or shipped preset named {name}.",
-            remedy=f"Did you mean the deployed network {nearest}?",
-        )
+        remedy = f"Did you mean the deployed network {nearest}?"
+    elif nearest is not None or Path(name).exists():
+        return
+    else:
+        remedy = "Specify a preset file, or the kubeconfig of the network (--kubeconfig). To list your networks: bevel-tui status"
+    raise BevelError(Code.PRESET_MISSING, f"There is no network, file or shipped preset named {name}.", remedy=remedy)
 
 
 def _describe_several_networks(networks: Sequence[FoundNetwork]) -> BevelError:
@@ -105,7 +117,6 @@ def _describe_no_network(search: NetworkSearch, name: str | None) -> NotDeployed
 def refuse_uncertain_network(deployed: DeployedNetwork, kubeconfig: str | None, *, has_operator: bool) -> None:
     """Check that the records say enough to change the network. `has_operator`: --as or -n is given. Raises BevelError."""
     from bevel_tui.operations.deploy.read_running_network import has_releases
-    from bevel_tui.plan.running.stored_records import read_facts
 
     network, found = deployed.network, deployed.found
     if not has_operator and found.has_several_operators():
@@ -140,7 +151,6 @@ def list_operated(found: FoundNetwork) -> set[str]:
 def describe_unfinished(deployed: DeployedNetwork) -> str:
     """A sentence if the deployment of the stored preset is not complete. It names the changes, which may be the cause."""
     from bevel_tui.network.changed_fields import list_changed_fields
-    from bevel_tui.plan.running.stored_records import find_completed_network, is_unfinished
 
     founding, network = deployed.found.founding, deployed.network
     if not is_unfinished(founding):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import sys
 from collections.abc import Sequence
 from dataclasses import replace
@@ -14,7 +15,7 @@ from bevel_tui.records.errors import BevelError, Code, ExitCode
 if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.network.model import Network
-    from bevel_tui.operations.deploy.plan_diff import Change
+    from bevel_tui.operations.deploy.plan_diff import Change, Preview
     from bevel_tui.views.state import RunView
 
 
@@ -41,6 +42,16 @@ async def confirm_effects(
         notes, options = (*notes, *preview.notes), replace(options, shown=preview.shown)
     confirm(question, yes=False, details=tuple(dict.fromkeys(notes)), remedy=remedy)
     return options
+
+
+def print_preview(network: Network, options: RunOptions, *, as_json: bool) -> Preview:
+    """Print what a deployment would do, and return it. Raises BevelError."""
+    from bevel_tui.cli.output import changes
+
+    preview = asyncio.run(api.preview(network, options))
+    render_changes = changes.to_json if as_json else changes.text
+    sys.stdout.write(render_changes(network.name, preview).removesuffix("\n") + "\n")
+    return preview
 
 
 def needs_new_consent(view: RunView) -> bool:

@@ -7,6 +7,7 @@ from collections.abc import Iterable
 import click
 
 from bevel_tui.cli.common import options
+from bevel_tui.cli.common.run_settings import require_valid_settings
 
 #: headings for shared options, and the options below each, in order
 GROUPS = {
@@ -51,16 +52,23 @@ class GroupedCommand(click.Command):
 
 
 class ForgivingCommand(GroupedCommand):
-    """A command that also works with an invalid settings file."""
+    """A command that also works with an invalid settings file. Its function may return an exit code."""
+
+    def invoke(self, ctx: click.Context) -> object:
+        """Run the command, and exit."""
+        ctx.exit(super().invoke(ctx) or 0)
 
 
-class ClickCommand(GroupedCommand):
+class ClickCommand(ForgivingCommand):
     """A command. Raises BevelError if it needs settings from an invalid file; `--help` still works."""
+
+    def _has_network_options(self) -> bool:
+        return any(parameter.name == "own" for parameter in self.params)
 
     def _takes_network(self) -> bool:
         """Whether the command has the options for a network, and no argument of its own."""
         has_argument = any(isinstance(parameter, click.Argument) for parameter in self.params)
-        return not has_argument and any(parameter.name == "own" for parameter in self.params)
+        return not has_argument and self._has_network_options()
 
     def collect_usage_pieces(self, ctx: click.Context) -> list[str]:
         """The parts of the usage line."""
@@ -78,10 +86,10 @@ class ClickCommand(GroupedCommand):
 
     def invoke(self, ctx: click.Context) -> object:
         """Run the command. A name that it got in the place of a file is looked up first."""
-        options.require_valid_settings(ctx)
+        require_valid_settings(ctx)
         if ctx.args and self._takes_network():
             ctx.params["preset"] = ctx.args[0]
-        if ctx.params.get("preset") is not None and "own" in ctx.params:
+        if ctx.params.get("preset") is not None and self._has_network_options():
             options.look_up_network(ctx.params["preset"], prefers_deployed=bool(ctx.args))
         return super().invoke(ctx)
 

@@ -5,14 +5,16 @@ from __future__ import annotations
 import os
 import re
 import sys
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 
 import click
 from click.shell_completion import CompletionItem
 
-from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.errors import Code
+from bevel_tui.records.text.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.cli.common.deployed_network import DeployedNetwork
@@ -33,12 +35,10 @@ class Duration(click.ParamType):  # type: ignore[type-arg]
         if isinstance(value, int | float):
             return float(value)
         parts = re.findall(r"(\d+(?:\.\d+)?)([hms]?)", value)
-        if not parts or "".join(n + u for n, u in parts) != value or not (seconds := self._add_parts(parts)):
+        seconds = sum(float(number) * self._units[unit] for number, unit in parts)
+        if "".join(number + unit for number, unit in parts) != value or not seconds:
             self.fail(f"{value!r} is not a valid duration; use a value such as 90s, 10m or 1h30m", param, ctx)
         return seconds
-
-    def _add_parts(self, parts: list[tuple[str, str]]) -> float:
-        return sum(float(number) * self._units[unit] for number, unit in parts)
 
 
 class Period(click.ParamType):  # type: ignore[type-arg]
@@ -92,8 +92,10 @@ def chosen_format() -> str | None:
     return chosen
 
 
-#: `--context`, `--namespace` and `--domain` are kept here until `load_network` uses them
-_CONTEXTS, _NAMESPACES, _DOMAINS = "contexts", "namespaces", "domains"
+#: `--as`, `--context`, `--namespace` and `--domain` are kept here until `load_network` uses them
+_OWN, _CONTEXTS, _NAMESPACES, _DOMAINS = "own", "contexts", "namespaces", "domains"
+#: seconds for a whole run without --timeout
+RUN_BUDGET = 3600.0
 #: the network that was found in the clusters is kept here
 _FOUND = "found"
 #: the result of `get_left_alone` is kept here
@@ -120,6 +122,11 @@ def complete_preset(ctx: click.Context, parameter: click.Parameter, incomplete: 
     return names or [CompletionItem(incomplete, type="file")]
 
 
+def _keep_values(ctx: click.Context, parameter: click.Parameter, values: tuple[str, ...]) -> None:
+    ctx.meta[str(parameter.name)] = values
+
+
+_kept_option = partial(click.option, multiple=True, expose_value=False, callback=_keep_values)
 only_preset = click.option(
     "--preset",
     metavar="FILE",
@@ -128,39 +135,29 @@ only_preset = click.option(
 )
 preset = options(
     only_preset,
-    click.option(
+    _kept_option(
         "--as",
-        "own",
+        _OWN,
         metavar="ORG",
-        multiple=True,
         help="An organization that you operate. Repeatable. Default: the organizations that the preset marks as managed.",
     ),
-    click.option(
+    _kept_option(
         "--context",
         _CONTEXTS,
         metavar="[CLUSTER=]CONTEXT",
-        multiple=True,
-        expose_value=False,
-        callback=lambda ctx, _, value: ctx.meta.__setitem__(_CONTEXTS, value),
         help="The kubeconfig context to use for a cluster in the preset. Repeatable.",
     ),
-    click.option(
+    _kept_option(
         "-n",
         "--namespace",
         _NAMESPACES,
         metavar="NAMESPACE",
-        multiple=True,
-        expose_value=False,
-        callback=lambda ctx, _, value: ctx.meta.__setitem__(_NAMESPACES, value),
         help="Like --as, but selects the organizations in this namespace. Repeatable.",
     ),
-    click.option(
+    _kept_option(
         "--domain",
         _DOMAINS,
         metavar="[CLUSTER=]DOMAIN",
-        multiple=True,
-        expose_value=False,
-        callback=lambda ctx, _, value: ctx.meta.__setitem__(_DOMAINS, value),
         help="Domain for a cluster in the preset. Repeatable. If you specify `auto`, every cluster "
         "without a custom domain uses host names derived from its gateway's address.",
     ),
@@ -217,7 +214,22 @@ timeout = click.option(
     type=Duration(),
     metavar="TIME",
     envvar="BEVEL_TUI_TIMEOUT",
+    callback=lambda _ctx, _parameter, seconds: seconds or RUN_BUDGET,
     help="Time limit for the whole run, such as 45m.",
+)
+preset_file = click.option(
+    "--file",
+    "-o",
+    "--output",
+    "output",
+    type=PlaceOrFormat("yaml", "json"),
+    metavar="FILE",
+    help="Preset file to write. Default: standard output, as with `-o yaml` or `-o json`.",
+)
+vault = click.option(
+    "--vault",
+    metavar="URL",
+    help="HashiCorp Vault address to use from this machine, or `none` to skip Vault. Default: vault.address in the preset.",
 )
 yes = click.option("-y", "--yes", is_flag=True, help="Do not ask for confirmation.")
 color = click.option(
@@ -230,6 +242,12 @@ color = click.option(
 speed = click.option(
     "--speed", type=click.FloatRange(0.1, 1000), default=1.0, show_default=True, help="Speed of simulated time."
 )
+
+
+def output(*formats: str, text: str | None = None) -> Callable[[Command], Command]:
+    """The option `-o`, with `text` as its help. The first format is the default."""
+    return click.option("-o", "--output", type=click.Choice(formats), default=formats[0], show_default=True, help=text)
+
 
 #: the options of a deployment, except `preset`
 deployment = options(
@@ -246,13 +264,9 @@ deployment = options(
     forget,
     corrections,
     yes,
-    click.option(
-        "-o",
-        "--output",
-        type=click.Choice(["text", "plain", "jsonl", "screen"]),
-        default="text",
-        show_default=True,
-        help=("plain: one line per event; jsonl: one JSON object per event; screen: the full-screen interface."),
+    output(
+        *("text", "plain", "jsonl", "screen"),
+        text="plain: one line per event; jsonl: one JSON object per event; screen: the full-screen interface.",
     ),
     color,
     speed,
@@ -273,7 +287,7 @@ def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None
     is_preset = name is not None and (Path(name).is_file() or name in shipped.names())
     if is_preset and (not prefers_deployed or _read_named(_DOMAINS)):
         return
-    from bevel_tui.cli.common.deployed_network import NotDeployedError, find_deployed_network, refuse_mistyped_name
+    from bevel_tui.cli.common.deployed_network import NotDeployedError, find_deployed_network, refuse_unknown_name
 
     kubeconfig = ctx.params.get("kubeconfig")
     try:
@@ -284,7 +298,7 @@ def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None
         if _find_local_copy(name) is not None or is_preset:
             return
         if error.code != Code.CLUSTER_UNREACHABLE:
-            refuse_mistyped_name(name, named_contexts(), kubeconfig)
+            refuse_unknown_name(name, named_contexts(), kubeconfig)
         elif prefers_deployed:
             raise
         return  # `load_network` reports a preset that does not exist
@@ -297,7 +311,7 @@ def _accept_network(ctx: click.Context, deployed: DeployedNetwork) -> None:
 
     if _read_named(_DOMAINS):
         raise click.UsageError("--domain needs a preset file.")
-    found, has_operator = deployed.found, bool(ctx.params.get("own") or named_namespaces())
+    found, has_operator = deployed.found, bool(_read_named(_OWN) or named_namespaces())
     if ctx.info_name == "backup" and ctx.params["volumes"] == "none" and found.has_several_operators():
         # it only reads, so it saves all that was deployed to the clusters that this machine reaches
         deployed, has_operator = deployed.with_all_operated(), True
@@ -385,9 +399,9 @@ def require_preset(preset: str | None) -> str:
     return deployed.network.name
 
 
-def load_network(preset: str, own: Iterable[str] = (), *, decide: bool = True, local: bool = False) -> Network:
-    """The Network of the current command: its preset, or that of the network that was found, with `--as`, `-n`, `--context` and
-    `--domain` applied. It is in its local clusters with `local`, or if those are the only ones that exist.
+def load_network(preset: str | None, *, decide: bool = True, local: bool = False) -> Network:
+    """The Network of the current command: its preset, or that of the network that was found (None: the only one), with `--as`,
+    `-n`, `--context` and `--domain` applied. It is in its local clusters with `local`, or if those are the only ones that exist.
 
     With `decide`, domains `auto` and example domains are replaced by those that a deployment has decided. For this, clusters
     are read. Commands that plan or deploy do it themselves. Raises BevelError.
@@ -397,28 +411,33 @@ def load_network(preset: str, own: Iterable[str] = (), *, decide: bool = True, l
     from bevel_tui.clusters.local_networks import is_local
     from bevel_tui.network import shipped
     from bevel_tui.network.ownership import organizations_in
-    from bevel_tui.network.recorded_domains import has_example_domains
-    from bevel_tui.records.text.shell import quoted
 
+    preset, own = require_preset(preset), _read_named(_OWN)
     deployed = get_found_network()
     kubeconfig = click.get_current_context().params.get("kubeconfig")
     if deployed is not None:
         network = _choose_organizations(deployed, {*own, *organizations_in(deployed.network, named_namespaces())})
         if is_local(network):
             network = _choose_clusters(network, local=False)
-        TextStream.preset_option = network.name + repeat_options(own, kubeconfig)
+        TextStream.preset_option = network.name + repeat_options(kubeconfig)
         return network
     source = preset if preset in shipped.names() else _find_local_copy(preset) or preset
     network = api.load(source, own, named_contexts(), named_namespaces(), _read_named(_DOMAINS))
     network = _choose_clusters(network, local=local)
-    TextStream.preset_option = f"--preset {quoted(preset)}{repeat_options(own, kubeconfig)}"
-    if not (decide and (network.has_undecided_domains or has_example_domains(network))):
+    TextStream.preset_option = f"--preset {quoted(preset)}{repeat_options(kubeconfig)}"
+    return _decide_domains(network, kubeconfig) if decide else network
+
+
+def _decide_domains(network: Network, kubeconfig: str | None) -> Network:
+    from bevel_tui.network.recorded_domains import has_example_domains
+
+    if not (network.has_undecided_domains or has_example_domains(network)):
         return network
     import asyncio
 
-    from bevel_tui.api.running_network import decided_network
+    from bevel_tui.operations.deploy.read_running_network import read_decided_network
 
-    return asyncio.run(decided_network(network, kubeconfig))
+    return asyncio.run(read_decided_network(network, kubeconfig))
 
 
 def _choose_organizations(deployed: DeployedNetwork, chosen: set[str]) -> Network:
@@ -445,33 +464,29 @@ def get_left_alone() -> tuple[str, ...]:
     return left_alone
 
 
-def load_deployed(preset: str | None, own: Iterable[str] = (), *, decide: bool = True) -> Network:
+def load_deployed(preset: str | None, *, decide: bool = True) -> Network:
     """The Network of a command that does not deploy: as its clusters store it, if they do. A preset then only says which
     network is meant, and how to reach it. Otherwise as `load_network`. Raises BevelError."""
-    preset = require_preset(preset)
-    network = load_network(preset, own, decide=False)
+    network = load_network(preset, decide=False)
     if get_found_network() is not None:
         return network
     import asyncio
 
     from bevel_tui.api.inventory import read_deployed
-    from bevel_tui.api.running_network import decided_network
     from bevel_tui.network.context_option import has_edits
-    from bevel_tui.network.recorded_domains import has_example_domains
 
     kubeconfig = click.get_current_context().params.get("kubeconfig")
     deployed = asyncio.run(read_deployed(network, kubeconfig=kubeconfig))
     if deployed is not None and has_edits(network, deployed):
         _write_note(f"{preset} differs from the deployed preset. This command uses the deployed one.")
         _write_note("To see the difference: bevel-tui plan --preset FILE --diff")
-    network = deployed or network
-    if decide and (network.has_undecided_domains or (deployed is None and has_example_domains(network))):
-        return asyncio.run(decided_network(network, kubeconfig))
-    return network
+    if decide and (deployed is None or deployed.has_undecided_domains):
+        return _decide_domains(deployed or network, kubeconfig)
+    return deployed or network
 
 
 def choose_scope(
-    snapshot_file: Path | None, preset: str | None, own: Iterable[str]
+    snapshot_file: Path | None, preset: str | None
 ) -> tuple[list[Network], tuple[str, ...], tuple[str, ...]]:
     """The networks, contexts and namespaces of a command that reads clusters or a snapshot. Raises BevelError and click.UsageError."""
     contexts, namespaces = named_contexts(), named_namespaces()
@@ -479,7 +494,7 @@ def choose_scope(
         raise click.UsageError("--snapshot does not use a cluster: omit --preset, --context and -n.")
     if preset is None or snapshot_file is not None:
         return [], contexts, namespaces
-    return [load_deployed(preset, own)], (), namespaces  # --context has chosen the contexts of its clusters
+    return [load_deployed(preset)], (), namespaces  # --context has chosen the contexts of its clusters
 
 
 def _write_note(text: str) -> None:
@@ -488,12 +503,10 @@ def _write_note(text: str) -> None:
     TextStream(sys.stderr).line(f"note: {text}")
 
 
-def repeat_options(own: Iterable[str] = (), kubeconfig: str | None = None) -> str:
+def repeat_options(kubeconfig: str | None = None, *, with_own: bool = True) -> str:
     """The `--as`, `--context`, `-n` and `--domain` options of the current command and a `kubeconfig`, to repeat after the preset."""
-    from bevel_tui.records.text.shell import quoted
-
     flags = [
-        ("--as", own),
+        ("--as", _read_named(_OWN) if with_own else ()),
         ("--context", named_contexts()),
         ("-n", named_namespaces()),
         ("--domain", _read_named(_DOMAINS)),
@@ -514,62 +527,6 @@ def named_namespaces() -> tuple[str, ...]:
 
 def _read_named(key: str) -> tuple[str, ...]:
     return tuple(click.get_current_context().meta.get(key, ()))
-
-
-#: options that the settings file can set (`bevel_tui.settings.Settings`)
-SETTABLE = frozenset({"kubeconfig", "charts", "gateway_charts", "timeout", "color"})
-
-
-class SettingsDefaults(Mapping[str, object]):
-    """Reads defaults from the settings file, for options that neither a flag nor the environment sets.
-
-    The file is read when the first value is needed, so that `--version` never reads it. An invalid file gives no
-    values; `require_valid_settings` reports it, so that `--help` always works.
-    """
-
-    def __init__(self, found: tuple[dict[str, object], BevelError | None] | None = None) -> None:
-        self._found = found
-        #: the reason why the file is invalid
-        self.problem: BevelError | None = None
-
-    def __getitem__(self, name: str) -> object:
-        if name not in SETTABLE:
-            raise KeyError(name)
-        self._found = self._found or _load_settings()
-        values, self.problem = self._found
-        return values[name]
-
-    def __iter__(self) -> Iterator[str]:
-        return iter(self._found[0] if self._found else ())
-
-    def __len__(self) -> int:
-        return 1  # click treats an empty mapping as none
-
-    def get(self, name: str, default: Any = None) -> Any:
-        """A setting. A subcommand asks for its part by name and gets the same object."""
-        from bevel_tui.cli.common.command_names import COMMANDS
-
-        return SettingsDefaults(self._found) if name in (*COMMANDS, "invoke", "query") else super().get(name, default)
-
-
-def _load_settings() -> tuple[dict[str, object], BevelError | None]:
-    """The settings, or the reason why the file is invalid."""
-    from bevel_tui import locations
-
-    if not locations.settings_file().exists():  # the model need not be imported
-        return {}, None
-    from bevel_tui.settings import load
-
-    try:
-        return load().model_dump(exclude_none=True), None
-    except BevelError as error:
-        return {}, error
-
-
-def require_valid_settings(ctx: click.Context) -> None:
-    """Raises BevelError if a value was needed and the file is invalid."""
-    if isinstance(ctx.default_map, SettingsDefaults) and ctx.default_map.problem is not None:
-        raise ctx.default_map.problem
 
 
 def is_served() -> bool:

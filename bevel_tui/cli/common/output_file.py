@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import click
 
+from bevel_tui.cli.common.options import chosen_format
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text.text_files import replace_file
 
@@ -20,11 +22,8 @@ def must_be_new(path: Path | None, *, force: bool) -> None:
 
 def write_preset(text: str, path: Path | None) -> None:
     """Write a preset, as JSON after `-o json`. Raises BevelError(USAGE)."""
-    from bevel_tui.cli.common.options import chosen_format
 
     if chosen_format() == "json":
-        import json
-
         import yaml
 
         text = json.dumps(yaml.safe_load(text), indent=2, ensure_ascii=False) + "\n"

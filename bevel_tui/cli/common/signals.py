@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import signal
-import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING
@@ -23,11 +22,10 @@ def cancel_on_signals() -> Iterator[Cancellation]:
 
     cancel = Cancellation()
     loop = asyncio.get_running_loop()
-    # Windows has no loop support for signals: there Ctrl-C stays KeyboardInterrupt, which leaves at once.
-    signals = [signal.SIGINT, signal.SIGTERM] if sys.platform != "win32" else []
+    signals = [signal.SIGINT, signal.SIGTERM]
     for number in signals:
         loop.add_signal_handler(number, cancel.request)
-    if signals and signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:
+    if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:
         loop.add_signal_handler(signal.SIGHUP, lambda: cancel.stage or cancel.request())
         signals.append(signal.SIGHUP)
     try:

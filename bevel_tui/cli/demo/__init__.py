@@ -9,6 +9,7 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
+from bevel_tui.cli.common.run_settings import read_appearance
 from bevel_tui.cli.common.tls_buffers import shrink_tls_buffers
 
 if TYPE_CHECKING:
@@ -37,8 +38,7 @@ PROBE = 5.0
 
 
 @click.command(cls=help_format.ClickCommand)
-@click.pass_context
-def command(ctx: click.Context, /) -> None:
+def command() -> int:
     """Walk through the wizard, deploy to two simulated clusters, find the cause of a fault, and see the network recover.
 
     The demo needs no cluster, starts no container and does not use the Internet. Without a terminal, it prints plain text.
@@ -47,20 +47,13 @@ def command(ctx: click.Context, /) -> None:
     Examples:
       bevel-tui demo
     """
-    from bevel_tui.cli.demo.in_lines import print_demo
+    from bevel_tui.cli.demo.in_lines import print_demo, print_next_steps
+    from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.network.load import parse
 
     shrink_tls_buffers()
     if not options.shows_screens():
-        ctx.exit(asyncio.run(print_demo(parse(PRESET), SPEED)))
-    ctx.exit(_run_screens())
-
-
-def _run_screens() -> int:
-    """Show the demo on its screens, and return the exit code. Raises BevelError for invalid settings."""
-    from bevel_tui.cli.demo.in_lines import print_next_steps
-    from bevel_tui.cli.output.choose_renderer import results
-    from bevel_tui.network.load import parse
+        return asyncio.run(print_demo(parse(PRESET), SPEED))
 
     app = build_app(parse(PRESET))
     with api.terminal_taken():
@@ -71,14 +64,13 @@ def _run_screens() -> int:
 
 def build_app(network: Network) -> DemoApp:
     """The application with the demo's screens. Raises BevelError for invalid settings."""
-    from bevel_tui import settings
+
     from bevel_tui.cli.dashboard import build_screen
     from bevel_tui.cli.setup import build_hooks
     from bevel_tui.sandbox.practice import set_partition
     from bevel_tui.ui.demo import DemoApp
     from bevel_tui.ui.wizard.session import Setup
 
-    chosen = settings.load()
     return DemoApp(
         Setup(hooks=build_hooks(SPEED)._replace(demo=None)),
         network,
@@ -89,6 +81,5 @@ def build_app(network: Network) -> DemoApp:
             network=deployed.name,
             rehearsal=True,
         ),
-        theme=chosen.theme,
-        keymap=chosen.keymap,
+        **read_appearance(),
     )
