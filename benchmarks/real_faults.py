@@ -67,7 +67,7 @@ class Target:
     def find_endpoint(self, state: NodeState) -> PlannedEndpoint:
         shape = read_shape(self.network.document)
         assert shape is not None
-        return list_client_endpoints(self.network, shape, state)[0]
+        return list_client_endpoints(shape, state)[0]
 
     def kubectl(self, cluster: str, namespace: str, *words: str, text: str | None = None) -> str:
         seen = self.snapshot.cluster(cluster)

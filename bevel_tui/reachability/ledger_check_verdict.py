@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Sequence
 from bevel_tui.reachability.ledger_questions import PRIVATE_TRANSACTION, TRANSACTION
 from bevel_tui.records.checks import CheckResult
 
-WORKS, _NOT_EVERYWHERE = "ledger-works", "ledger-not-everywhere"
+WORKS, NOT_EVERYWHERE = "ledger-works", "ledger-not-everywhere"
 #: what a platform says of results that are all well, as parts of a sentence
 Words = Callable[[Iterable[CheckResult]], Iterable[str]]
 #: what explains the others comes first; codes that are not here come last
@@ -69,7 +69,7 @@ def _describe_problems(problems: Sequence[CheckResult], nodes: Sequence[CheckRes
     return {
         "status": first.status,
         "summary": f"{'a check has failed' if first.status == 'failed' else 'a check warns'}: {cause}",
-        "code": _NOT_EVERYWHERE,
+        "code": NOT_EVERYWHERE,
         "evidence": tuple(map(_quote, problems)),
         "remedy": first.remedy,
         "command": first.command,
@@ -86,7 +86,7 @@ def _describe_proofs(
         return {
             "status": "warning",
             "summary": f"only {len(answered)} of {len(answered | unasked)} addresses could be tested from this machine",
-            "code": _NOT_EVERYWHERE,
+            "code": NOT_EVERYWHERE,
             "evidence": tuple(sorted(map(_quote, nodes))),
             "remedy": "Fix the problems reported by the failed checks, then run the check again.",
         }

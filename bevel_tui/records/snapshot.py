@@ -318,6 +318,8 @@ class LedgerFigures:
     - `block_age`: seconds from the newest block until `asked`, on a chain that makes blocks all the time.
     - `waiting`: transactions in the node's pool that are ready for a block. `committed`: all that it has seen in blocks.
     - `waited`: seconds for which transactions have waited while none was committed, as observed.
+    - `hashes`: of recent blocks, by their number. `longest_interval`: the most seconds between two of the newest ones.
+    - `is_unlisted`: the newest block does not list the node's key among its validators. Only asked while blocks are late.
     """
 
     cluster: str
@@ -340,6 +342,9 @@ class LedgerFigures:
     is_leader: bool = False
     active_voters: int | None = None
     voters: int | None = None
+    hashes: Mapping[int, str] = field(default_factory=dict, hash=False)
+    longest_interval: float = 0.0
+    is_unlisted: bool = False
 
 
 #: what a node does for the transaction of a client
@@ -427,6 +432,10 @@ class Snapshot:
     def cluster(self, name: str) -> ClusterSnapshot | None:
         """The cluster of that name, or None."""
         return next((c for c in self.clusters if c.cluster == name), None)
+
+    def list_endpoints(self, cluster: str) -> list[PlannedEndpoint]:
+        """The endpoints of all networks in a cluster."""
+        return [endpoint for network in self.networks for endpoint in network.endpoints if endpoint.cluster == cluster]
 
     @property
     def unseen(self) -> dict[str, str]:

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import takewhile
 
-from bevel_tui.reachability.channel_facts import read_facts
+from bevel_tui.reachability.ledger_facts import read_facts
 from bevel_tui.records.checks import HOST_FACT, CheckResult, split_target
 from bevel_tui.records.snapshot import LedgerFigures
 from bevel_tui.views.checks import CELL, about, place
@@ -47,7 +47,7 @@ _SHORT_ANSWERS = {
     "protocol-timeout": "no response",
     "ledger-few-peers": "lacks some peers",
     "ledger-missing-peers": "lacks some peers",
-    "protocol-route": "no route",
+    "protocol-route": "HTTP 404",
     "protocol-backend": "no pod answers",
     "protocol-closed": "connection closed",
     "protocol-answer": "wrong answer",
@@ -238,7 +238,7 @@ def _shorten_answer(answer: CheckResult, checks: Sequence[CheckResult]) -> str:
         # nodes are asked when they have started, so their heights in one deployment cannot be compared
         is_growing = any(check.id == "ledger-grows" and check.status == "ok" for check in checks)
         return "new blocks arrive" if is_growing else f"healthy, block {facts['block']}"
-    if channels := read_facts(facts):
+    if channels := [reading for reading in read_facts(facts) if reading.channel]:
         return f"healthy, {_describe_channels(channels)}"
     if answer.target.startswith("tcp://"):
         return f"port {split_target(answer.target)[1]} is open"

@@ -3,8 +3,8 @@
 import pytest
 
 from bevel_tui.diagnosis.health.judge import judge_health
-from tests.diagnosis.test_client_requests import BLOCKED, DOUBTED, WELL, change, count, write_calls
-from tests.diagnosis.test_verdict import HEALTHY, TWO, describe, read_line, take
+from tests.diagnosis.test_client_requests import BLOCKED, DOUBTED, WELL, change, count, list_roots, write_calls
+from tests.diagnosis.test_verdict import BESU, HEALTHY, TWO, besu_pages, describe, each, read_line, take
 
 
 def write_expired_calls(calls, seconds):
@@ -46,8 +46,31 @@ def test_a_channel_of_only_followers_has_no_leader():
     assert judge_health(snapshot, snapshot.networks[0]).lacks_consensus
 
 
-@pytest.mark.parametrize("calls", [write_calls("CommitStatus", Canceled=1), write_calls("Endorse", Aborted=2)])
-def test_few_errors_count_beside_those_of_another_organization(calls):
+@pytest.mark.parametrize(
+    ("calls", "answer"),
+    [
+        (write_calls("Endorse", Aborted=1), "yes"),
+        (write_calls("CommitStatus", Canceled=1), "unknown"),
+        (write_calls("Endorse", Aborted=2), "no"),
+    ],
+)
+def test_few_errors_count_beside_those_of_another_organization(calls, answer):
     snapshot = count(take(describe(*TWO), HEALTHY), "peer0 of carrier", "", write_calls("CommitStatus", Canceled=2))
     snapshot = count(snapshot, "peer0 of maker", "", calls)
-    assert judge_health(snapshot, snapshot.networks[0]).answer == "unknown"
+    assert judge_health(snapshot, snapshot.networks[0]).answer == answer
+
+
+def test_one_client_in_every_pool_is_only_a_doubt():
+    page = 'besu_transaction_pool_number_of_transactions{layer="prioritized"} 9\nbesu_blockchain_chain_head_transaction_count 0\n'
+    snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(3, 3)))
+    for node in ("member-fund-1 of fund", "validator-1 of bank"):
+        snapshot = count(snapshot, node, page, page, seconds=60)
+    assert [link.is_doubt for link in judge_health(snapshot, snapshot.networks[0]).broken_links] == [True, True]
+
+
+def test_a_change_behind_the_second_failing_peer_is_suspected():
+    snapshot = take(describe(*TWO), HEALTHY)
+    for node in ("peer0 of maker", "peer0 of carrier"):
+        snapshot = count(snapshot, node, "", write_calls("Submit", Unavailable=4))
+    assert list_roots(snapshot) == [("LEDGER-REQUESTS", "error")]
+    assert list_roots(change(snapshot, "ConfigMap", "settings", "peer0")) == [("CHANGED", "error")]

@@ -29,6 +29,8 @@ REAL = Path(__file__).parent / "real"
         ("besu-connection-leak", {"beta"}, "POD-PROBE"),
         ("besu-lost-proposals", {"alpha", "beta"}, "NET-PARTITION"),
         ("besu-absent-validators", {"alpha", "beta"}, "LEDGER-OUTAGE"),
+        ("besu-removed-peers", {"alpha", "beta"}, "NET-PARTITION"),
+        ("besu-lame-delegation", {"alpha"}, "DNS-ZONE"),
     ],
 )
 def test_the_diagnosis_agrees_with_real_clients(name, failing_clients, code):
@@ -100,9 +102,17 @@ def test_a_pause_of_the_clients_hides_no_frequent_failures():
 
 
 def test_failed_requests_are_reported_with_the_nodes_error():
-    roots = diagnose(load(REAL / "fabric-maintenance-mode.json.gz")).roots
-    assert roots[0].code == "LEDGER-REQUESTS"
-    assert "maintenance mode" in roots[0].cause[:300]
+    (root,) = diagnose(load(REAL / "fabric-maintenance-mode.json.gz")).roots
+    assert root.code == "LEDGER-REQUESTS"
+    assert "maintenance mode" in root.cause[:330]
+
+
+def test_orderers_that_keep_their_last_figures_are_named():
+    snapshot = load(REAL / "fabric-removed-orderers.json.gz")
+    roots = [(root.code, root.name) for root in diagnose(snapshot).roots]
+    assert roots == [("LEDGER-CHANNEL", "orderer2"), ("LEDGER-CHANNEL", "orderer3")]
+    idle = replace(snapshot, answers=tuple(replace(answer, requests=()) for answer in snapshot.answers))
+    assert judge_health(idle, idle.networks[0]).answer == "unknown"
 
 
 @pytest.mark.parametrize(

@@ -1,9 +1,13 @@
-"""What must not decide the verdict about a ledger: this machine's clock, and a transaction that failed."""
+"""What must not decide the verdict about a ledger: a clock, a failed transaction, and the start of a node."""
 
 from dataclasses import replace
 
+import pytest
+
+from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.records.checks import CheckResult
-from tests.diagnosis.test_verdict import BESU, TWO, besu_pages, describe, each, judge, take
+from tests.diagnosis.test_verdict import BESU, JUST_NOW, TWO, besu_pages, describe, each, judge, take
 
 
 def test_a_clock_that_is_ahead_is_no_outage():
@@ -16,3 +20,26 @@ def test_a_failed_transaction_removes_no_doubt():
     snapshot = take(describe(*TWO), lambda node: "")
     failed = CheckResult(id="ledger-transaction", cluster="east", target="net", status="failed", summary="refused")
     assert judge(replace(snapshot, checks=(failed,)))[0] != "yes"
+
+
+def restart(snapshot, pod):
+    snapshot.cluster("east").find("Pod", "bank-bes", pod)["status"]["conditions"][0]["lastTransitionTime"] = JUST_NOW
+    return snapshot
+
+
+def test_the_start_of_one_node_excuses_no_halt():
+    network, halted = describe(*BESU), besu_pages(each(5, 5), each(300, 300))
+    assert judge(take(network, halted, since=JUST_NOW))[0] == "unknown"
+    snapshot = restart(restart(take(network, halted), "besu-node-validator-1-0"), "besu-node-validator-2-0")
+    health = judge_health(snapshot, network)
+    assert (health.answer, health.has_grown_rounds) == ("no", False)
+
+
+@pytest.mark.parametrize(("age", "roots"), [(300, ["LEDGER-VOTE"]), (3, [])])
+def test_an_unlisted_key_only_explains_a_halt(age, roots):
+    network = describe("besu", ("bank", "east", 2, 0))
+    snapshot = take(network, besu_pages(each(1), each(age)))
+    host = next(endpoint.host for endpoint in network.endpoints if endpoint.id.endswith("validator-1/rpc"))
+    facts = {"block": "23", "newest-age": str(age), "unlisted": "yes"}
+    answer = CheckResult(id="protocol", cluster="east", target=f"http://{host}", status="ok", summary="", facts=facts)
+    assert [root.code for root in diagnose(replace(snapshot, checks=(answer,))).roots] == roots

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import pytest
 
-from bevel_tui.platforms.ethereum.block_agreement import compare, describe_blocks, recent_numbers
+from bevel_tui.platforms.ethereum.probes import list_recent_numbers
+from bevel_tui.reachability.ledger_comparison import compare_nodes, describe_blocks
 from bevel_tui.records.checks import CheckResult
 
 
 def node(name: str, newest: int, *, age: int = 2, fork: int | None = None, genesis: str = "0x1") -> CheckResult:
     """A node whose blocks are called by their numbers; from block `fork` on it has others."""
-    blocks = [f"{n}:{'x' if fork is not None and n >= fork else ''}{n}" for n in recent_numbers(newest)]
+    blocks = [f"{n}:{'x' if fork is not None and n >= fork else ''}{n}" for n in list_recent_numbers(newest)]
     facts = {
         "chain-id": "1",
         "genesis": genesis,
@@ -22,7 +23,7 @@ def node(name: str, newest: int, *, age: int = 2, fork: int | None = None, genes
 
 
 def told(*nodes: CheckResult) -> list[tuple[str, str, str | None]]:
-    return [(r.target, r.status, r.code) for r in compare(nodes, "east")]
+    return [(r.target, r.status, r.code) for r in compare_nodes(nodes, "east")]
 
 
 def test_nodes_asked_at_different_moments_are_in_step() -> None:
@@ -38,7 +39,7 @@ def test_an_idle_chain_without_blocks_is_in_step() -> None:
 
 
 def test_a_node_with_blocks_of_its_own_is_named() -> None:
-    found = compare([node("a", 100), node("b", 101), node("c", 100, fork=97)], "east")
+    found = compare_nodes([node("a", 100), node("b", 101), node("c", 100, fork=97)], "east")
     assert [(r.target, r.status, r.code) for r in found] == [("c", "failed", "ledger-fork")]
     assert found[0].summary == "its block 100 does not match the block on most other nodes"
 
@@ -54,7 +55,7 @@ def test_one_node_alone_is_not_compared(nodes: tuple[CheckResult, ...]) -> None:
 
 @pytest.mark.parametrize(("one", "other"), [(1, 8), (100, 131), (1000, 1100)])
 def test_two_nodes_in_step_tell_a_block_in_common(one: int, other: int) -> None:
-    assert set(recent_numbers(one)) & set(recent_numbers(other))
+    assert set(list_recent_numbers(one)) & set(list_recent_numbers(other))
 
 
 def test_the_line_names_the_block_that_all_have() -> None:

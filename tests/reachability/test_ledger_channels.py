@@ -7,9 +7,9 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 
-from bevel_tui.platforms.fabric.health.channel_agreement import compare, describe_channels, is_synchronized
 from bevel_tui.platforms.fabric.health.node_figures import read_page
 from bevel_tui.platforms.fabric.health.probes import fabric_operations
+from bevel_tui.reachability.ledger_comparison import compare_nodes, describe_channels, is_synchronized
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.checks import CheckResult
@@ -44,7 +44,7 @@ def orderers(*told: str) -> list[CheckResult]:
 
 
 def found(*results: CheckResult) -> list[tuple[str, str, str | None]]:
-    return [(r.target, r.status, r.code) for r in compare(results, "east")]
+    return [(r.target, r.status, r.code) for r in compare_nodes(results, "east")]
 
 
 def test_metrics_are_read_as_fabric_writes_them() -> None:

@@ -14,17 +14,17 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import AsyncExitStack
 from dataclasses import dataclass, field, replace
-from itertools import chain
+from itertools import chain, starmap
 from typing import NamedTuple
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.diagnosis.health.model import Health
-from bevel_tui.diagnosis.health.partitions import count_missing_blocks, list_suspect_pools
-from bevel_tui.diagnosis.health.requests import REFUSALS, is_frequent
+from bevel_tui.diagnosis.health.partitions import list_suspect_pools
+from bevel_tui.diagnosis.health.requests import DOUBTFUL, is_frequent
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
-from bevel_tui.platforms.common.block_lag import STUCK
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, ReadOutcome, Relay, RelayedRead
+from bevel_tui.reachability.ledger_judge import STUCK, judge_channels
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.http import http
 from bevel_tui.reachability.protocols.streams import ProbeError, Target, connected
@@ -32,7 +32,7 @@ from bevel_tui.records.masking.redaction import mask_text
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, ProgramAnswer, ProgramState, RequestCounts, Snapshot
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.tasks import gather_all
+from bevel_tui.tasks import gather_all, gather_or_stop, run_tasks
 
 _AT_ONCE = 64
 #: the preface of HTTP/2 and an empty SETTINGS frame. A server must reply with its own settings (RFC 9113, 3.4)
@@ -203,17 +203,19 @@ async def _ask_all(
 ) -> tuple[list[ProgramAnswer], dict[str, str]]:
     """The answers, and the cluster of each organization where an answer took over half of the timeout."""
     questions = [(state, program) for state in states for program in state.programs]
-    async with asyncio.TaskGroup() as group:
-        tasks = [group.create_task(asker.ask(state, program)) for state, program in questions]
-        relays = [group.create_task(asker.ask_partners(state)) for state in relaying]
+    async with (
+        run_tasks(*starmap(asker.ask, questions)) as tasks,
+        run_tasks(*map(asker.ask_partners, relaying)) as relays,
+    ):
         # a program that hangs must not delay the second reading of the others
         if tasks:
             await asyncio.wait(tasks, timeout=1.0)
         await asker.follow_suspects(states)
-    answers, slow_clusters = [answer for relay in relays for answer in relay.result()], set()
-    for (state, program), task in zip(questions, tasks, strict=True):
-        answers.append(asker.make_answer(state, program, task.result()))
-        if task.result().seconds > asker.seconds / 2:
+        replies, relayed = await gather_or_stop(*tasks), await gather_or_stop(*relays)
+    answers, slow_clusters = list(chain(*relayed)), set()
+    for (state, program), reply in zip(questions, replies, strict=True):
+        answers.append(asker.make_answer(state, program, reply))
+        if reply.seconds > asker.seconds / 2:
             slow_clusters.add(state.cluster)
     return answers, {state.node.organization: state.cluster for state in states if state.cluster in slow_clusters}
 
@@ -232,7 +234,7 @@ def _has_unfinished(counts: RequestCounts) -> bool:
 
 def _is_undecided(counts: RequestCounts, seconds: float) -> bool:
     """Whether another reading can change the verdict, after `seconds` of counting."""
-    if counts.recent_failed or counts.waited or 0 < counts.recent_refused < REFUSALS:
+    if counts.recent_failed or counts.waited or 0 < counts.recent_refused < DOUBTFUL:
         return True
     is_silent = not counts.is_passing and not counts.recent_refused
     return is_silent and seconds < _LONGEST_SILENCE and is_frequent(counts.failed + counts.refused, counts)
@@ -348,13 +350,10 @@ class _Asker:
     async def ask_partners(self, state: NodeState) -> list[ProgramAnswer]:
         """What the other organizations answer through a node. Empty if the node does not pass requests on."""
         relay = self.metrics.relay
-        if (
-            relay is None
-            or state.node.role != relay.role
-            or not (reads := relay.list_partners(state.node.organization))
-        ):
+        if relay is None or state.node.role != relay.role:
             return []
-        return await self.pass_on(state, relay, reads, self.seconds)
+        reads = relay.list_partners(state.node.organization)
+        return await self.pass_on(state, relay, reads, self.seconds) if reads else []
 
     async def pass_on(
         self, state: NodeState, relay: Relay, reads: Sequence[RelayedRead], seconds: float
@@ -368,9 +367,8 @@ class _Asker:
             detail = f"you lack the right to get Secrets in namespace {node.namespace}" if is_denied else error.message
             outcomes = dict.fromkeys(reads, ReadOutcome("unasked", detail))
         except (ProbeError, OSError) as error:
-            outcomes = dict.fromkeys(
-                reads, ReadOutcome("unasked", str(error) or f"no answer within {self.seconds:g} s")
-            )
+            detail = str(error) or f"no answer within {self.seconds:g} s"
+            outcomes = dict.fromkeys(reads, ReadOutcome("unasked", detail))
         names = (self.network.name, node.organization, node.release, node.role)
         return [
             ProgramAnswer(*names, one.state, mask_text(one.detail), state.start, *read)
@@ -392,9 +390,8 @@ class _Asker:
                 data = KubeObject(await client.get(ref)).data
             target = Target(f"{node.release}.{node.namespace}", port, "127.0.0.1", Dialer(), seconds)
             try:
-                return await relay.ask(
-                    node, {key: base64.b64decode(value) for key, value in data.items()}, target, reads
-                )
+                secret = {key: base64.b64decode(value) for key, value in data.items()}
+                return await relay.ask(node, secret, target, reads)
             except (KeyError, ValueError):
                 return {}
 
@@ -403,11 +400,13 @@ class _Asker:
         states = [replace(state, figures=self.figures.get(state.node.id, ())) for state in states]
         longest_wait = self.metrics.longest_wait
         if not self.metrics.block_period:
-            lagging = [s for s in states if count_missing_blocks(s, states) and s.settled <= time.time()]
-            await asyncio.gather(*(self._follow(state, STUCK, lambda one: one.since) for state in lagging))
+            channels = judge_channels(figures for state in states for figures in state.figures).values()
+            behind = {peer for channel in channels for peer in channel.peers if channel.count_missing_blocks(peer)}
+            lagging = [state for state in states if behind.intersection(state.figures) and state.settled <= time.time()]
+            await gather_or_stop(*(self._follow(state, STUCK, lambda one: one.since) for state in lagging))
         elif longest_wait is not None and longest_wait <= self.seconds:
             pools = list_suspect_pools(states)
-            await asyncio.gather(*(self._follow(state, longest_wait, lambda one: one.waited) for state in pools))
+            await gather_or_stop(*(self._follow(state, longest_wait, lambda one: one.waited) for state in pools))
 
     async def _follow(self, state: NodeState, seconds: float, read_duration: Callable[[LedgerFigures], float]) -> None:
         """Read a node until a duration in its figures has begun again, or has reached `seconds`."""

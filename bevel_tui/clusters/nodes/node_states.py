@@ -18,6 +18,7 @@ from bevel_tui.plan.running.node_roles import find_consensus_container, list_con
 from bevel_tui.platforms.common.node_metrics import Program
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
+from bevel_tui.reachability.ledger_facts import read_facts
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import LedgerFigures
@@ -116,7 +117,7 @@ class NodeReader:
             if reply.state == "answers":
                 return metrics.read_page(reply.page, blank)
         facts = {name: value for result in await self._ask(node) for name, value in result.facts.items()}
-        return metrics.read_facts(facts, blank)
+        return read_facts(facts, blank)
 
     def _list_endpoints(self, node: LedgerNode) -> list[Endpoint]:
         """The endpoints that this machine can find by the preset alone. Their certificates are the owner's concern."""

@@ -7,6 +7,7 @@ running programs complain about is a consequence of it.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from itertools import chain
 
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import BrokenLink
@@ -82,7 +83,8 @@ class LedgerCauses:
                 yield from self._list_suspects([broken.state, *broken.far_ends], broken.far_ends)
 
     def _list_described_links(self, finding: Finding) -> list[BrokenLink]:
-        return [broken for broken in self.health.broken_links if _describes(finding, broken)]
+        described = (broken for broken in self.health.broken_links if _describes(finding, broken))
+        return [alike for broken in described for alike in self.health.list_alike(broken)]
 
     def _list_cut_off_senders(self) -> list[NodeState]:
         sources = {source for source, _ in (*self.health.cuts, *self.health.unreached)}
@@ -117,11 +119,10 @@ class LedgerCauses:
     def find_unreached_pod(self, failure: Finding) -> Finding | None:
         """The finding about the node behind a failed host, if it answers everybody but its gateway."""
         for state in self.health.nodes if failure.kind == "Host" else ():
-            if failure.name.partition(":")[0] in self._list_hosts([state]):
+            if failure.name.partition(":")[0] in state.hosts:
                 place = DependencyNode(state.cluster, "Pod", state.node.namespace, state.pod)
-                return next(
-                    (f for f in self._findings.values() if is_unreached_pod(f) and locate_finding(f) == place), None
-                )
+                unreached = filter(is_unreached_pod, self._findings.values())
+                return next((finding for finding in unreached if locate_finding(finding) == place), None)
         return None
 
     def list_outage_causes(self, outage: Finding, standing: Sequence[Finding]) -> Iterator[Finding]:
@@ -157,40 +158,33 @@ class LedgerCauses:
         """The root cause of a broken link. None if only a complaint describes it, or if it is a normal wait."""
         candidates = [finding for finding in standing if _describes(finding, broken)]
         if broken.link in {"pod", "program", "blocks"}:
-            candidates += self._list_blamed(
-                standing, [parse_key(broken.state.cluster, key) for key in broken.state.workloads]
-            )
+            workloads = [parse_key(broken.state.cluster, key) for key in broken.state.workloads]
+            candidates += self._list_blamed(standing, workloads)
         roots = (self._find_root(candidate) for candidate in candidates if candidate.severity == "error")
         return next((root for root in roots if not is_complaint(root)), None)
 
     def _list_blamed(self, findings: Sequence[Finding], dependencies: list[DependencyNode]) -> list[Finding]:
         """The problems of workloads and of what they depend on, the closest first."""
         for _ in range(_FAR):
-            dependencies = list(
-                dict.fromkeys([*dependencies, *(n for one in dependencies for n in self._needs.of(one))])
-            )
+            dependencies = list(dict.fromkeys(chain(dependencies, *map(self._needs.of, dependencies))))
         by_subject: dict[DependencyNode, Finding] = {}
         for finding in findings:
             for node in list_blamed_nodes(finding):
                 by_subject.setdefault(node, finding)
             if finding.code not in {"EXPOSED", "POD-LOG"}:
                 by_subject.setdefault(locate_finding(finding), finding)
-        return [
-            by_subject[one] for one in dependencies if one in by_subject and one.kind not in {"Cluster", "Namespace"}
-        ]
+        objects = (one for one in dependencies if one.kind not in {"Cluster", "Namespace"})
+        return [by_subject[one] for one in objects if one in by_subject]
 
     def _list_obstacles(self, errors: Sequence[Finding], states: Sequence[NodeState]) -> Iterator[Finding]:
         """The errors on the way to these nodes, in the separated clusters if there are any."""
         clusters = {cluster for cut in self.health.cuts for cluster in cut} or set(self.network.clusters)
-        places = self._list_hosts(states) | {endpoint.gateway for endpoint in self.network.endpoints}
+        places = {host for state in states for host in state.hosts} | {one.gateway for one in self.network.endpoints}
         lost = {one.cluster for one in self._needs.snapshot.clusters if one.access.state == "unreachable"}
         for error in (error for error in errors if error.cluster in clusters):
             is_on_way = error.kind == "Domain" or not places.isdisjoint({error.name, f"{error.namespace}/{error.name}"})
             if is_on_way or error.code in _SEPARATING or error.cluster in lost:
                 yield error
-
-    def _list_hosts(self, states: Sequence[NodeState]) -> set[str]:
-        return {e.host for s in states for e in self.network.list_endpoints(s.node.organization, s.node.release)}
 
 
 def _describes(finding: Finding, broken: BrokenLink) -> bool:

@@ -6,28 +6,20 @@ from collections.abc import Sequence
 from dataclasses import replace
 from itertools import permutations
 
-from bevel_tui.diagnosis.health.model import (
-    BrokenLink,
-    Health,
-    Verdict,
-    describe_failures,
-    rank_verdict,
-)
+from bevel_tui.diagnosis.health.model import BrokenLink, Health, Verdict, describe_failures, rank_verdict
 from bevel_tui.diagnosis.health.partitions import (
+    add_splits,
     count_seen,
-    describe_cuts,
-    describe_unreached,
-    find_cuts,
+    describe_split,
     find_unreached,
-    find_unreached_clusters,
     list_peer_reports,
-    list_unshared_pools,
 )
-from bevel_tui.diagnosis.health.paths import LOCAL_LINKS, find_broken_links, list_other_ledgers
+from bevel_tui.diagnosis.health.paths import LOCAL_LINKS, PathJudge, list_other_ledgers
 from bevel_tui.diagnosis.health.services import YES, ServiceJudge, describe_unasked
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, list_node_states, read_shape
 from bevel_tui.diagnosis.relations.network_presence import at_work, is_stopped
 from bevel_tui.platforms.common.quorums import NodeQuorum, Service
+from bevel_tui.reachability.ledger_judge import judge_channels
 from bevel_tui.records.snapshot import NetworkFacts, ProgramAnswer, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
@@ -66,11 +58,8 @@ def judge_links(snapshot: Snapshot) -> dict[tuple[str, str], str]:
 def _select_network(snapshot: Snapshot, network: NetworkFacts) -> Snapshot:
     """The snapshot without what was asked of other networks. Checks name their network if a watch has several."""
     checks = [c for c in snapshot.checks if c.cluster in network.clusters or not network.clusters]
-    return replace(
-        snapshot,
-        checks=tuple(check for check in checks if check.facts.get(NETWORK_FACT, network.name) == network.name),
-        answers=tuple(answer for answer in snapshot.answers if answer.network == network.name),
-    )
+    own = tuple(check for check in checks if check.facts.get(NETWORK_FACT, network.name) == network.name)
+    return replace(snapshot, checks=own, answers=tuple(one for one in snapshot.answers if one.network == network.name))
 
 
 def _judge_network(snapshot: Snapshot, network: NetworkFacts) -> Health:
@@ -83,20 +72,22 @@ def _judge_network(snapshot: Snapshot, network: NetworkFacts) -> Health:
     if not is_changing and {state.state for state in states if state.node.managed} == {"absent"}:
         return Health("no", "no node is installed", states)
     shape = replace(shape, services=tuple(_use_listed_voters(network, shape, service) for service in shape.services))
-    health = _apply_checks(snapshot, network, shape, _judge_paths(snapshot, network, shape, states))
+    readings = (figures for state in states for figures in state.figures)
+    channels = judge_channels(readings, shape.metrics.longest_pause if shape.metrics else 0.0)
+    health = _judge_paths(snapshot, network, shape, Health("yes", "", states, channels=channels))
+    health = _apply_checks(snapshot, network, shape, health)
     works_for_all = health.answer == "yes" and not health.is_split and not health.blocked
     if is_changing and not works_for_all:
         return Health("unknown", "a run of bevel-tui is changing the network", states, is_changing=True)
-    if _lacks_only_answers(health):
+    return _note_missing_answers(health)
+
+
+def _note_missing_answers(health: Health) -> Health:
+    """Say so if nothing speaks against the ledger, and a running node has not been asked yet."""
+    is_open = health.answer == "unknown" and not (health.broken_links or health.cuts or health.stuck_pools)
+    if is_open and any(state.unasked and not state.answers for state in health.nodes):
         return replace(health, reason="its nodes have not been asked yet", is_asking=True)
     return health
-
-
-def _lacks_only_answers(health: Health) -> bool:
-    """Whether nothing speaks against the ledger, and a running node has not been asked yet."""
-    if health.answer != "unknown" or health.broken_links or health.cuts or health.stuck_pools:
-        return False
-    return any(state.unasked and not state.answers for state in health.nodes)
 
 
 def _use_listed_voters(network: NetworkFacts, shape: LedgerShape, service: Service) -> Service:
@@ -109,48 +100,38 @@ def _use_listed_voters(network: NetworkFacts, shape: LedgerShape, service: Servi
     return replace(service, quorum=quorum, strangers=listed.strangers)
 
 
-def _judge_paths(
-    snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, states: tuple[NodeState, ...]
-) -> Health:
-    links = tuple(find_broken_links(snapshot, network, shape, states))
-    # a link that is broken for this machine, too, is nearer to the ledger than the network between the clusters
-    obstructed = {broken.state.node.organization for broken in links if broken.host}
-    unreached = find_unreached(snapshot, states, obstructed)
-    unexplained = frozenset((source, target) for source, target in unreached if target not in obstructed)
-    cuts = find_cuts(shape, states, links) | find_unreached_clusters(states, unexplained)
-    if has_two_ledgers := bool(list_other_ledgers(snapshot)):  # their nodes refuse each other over a link that works
-        cuts = unexplained = frozenset()
-    judge = ServiceJudge(snapshot, shape, states, links, cuts, unreached)
+def _judge_paths(snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, health: Health) -> Health:
+    links = tuple(PathJudge(snapshot, network, shape, health).find_broken_links())
+    health, unreached = replace(health, broken_links=links), find_unreached(snapshot, health.nodes, links)
+    if not list_other_ledgers(snapshot):  # the nodes of two ledgers refuse each other over a link that works
+        health = add_splits(health, shape, unreached)
+    judge = ServiceJudge(snapshot, shape, health, unreached)
     services = [(service, judge.judge_service(service)) for service in judge.list_services()]
-    organizations = {
-        name: _judge_organization(judge, services, entries, links)
-        for name, entries in _list_entries(judge, shape).items()
-    }
-    health = Health("yes", "", states, organizations, links, cuts=cuts, unreached=unexplained)
+    entries = _list_entries(judge, shape)
+    organizations = {name: _judge_organization(judge, services, own, links) for name, own in entries.items()}
+    health = replace(health, organizations=organizations)
     if refusals := [(service, verdict) for service, verdict in services if verdict.answer == "no"]:
-        return _add_stopped_services(health, refusals, judge, has_two_ledgers=has_two_ledgers)
+        return _add_stopped_services(health, refusals, judge)
     if organizations and len(health.blocked) == len(organizations):
         return _block_everybody(health, has_failed_relay=bool(unreached))
     health = replace(health, stuck_pools=judge.stuck_pools)
     return _add_doubts(health, [verdict.reason for _, verdict in services if verdict.answer == "unknown"])
 
 
-def _add_stopped_services(
-    health: Health, refusals: Sequence[tuple[Service, Verdict]], judge: ServiceJudge, *, has_two_ledgers: bool
-) -> Health:
+def _add_stopped_services(health: Health, refusals: Sequence[tuple[Service, Verdict]], judge: ServiceJudge) -> Health:
     first_service, first_verdict = refusals[0]
     culprits = {state.node: state for _, verdict in refusals for state in verdict.culprits}
-    is_unexplained = not (culprits or has_two_ledgers) and judge.has_grown_rounds(first_service)
+    is_unexplained = not culprits and judge.has_grown_rounds(first_service)
     return replace(
         health,
         answer="no",
-        reason=describe_cuts(health.cuts) if health.cuts else first_verdict.reason,
+        reason=describe_split(health) if health.cuts else first_verdict.reason,
         stopped=tuple(service.name for service, _ in refusals),
         culprits=tuple(culprits.values()),
         lacks_consensus=any(service.kind == "consensus" for service, _ in refusals),
         strangers=judge.list_needed_strangers(first_service),
         has_grown_rounds=is_unexplained,
-        stuck_pools=tuple(list_unshared_pools(health.nodes)) if is_unexplained else (),
+        stuck_pools=judge.list_unshared_pools() if is_unexplained else (),
     )
 
 
@@ -226,17 +207,16 @@ def _judge_entries(entries: Sequence[NodeState], links: Sequence[BrokenLink]) ->
         return Verdict("no", describe_failures(entries) if is_down else reasons[entries[0].node])
     if not any(state.is_working for state in usable):
         return Verdict("unknown", describe_unasked(usable))
-    if untested := _list_untested(usable):
-        way = f"the way from {entries[0].node.organization} to {untested[0].partner}"
-        return Verdict("unknown", f"{way} is not proved ({untested[0].detail})")
-    return YES
+    return _judge_relays([answer for state in usable for answer in state.relayed])
 
 
-def _list_untested(states: Sequence[NodeState]) -> list[ProgramAnswer]:
-    """The requests that these nodes should pass on to a partner whom none of them has reached."""
-    answers = [answer for state in states for answer in state.relayed]
+def _judge_relays(answers: Sequence[ProgramAnswer]) -> Verdict:
+    """Whether any node of an organization has reached each partner."""
     reached = {answer.partner for answer in answers if answer.state == "answers"}
-    return [answer for answer in answers if answer.partner not in reached]
+    for one in answers:
+        if one.partner not in reached:
+            return Verdict("unknown", f"the way from {one.organization} to {one.partner} is not proved ({one.detail})")
+    return YES
 
 
 def _describe_restriction(health: Health) -> str:
@@ -254,10 +234,8 @@ def _describe_restriction(health: Health) -> str:
 
 def _describe_fault(health: Health) -> str:
     """The cuts, or else the broken links that are nearest to the ledger. Empty if none is proved."""
-    if health.cuts:
-        return describe_cuts(health.cuts)
-    if health.unreached:
-        return describe_unreached(health.unreached)
+    if health.is_split:
+        return describe_split(health)
     if down := [state for state in health.nodes if state.state == "down"]:
         return describe_failures(down)
     return next((broken.reason for broken in health.broken_links if not broken.is_doubt), "")
@@ -271,14 +249,10 @@ def _apply_checks(snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape,
     if "failed" in sent:
         return replace(health, answer="no", reason=f"the test transaction has failed: {sent['failed'].summary}")
     if "ok" in sent:
-        return _end_doubts(health)
+        organizations = {name: one if one.answer == "no" else YES for name, one in health.organizations.items()}
+        proved = replace(health, answer="yes", organizations=organizations)
+        return replace(proved, reason=_describe_restriction(proved))
     has_failed = any((c.id, c.target, c.status) == (WORKS, network.name, "failed") for c in snapshot.checks)
     if shape.metrics is None and has_failed and health.answer == "yes":
         return replace(health, answer="unknown", reason="enough nodes are ready, but a check of the ledger has failed")
     return health
-
-
-def _end_doubts(health: Health) -> Health:
-    organizations = {name: one if one.answer == "no" else YES for name, one in health.organizations.items()}
-    proved = replace(health, answer="yes", organizations=organizations)
-    return replace(proved, reason=_describe_restriction(proved))

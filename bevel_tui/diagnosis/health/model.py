@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.reachability.ledger_judge import ChannelHealth
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.text.enumerations import join_names
 
@@ -25,7 +26,6 @@ Link = Literal[
 DISABLING = frozenset[Link]({"chaincode", "channel", "vote"})
 #: connections from the pods of one cluster to another cluster
 Direction = tuple[str, str]
-
 #: connections from the nodes of one organization to those of another
 Partners = tuple[str, str]
 
@@ -68,6 +68,7 @@ class Health:
     """`reason` is a clause without a full stop. It is empty only if nothing is wrong.
 
     - `organizations`: whether the clients of each can send. Organizations without a node for clients are left out.
+    - `channels`: what the nodes' readings show, by the name of the channel.
     - `stopped`: the names of the services that do not work. Empty for a network that is not deployed.
     - `culprits`: the nodes that these services lack.
     - `cuts`: the directions in which clusters cannot connect.
@@ -85,6 +86,7 @@ class Health:
     nodes: tuple[NodeState, ...] = field(default=(), repr=False)
     organizations: dict[str, Verdict] = field(default_factory=dict)
     broken_links: tuple[BrokenLink, ...] = ()
+    channels: dict[str, ChannelHealth] = field(default_factory=dict, repr=False)
     stopped: tuple[str, ...] = ()
     culprits: tuple[NodeState, ...] = ()
     cuts: frozenset[Direction] = frozenset()
@@ -122,6 +124,13 @@ class Health:
         lasting = {*DISABLING, "program", "requests"}
         has_broken_node = any(broken.link in lasting and not broken.is_doubt for broken in self.broken_links)
         return bool(self.stopped or self.is_split or set(self.blocked) - waiting or has_broken_node)
+
+    def list_alike(self, broken: BrokenLink) -> list[BrokenLink]:
+        """The links at which the requests of clients end in the same way, which have one finding. Includes `broken`."""
+        if broken.link != "requests":
+            return [broken]
+        end = (broken.link, broken.step, broken.is_doubt, broken.is_refusal)
+        return [one for one in self.broken_links if (one.link, one.step, one.is_doubt, one.is_refusal) == end]
 
 
 def rank_verdict(verdict: Verdict) -> int:

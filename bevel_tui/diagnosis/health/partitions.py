@@ -8,20 +8,18 @@ proves nothing.
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 from itertools import permutations, product
 from typing import NamedTuple
 
-from bevel_tui.diagnosis.health.model import BrokenLink, Direction, Partners
+from bevel_tui.diagnosis.health.model import BrokenLink, Direction, Health, Partners
 from bevel_tui.diagnosis.messages.failed_connections import find_stage
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
-from bevel_tui.platforms.common.block_lag import LATENESS, count_gap
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
+from bevel_tui.reachability.ledger_judge import LATENESS
 from bevel_tui.records.snapshot import LedgerFigures, ProgramAnswer, Snapshot
 from bevel_tui.records.text.enumerations import join_names
-
-#: how far the pools of connected nodes may differ, because transactions are on their way: a factor, and a number on top of it
-_POOL_RATIO, _POOL_MARGIN = 1.25, 5
 
 
 class NodeReport(NamedTuple):
@@ -68,18 +66,6 @@ def list_missed(group: Sequence[NodeReport], outsiders: Sequence[NodeState]) -> 
     return [outsider for outsider in outsiders if outsider.settled <= asked]
 
 
-def read_block_age(snapshot: Snapshot, report: NodeReport) -> float | None:
-    """A block's time is that of a cluster. If the clock of this machine is ahead, the block is younger than it seems."""
-    cluster, age = snapshot.cluster(report.source.cluster), report.figures.block_age
-    skew = cluster.access.skew if cluster is not None else None
-    return None if age is None else age + min(skew or 0.0, 0.0)
-
-
-def count_missing_blocks(state: NodeState, states: Sequence[NodeState]) -> int:
-    """The most blocks that a node lacks in one of its channels, whether or not it had time to get them."""
-    return max((count_gap(own, one) for own in state.figures for other in states for one in other.figures), default=0)
-
-
 def list_suspect_pools(states: Sequence[NodeState]) -> list[NodeState]:
     """The nodes at which transactions wait while connections between the nodes are missing, although all nodes run."""
     reports = list_peer_reports(states, "")
@@ -90,42 +76,32 @@ def list_suspect_pools(states: Sequence[NodeState]) -> list[NodeState]:
     return [report.source for report in reports if report.figures.waiting]
 
 
-def list_stuck_pools(shape: LedgerShape, states: Sequence[NodeState]) -> list[NodeState]:
-    """Those of `list_suspect_pools` whose transactions get into no block. Empty blocks pass a link that loses large packets."""
-    limit = shape.metrics.longest_wait if shape.metrics else None
-    suspects = list_suspect_pools(states)
-    return [state for state in suspects if limit is not None and any(one.waited >= limit for one in state.figures)]
+def add_splits(health: Health, shape: LedgerShape, unreached: frozenset[Partners]) -> Health:
+    """Add the clusters and the organizations that cannot connect.
 
-
-def list_unshared_pools(states: Sequence[NodeState]) -> list[NodeState]:
-    """The nodes whose pools have far more transactions than those of another cluster, although they are connected.
-
-    Ask this about a chain that has stopped. Its nodes still pass their transactions on, unless the link loses their messages.
+    A link that is broken for this machine, too, is nearer to the ledger, and explains why its organization is `unreached`.
     """
-    reports = [report for report in list_peer_reports(states, "") if report.figures.waiting is not None]
-    if not all(report.is_settled and report.figures.peers for report in reports):
-        return []
-    sizes = [max(one.figures.waiting or 0 for one in local) for local in group_by_cluster(reports).values()]
-    usual = _POOL_RATIO * min(sizes, default=0) + _POOL_MARGIN
-    return [report.source for report in reports if (report.figures.waiting or 0) > usual]
-
-
-def find_cuts(shape: LedgerShape, states: Sequence[NodeState], links: Sequence[BrokenLink]) -> frozenset[Direction]:
-    """The directions in which clusters cannot connect."""
-    cuts: set[Direction] = set()
+    states, links = health.nodes, health.broken_links
+    unexplained = frozenset(partners for partners in unreached if partners[1] not in _list_obstructed(links))
+    cuts = _find_unreached_clusters(states, unexplained)
     for service in shape.services:
         if service.kind == "consensus":
             pairs = (*_find_among_peers(shape, states, service.channel), *_find_among_voters(states, service))
             cuts.update((source, target) for pair in pairs for source, target in permutations(pair, 2))
             cuts.update(_find_one_way_cuts(states, links, service.channel))
-    return frozenset(cuts)
+    return replace(health, cuts=frozenset(cuts), unreached=unexplained)
 
 
-def find_unreached(snapshot: Snapshot, states: Sequence[NodeState], obstructed: Container[str]) -> frozenset[Partners]:
+def _list_obstructed(links: Sequence[BrokenLink]) -> set[str]:
+    return {broken.state.node.organization for broken in links if broken.host}
+
+
+def find_unreached(snapshot: Snapshot, states: Sequence[NodeState], links: Sequence[BrokenLink]) -> frozenset[Partners]:
     """The organizations of which no node gets an answer from another.
 
-    A partner's node that is down or has just started explains that, unless checks have found the way to it `obstructed`.
+    A partner's node that is down or has just started explains that, unless checks have found the way to it obstructed.
     """
+    obstructed = _list_obstructed(links)
     excused = {
         (state.node.organization, state.node.role)
         for state in states
@@ -148,17 +124,20 @@ def _list_telling_answers(snapshot: Snapshot, state: NodeState) -> Sequence[Prog
     return [one for one in state.relayed if one.state == "answers" or find_stage(one.detail) in {"name", "TLS"}]
 
 
-def find_unreached_clusters(states: Sequence[NodeState], unreached: frozenset[Partners]) -> frozenset[Direction]:
+def _find_unreached_clusters(states: Sequence[NodeState], unreached: frozenset[Partners]) -> set[Direction]:
     """The directions between clusters in which a request was lost, and none has arrived."""
     clusters = {state.node.organization: state.cluster for state in states}
     lost = {(clusters[source], clusters[target]) for source, target in unreached if target in clusters}
-    arrived = {
-        (state.cluster, clusters.get(answer.partner))
-        for state in states
-        for answer in state.relayed
-        if answer.state == "answers"
-    }
-    return frozenset((source, target) for source, target in lost - arrived if source != target)
+    arrived = {(s.cluster, clusters.get(one.partner)) for s in states for one in s.relayed if one.state == "answers"}
+    return {(source, target) for source, target in lost - arrived if source != target}
+
+
+def describe_split(health: Health) -> str:
+    """A clause about a network that `is_split`. Validators only count their peers, which does not show why one is missing."""
+    clusters = sorted({cluster for cut in health.cuts for cluster in cut})
+    if len(clusters) == 2 and any(state.node.role == "validator" for state in health.nodes):
+        return f"the nodes in {join_names(clusters)} are not connected"
+    return describe_cuts(health.cuts) if health.cuts else describe_unreached(health.unreached)
 
 
 def describe_unreached(unreached: Iterable[Partners]) -> str:
@@ -199,7 +178,8 @@ def _collect_nodes(reports: Iterable[NodeReport]) -> set[LedgerNode]:
 
 def _find_among_peers(shape: LedgerShape, states: Sequence[NodeState], channel: str) -> Iterator[Direction]:
     reports = list_peer_reports(states, channel)
-    others = [*(report.source for report in reports), *_list_unseen_members(shape, states, channel)]
+    running = [report.source for report in (reports if channel else list_reports(states, ""))]
+    others = [*running, *_list_unseen_members(shape, states, channel)]
     period = shape.metrics.block_period if shape.metrics else 0.0
     for cluster, local in group_by_cluster(reports).items():
         # a node need not be connected to all others, so fresh blocks count more than few peers
@@ -214,10 +194,8 @@ def _list_unseen_members(shape: LedgerShape, states: Sequence[NodeState], channe
     unseen = [state for state in states if state.state == "unseen"]
     if not channel:
         return unseen
-    endorsers: set[LedgerNode] = set()
-    for service in shape.services:
-        if service.contract and service.channel == channel:
-            endorsers.update(service.quorum.list_nodes())
+    contracts = (service for service in shape.services if service.contract and service.channel == channel)
+    endorsers = {node for service in contracts for node in service.quorum.list_nodes()}
     return [state for state in unseen if state.node in endorsers and state.node.role == "peer"]
 
 

@@ -5,11 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from itertools import product
 
-from bevel_tui.diagnosis.health.model import BrokenLink, Link, describe_failures, describe_unreached_pod
-from bevel_tui.diagnosis.health.requests import find_request_link
+from bevel_tui.diagnosis.health.model import BrokenLink, Health, Link, describe_failures, describe_unreached_pod
+from bevel_tui.diagnosis.health.requests import RequestJudge
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
-from bevel_tui.platforms.common.block_lag import find_lag
-from bevel_tui.platforms.common.node_metrics import NodeMetrics
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.snapshot import NetworkFacts, PlannedEndpoint, Snapshot
 from bevel_tui.records.text.enumerations import join_names
@@ -18,50 +16,94 @@ from bevel_tui.records.text.enumerations import join_names
 _LINKS: dict[str, Link] = {
     "route-backend": "Service",
     "route-object": "route",
-    "tls-handshake": "gateway",
-    "protocol": "gateway",
-    "lb-address": "load balancer",
-    "port-on-service": "load balancer",
-    "tcp-connect": "load balancer",
-    "dns-address": "name",
-    "dns-resolves": "name",
+    **dict.fromkeys(("tls-handshake", "protocol"), "gateway"),
+    **dict.fromkeys(("lb-address", "port-on-service", "tcp-connect"), "load balancer"),
+    **dict.fromkeys(("dns-address", "dns-resolves", "dns-zone"), "name"),
 }
 #: links that may only be broken for this machine, for example outside a private network
 LOCAL_LINKS = frozenset[Link]({"name", "load balancer"})
 
 
-def find_broken_links(
-    snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, states: Sequence[NodeState]
-) -> Iterator[BrokenLink]:
-    """At most one link for each node."""
-    failures = [c for c in snapshot.checks if c.status == "failed" and c.vantage == "here" and c.id in _LINKS]
-    failures.sort(key=lambda check: list(_LINKS).index(check.id))
-    for state in states:
-        if state.silent_programs:
-            yield BrokenLink("program", state, describe_failures([state]))
-        elif state.state == "down":
-            yield BrokenLink("pod", state, describe_failures([state]))
-        elif shape.metrics is not None and state.state != "absent":
-            patience = shape.metrics.choose_patience(shape.network.probe.timeout)
-            if link := (
-                _find_missing_channels(snapshot, network, shape.metrics, state, states)
-                or _find_missing_vote(snapshot, state)
-                or _find_lag(snapshot, shape.metrics, state, states)
-                or _find_failed_check(state, list_client_endpoints(network, shape, state), failures)
-                or find_request_link(snapshot, state, states, patience)
-            ):
+class PathJudge:
+    """Judges the paths in one network, from a `health` that has its nodes and channels."""
+
+    def __init__(self, snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, health: Health) -> None:
+        self._snapshot, self._network, self._shape = snapshot, network, shape
+        self._states, self._channels = health.nodes, health.channels
+        failures = [c for c in snapshot.checks if c.status == "failed" and c.vantage == "here" and c.id in _LINKS]
+        self._failures = sorted(failures, key=lambda check: list(_LINKS).index(check.id))
+        patience = shape.metrics.choose_patience(shape.network.probe.timeout) if shape.metrics else 0.0
+        self._requests = RequestJudge(snapshot, health.nodes, patience)
+
+    def find_broken_links(self) -> Iterator[BrokenLink]:
+        """At most one link for each node."""
+        for state in self._states:
+            if state.silent_programs or state.state == "down":
+                yield BrokenLink("program" if state.silent_programs else "pod", state, describe_failures([state]))
+            elif self._shape.metrics is not None and state.state != "absent" and (link := self._find_link(state)):
                 yield link
 
+    def _find_link(self, state: NodeState) -> BrokenLink | None:
+        finders = [self._find_unlisted_key, self._find_lag, self._find_failed_check, self._requests.find_link]
+        if state.settled <= self._snapshot.taken:
+            finders = [self._find_missing_channels, _find_missing_vote, self._find_left_channel, *finders]
+        return next(filter(None, (find(state) for find in finders)), None)
 
-def _find_missing_channels(
-    snapshot: Snapshot, network: NetworkFacts, metrics: NodeMetrics, state: NodeState, states: Sequence[NodeState]
-) -> BrokenLink | None:
-    if state.node.role not in metrics.roles or state.settled > snapshot.taken or not _has_metrics(state, states):
+    def _find_unlisted_key(self, state: NodeState) -> BrokenLink | None:
+        """While blocks come, a validator may only be waiting for its admission."""
+        is_halted = any(one.is_unlisted and self._shape.is_overdue(one.block_age) for one in state.figures)
+        if state.node.role != "validator" or not is_halted:
+            return None
+        return BrokenLink("vote", state, f"{state.node} runs with a key that is not a validator's")
+
+    def _find_missing_channels(self, state: NodeState) -> BrokenLink | None:
+        metrics = self._shape.metrics
+        if metrics is None or state.node.role not in metrics.roles or not _has_metrics(state, self._states):
+            return None
+        missing = tuple(name for name in metrics.list_channels(state.node) if not state.find_figures(name))
+        if not missing or _has_open_steps(self._snapshot, self._network):
+            return None
+        return BrokenLink("channel", state, f"{state.node} is not in channel {join_names(missing, most=3)}", missing)
+
+    def _find_left_channel(self, state: NodeState) -> BrokenLink | None:
+        """An election also lets voters contradict each other for a moment, so only the errors of clients prove it."""
+        for figures in state.figures:
+            leaderless = self._channels[figures.channel].list_contradictors(figures)
+            witnesses = [one for one in self._states if one.find_figures(figures.channel) in leaderless]
+            if witnesses and all(witness.settled <= figures.asked for witness in witnesses):
+                reason = f"{state.node} has stopped serving channel {figures.channel}"
+                error = (
+                    f"it still counts {figures.active_voters} active orderers, but {witnesses[0].node} hears no leader"
+                )
+                is_doubt = "ordering" not in self._requests.stalled_steps
+                return BrokenLink("channel", state, reason, (figures.channel,), error=error, is_doubt=is_doubt)
         return None
-    missing = tuple(name for name in metrics.list_channels(state.node) if not state.find_figures(name))
-    if not missing or _has_open_steps(snapshot, network):
+
+    def _find_lag(self, state: NodeState) -> BrokenLink | None:
+        tolerated = self._shape.metrics.tolerated_lag if self._shape.metrics else None
+        for figures in state.figures:
+            lag = self._channels[figures.channel].find_lag(figures)
+            if lag and lag.is_stuck and state.settled <= figures.asked:
+                return BrokenLink("blocks", state, _describe_standstill(self._snapshot, state, lag.blocks))
+            if lag and figures.peers and tolerated is not None and lag.blocks > tolerated:
+                reason = f"{state.node} is downloading the chain, and lacks {lag.blocks} blocks"
+                return BrokenLink("download", state, reason)
         return None
-    return BrokenLink("channel", state, f"{state.node} is not in channel {join_names(missing, most=3)}", missing)
+
+    def _find_failed_check(self, state: NodeState) -> BrokenLink | None:
+        for check, endpoint in product(self._failures, list_client_endpoints(self._shape, state)):
+            if not _is_test_of(check, endpoint):
+                continue
+            link, error = _LINKS[check.id], check.summary.rstrip(".")
+            reason = f"the {link} of {state.node} fails ({error})"
+            if (
+                check.code == "protocol-backend" and state.has_answered
+            ):  # the gateway has answered, and so has the program
+                link, reason = "Service", describe_unreached_pod(state)
+            elif link == "gateway":
+                reason = f"{state.node} cannot be reached through its gateway ({error})"
+            return BrokenLink(link, state, reason, host=endpoint.host, check=check)
+        return None
 
 
 def _has_metrics(state: NodeState, states: Sequence[NodeState]) -> bool:
@@ -80,27 +122,11 @@ def _has_open_steps(snapshot: Snapshot, network: NetworkFacts) -> bool:
     return any(cluster in seen for cluster, _, _ in planned - installed)
 
 
-def _find_missing_vote(snapshot: Snapshot, state: NodeState) -> BrokenLink | None:
+def _find_missing_vote(state: NodeState) -> BrokenLink | None:
     followed = tuple(figures.channel for figures in state.figures if figures.has_leader is None)
-    if state.node.role != "orderer" or not followed or state.settled > snapshot.taken:
+    if state.node.role != "orderer" or not followed:
         return None
     return BrokenLink("vote", state, f"{state.node} does not vote in channel {join_names(followed, most=3)}", followed)
-
-
-def _find_lag(
-    snapshot: Snapshot, metrics: NodeMetrics, state: NodeState, states: Sequence[NodeState]
-) -> BrokenLink | None:
-    all_figures = [figures for other in states for figures in other.figures]
-    for figures in state.figures:
-        lag = find_lag(figures, all_figures, metrics.longest_pause)
-        if lag is None:
-            continue
-        if lag.is_stuck and state.settled <= figures.asked:
-            return BrokenLink("blocks", state, _describe_standstill(snapshot, state, lag.blocks))
-        if figures.peers and metrics.tolerated_lag is not None and lag.blocks > metrics.tolerated_lag:
-            reason = f"{state.node} is downloading the chain, and lacks {lag.blocks} blocks"
-            return BrokenLink("download", state, reason)
-    return None
 
 
 def _describe_standstill(snapshot: Snapshot, state: NodeState, missing_blocks: int) -> str:
@@ -110,46 +136,23 @@ def _describe_standstill(snapshot: Snapshot, state: NodeState, missing_blocks: i
     return f"{state.node} stays {missing_blocks} {'block' if missing_blocks == 1 else 'blocks'} behind"
 
 
-def _find_failed_check(
-    state: NodeState, endpoints: Sequence[PlannedEndpoint], failures: Sequence[CheckResult]
-) -> BrokenLink | None:
-    for check, endpoint in product(failures, endpoints):
-        if _is_test_of(check, endpoint):
-            return _describe_failed_check(state, check, endpoint.host)
-    return None
-
-
-def _describe_failed_check(state: NodeState, check: CheckResult, host: str) -> BrokenLink:
-    if check.code == "protocol-backend" and state.has_answered:
-        # the gateway has answered, and so has the program
-        return BrokenLink("Service", state, describe_unreached_pod(state), host=host, check=check)
-    link = _LINKS[check.id]
-    clause = f"the {link} of {state.node} fails"
-    if link == "gateway":
-        clause = f"{state.node} cannot be reached through its gateway"
-    return BrokenLink(link, state, f"{clause} ({check.summary.rstrip('.')})", host=host, check=check)
-
-
 def list_other_ledgers(snapshot: Snapshot) -> list[CheckResult]:
     """The checks that have found a node with another genesis block or chain id."""
     return [check for check in snapshot.checks if check.code in {"ledger-other-genesis", "ledger-other-chain"}]
 
 
-def list_client_endpoints(network: NetworkFacts, shape: LedgerShape, state: NodeState) -> list[PlannedEndpoint]:
+def list_client_endpoints(shape: LedgerShape, state: NodeState) -> list[PlannedEndpoint]:
     """The endpoints of a node that carry transactions. Empty if its platform does not name them."""
-    if shape.metrics is None:
-        return []
-    endpoints = network.list_endpoints(state.node.organization, state.node.release)
-    return [endpoint for endpoint in endpoints if endpoint.id.endswith(f"/{shape.metrics.client_endpoint}")]
+    return [one for one in state.endpoints if shape.metrics and one.id.endswith(f"/{shape.metrics.client_endpoint}")]
 
 
 def _is_test_of(check: CheckResult, endpoint: PlannedEndpoint) -> bool:
     if check.cluster != endpoint.cluster:
         return False
-    if check.id == "route-backend":
-        return check.target == endpoint.service
-    if check.id == "lb-address":
-        return check.target == endpoint.gateway
+    if check.id in {"route-backend", "lb-address"}:
+        return check.target in {endpoint.service, endpoint.gateway}
     if check.id in {"port-on-service", "tcp-connect"}:
         return bool(endpoint.gateway) and check.target.endswith(f":{endpoint.port}")
+    if check.id == "dns-zone":
+        return endpoint.host.endswith(f".{check.target}")
     return split_target(check.target)[0] == endpoint.host

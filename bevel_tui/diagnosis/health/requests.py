@@ -1,14 +1,15 @@
 """The links that requests show as broken: those of real clients, and our reads of each contract.
 
-One request that passes proves a step. Failures and refusals only count if none has passed since. What one client may have caused
-raises a doubt at most, unless somebody has changed a node on that link, or the clients of another organization meet it, too.
+One rule judges the counters: while no request passes a step, two errors prove it broken if a single client is not their likely
+cause, and otherwise three raise a doubt. Beside a change or the errors of another organization, any failure raises that doubt.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 
-from bevel_tui.diagnosis.health.model import BrokenLink
+from bevel_tui.diagnosis.health.model import BrokenLink, Link
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.records.snapshot import RequestCounts, Snapshot
 from bevel_tui.records.text.enumerations import join_names
@@ -17,12 +18,8 @@ CHECK_CHAINCODE = (
     "Check that the chaincode's package is installed on the peer, and that the organization's approval and the chaincode's server "
     "have its id. Read the logs of the peer and the server."
 )
-#: refusals in a row that raise a doubt. Two are common where clients also send some wrong requests
-REFUSALS = 3
-#: the weight of the evidence against a step. A hint raises a doubt, and a change on the link adds one
-_TRACE, _HINT, _PROOF = range(3)
-#: seconds after which Fabric has given up any call of a running chaincode [core.yaml: chaincode.executetimeout]
-_LONGEST_CALL = 35.0
+#: errors in a row that are no accident, and that are more than the usual wrong requests of a client
+_REPEATED, DOUBTFUL = 2, 3
 #: by step: what a node does, and the roles of the other nodes that it needs for that
 _STEPS = {
     "chaincode": ("calls of {contract}", {"chaincode"}),
@@ -32,131 +29,104 @@ _STEPS = {
     "pool": ("transactions", set()),
     "block": ("transactions in the pool", {"validator"}),
 }
+#: the steps at which a node also counts the requests of other organizations' clients
+_SHARED_STEPS = frozenset({"chaincode", "block"})
 
 
-def find_request_link(
-    snapshot: Snapshot, state: NodeState, states: Sequence[NodeState], timeout: float
-) -> BrokenLink | None:
-    """The link with the best evidence against it. A node that leaves requests waiting for `timeout` seconds is in doubt."""
-    all_counts = sorted(state.requests, key=lambda counts: list(_STEPS).index(counts.step))
-    counted = (_judge_counts(snapshot, state, states, counts, timeout) for counts in all_counts)
-    contracts = (*_find_silent_contracts(snapshot, state, states), *_find_bypassed_contracts(state, states))
-    links = [*contracts, *filter(None, counted)]
-    # a node that is down explains a silent chaincode, and any delay
-    links = [one for one in links if (one.link, one.is_doubt) == ("requests", False) or not _has_down_end(one)]
-    return min(links, key=lambda link: link.is_doubt, default=None)
+class RequestJudge:
+    """Judges the requests of one network. Those that have waited for `timeout` seconds count as errors."""
 
+    def __init__(self, snapshot: Snapshot, states: Sequence[NodeState], timeout: float) -> None:
+        self._snapshot, self._states, self._timeout = snapshot, states, timeout
+        stalled = [(s, one.step) for s in states for one in s.requests if self._count_errors(one) >= _REPEATED]
+        self.stalled_steps = {step for _, step in stalled}
+        self._stalled_organizations = {state.node.organization for state, step in stalled if step not in _SHARED_STEPS}
 
-def _judge_counts(
-    snapshot: Snapshot, state: NodeState, states: Sequence[NodeState], counts: RequestCounts, timeout: float
-) -> BrokenLink | None:
-    subject, roles = _STEPS[counts.step]
-    others = _list_far_ends(state, states, roles, counts.contract, is_local=counts.step == "chaincode")
-    is_changed = any(_is_changed(snapshot, end) for end in (state, *others))
-    failure = _weigh_failures(counts, states, timeout)
-    if failure is not None:
-        weight, outcome = failure
-        if is_changed:
-            weight += 1
-    else:
-        weight, outcome = _weigh_refusals(counts, states, is_changed=is_changed), "are refused"
-    if weight < _HINT:
-        return None
-    subject = subject.format(contract=f"chaincode {counts.contract}" if counts.contract else "a chaincode")
-    errors = f" ({join_names(counts.errors, most=3)})" if counts.errors else ""
-    return BrokenLink(
-        "chaincode" if counts.step == "chaincode" else "requests",
-        state,
-        f"{subject} {outcome} at {state.node}{errors}",
-        channels=(counts.channel,) if counts.channel else (),
-        contract=counts.contract,
-        far_ends=others,
-        error=f"since its start: {counts.passed} passed, {counts.failed} failed, {counts.refused} refused, {counts.waiting} waiting",
-        is_doubt=weight < _PROOF,
-        step=counts.step,
-        is_refusal=failure is None,
-    )
+    def _count_errors(self, counts: RequestCounts) -> int:
+        return DOUBTFUL if counts.waited >= self._timeout else counts.recent_failed + counts.recent_refused
 
+    def find_link(self, state: NodeState) -> BrokenLink | None:
+        """The link of a node with the best evidence against it."""
+        all_counts = sorted(state.requests, key=lambda counts: list(_STEPS).index(counts.step))
+        counted = filter(None, (self._judge_counts(state, counts) for counts in all_counts))
+        links = [*self._find_silent_contracts(state), *self._find_bypassed_contracts(state), *counted]
+        return min((link for link in links if not _is_explained(link)), key=lambda link: link.is_doubt, default=None)
 
-def _has_down_end(link: BrokenLink) -> bool:
-    return any(end.state == "down" for end in link.far_ends)
+    def _judge_counts(self, state: NodeState, counts: RequestCounts) -> BrokenLink | None:
+        errors, others = self._count_errors(counts), self._list_far_ends(state, counts.step, counts.contract)
+        is_changed = any(_is_changed(self._snapshot, end) for end in (state, *others))
+        is_refusal = counts.recent_refused > 0 and not (counts.recent_failed or counts.waited)
+        is_proved = errors >= _REPEATED and self._is_beyond_client(counts, is_changed and not is_refusal)
+        if not (is_proved or errors >= DOUBTFUL or self._is_suspect(state, counts, is_changed)):
+            return None
+        kind: Link = "chaincode" if counts.step == "chaincode" else "requests"
+        channels = (counts.channel,) if counts.channel else ()
+        totals = f"since its start: {counts.passed} passed, {counts.failed} failed, {counts.refused} refused, {counts.waiting} waiting"
+        link = BrokenLink(kind, state, self._describe_errors(state, counts), channels, counts.contract, others, totals)
+        return replace(link, is_doubt=not is_proved, step=counts.step, is_refusal=is_refusal)
 
+    def _is_beyond_client(self, counts: RequestCounts, is_changed: bool) -> bool:
+        """A client can cause refusals, waits and tiny deadlines, but only at the nodes of its own organization."""
+        is_fault_of_way = counts.recent_failed - counts.recent_hasty >= _REPEATED
+        return is_fault_of_way or is_changed or len(self._stalled_organizations) > 1
 
-def _weigh_failures(counts: RequestCounts, states: Sequence[NodeState], timeout: float) -> tuple[int, str] | None:
-    if counts.recent_failed - counts.recent_hasty > 1:
-        return _PROOF, "fail"
-    if counts.recent_failed > 1:  # a tiny timeout looks the same in a client and in the node
-        return _HINT, "time out at once"
-    if counts.recent_failed and any(one.recent_failed > 1 for one in _list_counts(states, counts.step)):
-        return _HINT, "fail"  # one failure is no accident while the same step fails at another node
-    if counts.waited >= timeout and counts.step == "block":
-        return _HINT, "get into no block"
-    if counts.waited >= timeout:
-        return _PROOF if counts.waited >= _LONGEST_CALL else _HINT, "get no answer"
-    if is_frequent(counts.failed, counts) and not counts.is_passing and counts.recent_refused < REFUSALS:
-        return _TRACE, "have often failed" if counts.passed else "have all failed"
-    return None
+    def _is_suspect(self, state: NodeState, counts: RequestCounts, is_changed: bool) -> bool:
+        if counts.recent_failed or counts.recent_refused >= _REPEATED:
+            return is_changed or bool(self._stalled_organizations - {state.node.organization})
+        return is_changed and is_frequent(counts.failed, counts) and not counts.is_passing
 
+    def _describe_errors(self, state: NodeState, counts: RequestCounts) -> str:
+        outcome, names = "have often failed", counts.errors
+        if counts.recent_failed:
+            outcome = "time out at once" if counts.recent_hasty == counts.recent_failed else "fail"
+        elif counts.waited >= self._timeout:
+            outcome, names = "get into no block" if counts.step == "block" else "get no answer", ()
+        elif counts.recent_refused:  # the names are those of failures, if there were any
+            outcome, names = "are refused", () if counts.failed else names
+        contract = f"chaincode {counts.contract}" if counts.contract else "a chaincode"
+        clause = f"{_STEPS[counts.step][0].format(contract=contract)} {outcome} at {state.node}"
+        return f"{clause} ({join_names(names, most=3)})" if names else clause
 
-def _list_counts(states: Iterable[NodeState], step: str) -> list[RequestCounts]:
-    return [counts for state in states for counts in state.requests if counts.step == step]
+    def _find_silent_contracts(self, state: NodeState) -> Iterator[BrokenLink]:
+        """A read tries each peer of an organization, so its failure counts for all of them."""
+        for answer in self._snapshot.answers if state.node.role == "peer" else ():
+            if answer.contract and (answer.partner, answer.state) == (state.node.organization, "silent"):
+                reason = f"{state.node} gets no answer from chaincode {answer.contract}"
+                servers = self._list_far_ends(state, "chaincode", answer.contract)
+                yield BrokenLink("chaincode", state, reason, (answer.channel,), answer.contract, servers, answer.detail)
+
+    def _find_bypassed_contracts(self, state: NodeState) -> Iterator[BrokenLink]:
+        """A peer first calls its own chaincode. If it sends the requests of its clients to another organization's, it has none."""
+        newest = (one for one in state.requests if one.step == "endorsement" and one.failed_at == one.asked)
+        if sum(one.recent_refused for one in newest) < _REPEATED or len(self._stalled_organizations) < 2:
+            return
+        own_called = _list_called_contracts(s for s in self._states if s.node.organization == state.node.organization)
+        for channel, contract in sorted(_list_called_contracts(self._states) - own_called):
+            if servers := self._list_far_ends(state, "chaincode", contract):
+                reason = f"{state.node} does not run chaincode {contract}"
+                evidence = "it refuses its clients without calling the chaincode, which other organizations do call"
+                yield BrokenLink("chaincode", state, reason, (channel,), contract, servers, evidence)
+
+    def _list_far_ends(self, state: NodeState, step: str, contract: str) -> tuple[NodeState, ...]:
+        others = [other for other in self._states if other.node.role in _STEPS[step][1] and other is not state]
+        if step == "chaincode":
+            others = [other for other in others if other.node.organization == state.node.organization]
+        return tuple(other for other in others if not contract or other.node.release == f"cc-{contract}")
 
 
 def is_frequent(errors: int, counts: RequestCounts) -> bool:
     """Whether errors are over a quarter of a step's requests. Then a moment without requests does not show that they are over."""
-    return errors > 1 and 4 * errors > counts.passed + counts.failed + counts.refused
+    return errors >= _REPEATED and 4 * errors > counts.passed + counts.failed + counts.refused
 
 
-def _weigh_refusals(counts: RequestCounts, states: Sequence[NodeState], *, is_changed: bool) -> int:
-    """A node refuses wrong requests, but also right ones that the ledger cannot serve."""
-    if counts.recent_refused > 1 and _is_refused_everywhere(counts.step, states):
-        return _PROOF
-    is_suspect = counts.recent_failed or counts.recent_refused > 1
-    has_other_evidence = is_changed or any(one.recent_failed > 1 for state in states for one in state.requests)
-    return _HINT if counts.recent_refused >= REFUSALS or (is_suspect and has_other_evidence) else _TRACE
-
-
-def _is_refused_everywhere(step: str, states: Sequence[NodeState]) -> bool:
-    """Whether the clients of several organizations are refused at a step, and no request passes it anywhere."""
-    readings = [(state.node, counts) for state in states for counts in state.requests if counts.step == step]
-    refused = {node.organization for node, counts in readings if counts.recent_refused > 1}
-    return len(refused) > 1 and not any(counts.is_passing for _, counts in readings)
-
-
-def _find_silent_contracts(snapshot: Snapshot, state: NodeState, states: Sequence[NodeState]) -> Iterator[BrokenLink]:
-    """A read tries each peer of an organization, so its failure counts for all of them."""
-    for answer in snapshot.answers if state.node.role == "peer" else ():
-        if answer.contract and (answer.partner, answer.state) == (state.node.organization, "silent"):
-            reason = f"{state.node} gets no answer from chaincode {answer.contract}"
-            servers = _list_far_ends(state, states, {"chaincode"}, answer.contract, is_local=True)
-            yield BrokenLink("chaincode", state, reason, (answer.channel,), answer.contract, servers, answer.detail)
-
-
-def _find_bypassed_contracts(state: NodeState, states: Sequence[NodeState]) -> Iterator[BrokenLink]:
-    """A peer first calls its own chaincode. If it sends the requests of its clients to another organization's, it has none."""
-    is_refusing = any(one.step == "endorsement" and one.failed_at == one.asked for one in state.requests)
-    if not is_refusing or not _is_refused_everywhere("endorsement", states):
-        return
-    own_called = _list_called_contracts(one for one in states if one.node.organization == state.node.organization)
-    for channel, contract in sorted(_list_called_contracts(states) - own_called):
-        if servers := _list_far_ends(state, states, {"chaincode"}, contract, is_local=True):
-            reason = f"{state.node} does not run chaincode {contract}"
-            evidence = "it refuses its clients without calling the chaincode, which other organizations do call"
-            yield BrokenLink("chaincode", state, reason, (channel,), contract, servers, evidence)
+def _is_explained(link: BrokenLink) -> bool:
+    """A node that is down explains a silent chaincode, and any doubt."""
+    return (link.link == "chaincode" or link.is_doubt) and any(end.state == "down" for end in link.far_ends)
 
 
 def _list_called_contracts(states: Iterable[NodeState]) -> set[tuple[str, str]]:
     all_counts = (counts for state in states for counts in state.requests if counts.contract)
     return {(one.channel, one.contract) for one in all_counts if one.is_passing or one.recent_failed}
-
-
-def _list_far_ends(
-    state: NodeState, states: Sequence[NodeState], roles: set[str], contract: str, *, is_local: bool
-) -> tuple[NodeState, ...]:
-    others = [other for other in states if other.node.role in roles and other is not state]
-    if is_local:
-        others = [other for other in others if other.node.organization == state.node.organization]
-    return tuple(other for other in others if not contract or other.node.release == f"cc-{contract}")
 
 
 def _is_changed(snapshot: Snapshot, state: NodeState) -> bool:

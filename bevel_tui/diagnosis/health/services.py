@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Container, Mapping, Sequence
+from math import inf
 
 from bevel_tui.diagnosis.health.model import (
     DISABLING,
-    BrokenLink,
-    Direction,
+    Health,
     Partners,
     Verdict,
     describe_failures,
@@ -24,37 +24,33 @@ from bevel_tui.diagnosis.health.partitions import (
     count_seen,
     describe_cuts,
     describe_unreached,
+    group_by_cluster,
     list_missed,
     list_peer_reports,
     list_reports,
-    list_stuck_pools,
-    read_block_age,
+    list_suspect_pools,
 )
+from bevel_tui.diagnosis.health.paths import list_other_ledgers
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
-from bevel_tui.platforms.common.block_lag import LATENESS
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
-from bevel_tui.reachability.ledger_voters import has_working_leader
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
 YES = Verdict("yes")
+#: how far the pools of connected nodes may differ, because transactions are on their way: a factor, and a number on top of it
+_POOL_RATIO, _POOL_MARGIN = 1.25, 5
 
 
 class ServiceJudge:
-    """Judges the services of one network."""
+    """Judges the services of one network, from a `health` that has its nodes, channels, links and cuts."""
 
-    def __init__(
-        self,
-        snapshot: Snapshot,
-        shape: LedgerShape,
-        states: Sequence[NodeState],
-        links: Sequence[BrokenLink],
-        cuts: frozenset[Direction],
-        unreached: frozenset[Partners],
-    ) -> None:
-        self._unreached, self._links = unreached, [link for link in links if link.link in DISABLING]
-        self._snapshot, self._shape, self._states, self._cuts = snapshot, shape, states, cuts
-        self.stuck_pools = tuple(list_stuck_pools(shape, states))
+    def __init__(self, snapshot: Snapshot, shape: LedgerShape, health: Health, unreached: frozenset[Partners]) -> None:
+        self._snapshot, self._shape, self._unreached, states = snapshot, shape, unreached, health.nodes
+        self._states, self._channels, self._cuts = states, health.channels, health.cuts
+        self._links = [link for link in health.broken_links if link.link in DISABLING]
+        # empty blocks pass a link that loses large packets
+        limit = (shape.metrics and shape.metrics.longest_wait) or inf
+        self.stuck_pools = tuple(s for s in list_suspect_pools(states) if any(one.waited >= limit for one in s.figures))
         self._by_node = {state.node: state for state in states}
         self._ready = {state.node for state in states if state.state == "ready"}
         self._possible = {state.node for state in states if state.state != "down"}
@@ -99,16 +95,15 @@ class ServiceJudge:
         return list_reports(self._states if has_steady_blocks else self.list_states(service), service.channel)
 
     def _find_block_age(self, reports: Sequence[NodeReport]) -> float | None:
-        ages = (read_block_age(self._snapshot, report) for report in reports)
-        return min((age for age in ages if age is not None), default=None)
+        """A block's time is that of a cluster. If the clock of this machine is ahead, the block is younger than it seems."""
+        leads = {cluster.cluster: min(cluster.access.skew or 0.0, 0.0) for cluster in self._snapshot.clusters}
+        ages = [one.block_age + leads.get(state.cluster, 0.0) for state, one in reports if one.block_age is not None]
+        return min(ages, default=None)
 
     def _is_ordering(self, service: Service) -> bool:
         """Whether the voters have a leader, or the chain has a recent block."""
-        reports, metrics = self._list_witnesses(service), self._shape.metrics
-        if has_working_leader([report.figures for report in reports]):
-            return True
-        age = self._find_block_age(reports)
-        return metrics is not None and age is not None and age <= metrics.longest_pause + LATENESS
+        channel, age = self._channels.get(service.channel), self._find_block_age(self._list_witnesses(service))
+        return (channel is not None and channel.has_leader) or (age is not None and not self._shape.is_overdue(age))
 
     def _name_culprits(self, service: Service, disabled: Mapping[LedgerNode, str]) -> Verdict:
         down = [state for state in self.list_states(service) if state.state == "down"]
@@ -163,14 +158,23 @@ class ServiceJudge:
         """Whether a quorum of voters answers, sees each other and has the same blocks. Ask this about a chain that has stopped."""
         voters = [report for report in list_reports(self.list_states(service), "") if report.source.is_working]
         needed = service.quorum.needed + len(service.strangers)
-        connected = [report for report in voters if count_seen([report]) >= needed]
-        return (
-            self._shape.has_round_timers
-            and not self._cuts
-            and len(connected) >= needed
-            and len({report.figures.height for report in connected}) == 1
-            and bool(connected[0].figures.height)  # a chain without any block has never had a quorum
-        )
+        if not self._shape.has_round_timers or self._cuts or list_other_ledgers(self._snapshot):
+            return False
+        heights = [report.figures.height for report in voters if report.is_settled and count_seen([report]) >= needed]
+        # a chain without any block has never had a quorum
+        return len(heights) >= needed and len(set(heights)) == 1 and all(heights)
+
+    def list_unshared_pools(self) -> tuple[NodeState, ...]:
+        """The nodes whose pools have far more transactions than those of another cluster, although they are connected.
+
+        Ask this about a chain that has stopped. Its nodes still pass their transactions on, unless the link loses their messages.
+        """
+        reports = [report for report in list_peer_reports(self._states, "") if report.figures.waiting is not None]
+        if not all(report.is_settled and report.figures.peers for report in reports):
+            return ()
+        sizes = [max(one.figures.waiting or 0 for one in local) for local in group_by_cluster(reports).values()]
+        usual = _POOL_RATIO * min(sizes, default=0) + _POOL_MARGIN
+        return tuple(report.source for report in reports if (report.figures.waiting or 0) > usual)
 
     def _list_peers(self, service: Service) -> list[NodeState]:
         """The peers of a contract's channel that may work."""
@@ -208,13 +212,16 @@ class ServiceJudge:
         return Verdict("unknown", describe_stuck_pools(self.stuck_pools)) if self.stuck_pools else YES
 
     def _judge_standstill(self, service: Service) -> Verdict:
-        """The verdict without a leader and without a recent block. Nodes that have just started prove nothing."""
+        """The verdict without a leader and without a recent block. Only nodes that had time to find the others can prove it."""
         reports = self._list_witnesses(service)
         block_age = self._find_block_age(reports)
         stalled = {report.source.node for report in reports if report.is_settled}
         strangers = self._describe_strangers(service)
-        if block_age is not None and len(stalled) == len(reports):
-            return Verdict("no", f"its newest block is {_format_age(block_age)} old{strangers}")
+        # the time of the genesis block says nothing
+        has_witness = len(stalled) == len(reports) or any(one.is_settled and one.figures.height for one in reports)
+        if block_age is not None and has_witness:
+            explanation = strangers or _explain_halt(service, reports)
+            return Verdict("no", f"its newest block is {_format_age(block_age)} old{explanation}")
         if block_age is None and not service.quorum.is_met(self._possible - stalled):
             return Verdict("no", f"{service.name} has no leader{strangers}")
         return self._doubt(service, {report.source.node for report in reports}, "its nodes have just started")
@@ -268,6 +275,13 @@ class ServiceJudge:
         return {check.cluster for check in self._snapshot.checks if (check.id, check.vantage, check.status) == wanted}
 
 
+def _explain_halt(service: Service, reports: Sequence[NodeReport]) -> str:
+    if new_nodes := [report.source for report in reports if not report.is_settled]:
+        return f", and {name_nodes(new_nodes)} started less than a minute ago"
+    counted = [report for report in reports if report.figures.peers is not None]
+    return ", and its validators are not connected" if 0 < count_seen(counted) < service.quorum.needed else ""
+
+
 def _describe_unknown(states: Sequence[NodeState], channel: str) -> str:
     # the ledger may not count on these yet, as after a failed join
     if absent := [state for state in states if state.state == "absent"]:
@@ -284,7 +298,7 @@ def describe_unasked(states: Sequence[NodeState]) -> str:
 
 
 def describe_stuck_pools(states: Sequence[NodeState]) -> str:
-    """A clause about the nodes of `list_stuck_pools`."""
+    """A clause about `Health.stuck_pools`."""
     return f"transactions wait at {name_nodes(states)} and get into no block, and the nodes lose their connections"
 
 

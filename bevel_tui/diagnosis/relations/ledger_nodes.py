@@ -6,7 +6,7 @@ A node that could not be looked at is ``unseen``, which is neither ready nor dow
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterator
 from dataclasses import dataclass, replace
 from functools import lru_cache
 from typing import Literal
@@ -18,12 +18,12 @@ from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
 from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.platforms.registry import platform
+from bevel_tui.reachability.ledger_facts import read_facts
+from bevel_tui.reachability.ledger_judge import LATENESS
 from bevel_tui.records.checks import split_target
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.network import Network
-from bevel_tui.records.objects import (
-    Pod,
-)
+from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import (
     ClusterSnapshot,
     LedgerFigures,
@@ -37,10 +37,8 @@ from bevel_tui.records.snapshot import (
 
 #: seconds in which nodes find each other after a start or a join. Simulated nodes need no time, but timestamps have whole seconds
 _DISCOVERY, _SIMULATED_DISCOVERY = 60.0, 2.0
-
 #: seconds by which the loss of readiness must follow the start of a container. A restart changes both at once
 _STARTED = 10.0
-
 #: ``absent``: not installed yet
 State = Literal["ready", "down", "absent", "unseen"]
 
@@ -55,13 +53,17 @@ class LedgerShape:
     network: Network
     has_round_timers: bool
 
+    def is_overdue(self, block_age: float | None) -> bool:
+        """Whether a working chain would have made another block."""
+        return self.metrics is not None and block_age is not None and block_age > self.metrics.longest_pause + LATENESS
+
 
 @dataclass(frozen=True, slots=True)
 class NodeState:
     """`cluster` is the name in the snapshot. `workloads` are keys as in plans.
 
     - `pod`: a ready one, or else one that was ready and still runs. `start` identifies their start.
-    - `settled`: the time on this machine's clock from which the node should know the others.
+    - `ready_since`, `settled`: on this machine's clock. From the latter on, the node should know the others.
     - `unasked`: the `programs` of a ready pod from which no answer is known.
     - `relayed`: the answers of other organizations to a request that this node has passed on.
     """
@@ -78,6 +80,13 @@ class NodeState:
     answers: tuple[ProgramAnswer, ...] = ()
     unasked: tuple[str, ...] = ()
     relayed: tuple[ProgramAnswer, ...] = ()
+    ready_since: float = 0.0
+    endpoints: tuple[PlannedEndpoint, ...] = ()
+
+    @property
+    def hosts(self) -> set[str]:
+        """The host names of its endpoints."""
+        return {endpoint.host for endpoint in self.endpoints}
 
     @property
     def is_working(self) -> bool:
@@ -128,43 +137,50 @@ def list_node_states(snapshot: Snapshot, network: NetworkFacts) -> list[NodeStat
         return []
     steps = {step.id: step for step in network.steps}
     last_job = max(_list_job_ends(snapshot, network), default=0.0)
-    figures = _collect_figures(snapshot, network, shape.metrics) if shape.metrics else {}
+    figures = _collect_figures(snapshot, network) if shape.metrics else {}
     answering_hosts = {split_target(c.target)[0] for c in snapshot.checks if (c.id, c.status) == ("protocol", "ok")}
     states = []
     for node in shape.nodes:
-        unseen = NodeState(node, network.organizations.get(node.organization, node.cluster), "unseen")
+        endpoints = tuple(network.list_endpoints(node.organization, node.release))
+        unseen = NodeState(
+            node, network.organizations.get(node.organization, node.cluster), "unseen", endpoints=endpoints
+        )
         state = _add_answers(_read_pods(snapshot, unseen, steps.get(node.id), shape.metrics), snapshot, network)
         cluster = snapshot.cluster(state.cluster)
         # a watch keeps the last answers from a cluster or a pod that is gone
         if state.state != "down" and (cluster is None or cluster.access.state == "ok"):
-            own_figures = tuple(figures.get((node.organization, node.release), ()))
-            state = replace(state, settled=max(state.settled, last_job), figures=own_figures)
+            state = replace(state, figures=tuple(figures.get((node.organization, node.release), ())))
+            state = replace(state, settled=_find_settling(shape, state, cluster, last_job))
         if state.state == "ready":
-            state = replace(state, unasked=tuple(_list_unasked(network, state, answering_hosts)))
+            state = replace(state, unasked=tuple(_list_unasked(state, answering_hosts)))
         states.append(state)
     return states
+
+
+def _find_settling(shape: LedgerShape, state: NodeState, cluster: ClusterSnapshot | None, last_job: float) -> float:
+    """The time from which a node should know the others. Its start explains no halt of a chain that has made a block since."""
+    started = max(state.ready_since, last_job)
+    discovery = _SIMULATED_DISCOVERY if cluster is not None and cluster.simulated else _DISCOVERY
+    halts = [one.asked - (one.block_age or 0.0) for one in state.figures if shape.is_overdue(one.block_age)]
+    return min([started + discovery, *(halt for halt in halts if halt > started)])
 
 
 def _add_answers(state: NodeState, snapshot: Snapshot, network: NetworkFacts) -> NodeState:
     start = (network.name, state.node.organization, state.node.release, state.start)
     answers = [one for one in snapshot.answers if (one.network, one.organization, one.node, one.start) == start]
-    state = replace(
-        state,
-        answers=tuple(answer for answer in answers if not answer.partner),
-        relayed=tuple(answer for answer in answers if answer.partner and not answer.contract),
-    )
+    relayed = tuple(answer for answer in answers if answer.partner and not answer.contract)
+    state = replace(state, answers=tuple(answer for answer in answers if not answer.partner), relayed=relayed)
     only_for_clients = {program.name for program in state.programs if program.is_for_clients}
     return state if only_for_clients.issuperset(state.silent_programs) else replace(state, state="down")
 
 
-def _list_unasked(network: NetworkFacts, state: NodeState, answering_hosts: Container[str]) -> Iterator[str]:
+def _list_unasked(state: NodeState, answering_hosts: Container[str]) -> Iterator[str]:
     """The checks through the gateway stand in for users who may not forward ports, and in earlier snapshots."""
     answered = {answer.program for answer in state.answers if answer.state == "answers"}
     if state.figures:
         answered.add(state.node.role)
     for program in (program for program in state.programs if program.name not in answered):
-        endpoints = network.list_endpoints(state.node.organization, state.node.release)
-        if not any(e.id.endswith(f"/{program.witness}") and e.host in answering_hosts for e in endpoints):
+        if not any(e.id.endswith(f"/{program.witness}") and e.host in answering_hosts for e in state.endpoints):
             yield program.name
 
 
@@ -181,8 +197,8 @@ def _read_pods(
     ready_pods = [[pod for pod in pods.get(key, ()) if _is_serving(cluster, pod)] for key in workloads]
     if all(ready_pods):
         pod = ready_pods[0][0]
-        settled = _find_settling(snapshot, cluster, pod.condition("Ready").changed_at)
-        return _add_pod(replace(unseen, state="ready", workloads=workloads, settled=settled), pod, metrics)
+        ready_since = snapshot.taken - _measure_age(cluster, pod.condition("Ready").changed_at)
+        return _add_pod(replace(unseen, state="ready", workloads=workloads, ready_since=ready_since), pod, metrics)
     for pod in pods.get(workloads[0], ()):
         if _has_lost_readiness(cluster, pod):
             return _add_pod(replace(unseen, state="down", workloads=workloads), pod, metrics)
@@ -245,56 +261,43 @@ def _is_serving(cluster: ClusterSnapshot, pod: Pod) -> bool:
     return pod.is_ready and not pod.is_being_deleted and not is_lost
 
 
-def _find_settling(snapshot: Snapshot, cluster: ClusterSnapshot, moment: float | None) -> float:
-    """The time on this machine's clock at which the nodes have got over an event in a cluster."""
-    discovery = _SIMULATED_DISCOVERY if cluster.simulated else _DISCOVERY
-    return snapshot.taken - _measure_age(cluster, moment) + discovery
-
-
 def _list_job_ends(snapshot: Snapshot, network: NetworkFacts) -> Iterator[float]:
     """Jobs join peers to channels and admit validators, after which the nodes begin to look for each other."""
-    for step in network.steps:
-        cluster = snapshot.cluster(step.cluster)
-        if cluster is None:
-            continue
-        for key in step.renders:
+    for cluster in snapshot.clusters:
+        for key in (key for step in network.steps if step.cluster == cluster.cluster for key in step.renders):
             job = cluster.find(*key.split("/")) if key.startswith("Job/") else None
             if job is not None and (ended := job.status.time("completionTime")):
-                yield _find_settling(snapshot, cluster, ended)
+                yield snapshot.taken - _measure_age(cluster, ended)
 
 
-def _collect_figures(
-    snapshot: Snapshot, network: NetworkFacts, metrics: NodeMetrics
-) -> dict[tuple[str, str], Sequence[LedgerFigures]]:
-    """The figures by organization and node: from its metrics, or else from the facts of its checks."""
+def _collect_figures(snapshot: Snapshot, network: NetworkFacts) -> dict[tuple[str, str], list[LedgerFigures]]:
+    """The one reading of each node, by organization and release: from its metrics, or else from the facts of its checks."""
     stored: dict[tuple[str, str], list[LedgerFigures]] = {}
     for figures in snapshot.ledgers:
         if figures.network in {"", network.name}:
             stored.setdefault((figures.organization, figures.node), []).append(figures)
-    collected: dict[tuple[str, str], Sequence[LedgerFigures]] = {
-        key: [one for one in several if one.channel or one.block_age is not None] for key, several in stored.items()
-    }
-    for endpoint, facts in _list_checked_endpoints(snapshot, network):
-        key = (endpoint.organization, endpoint.release)
-        if collected.get(key) and snapshot.answers:
-            continue
-        node = LedgerFigures(endpoint.cluster, *key, network=network.name, asked=snapshot.taken)
-        collected[key] = _merge_figures(collected.get(key, ()), metrics.read_facts(facts, stored.get(key, [node])[0]))
-    return collected
-
-
-def _list_checked_endpoints(
-    snapshot: Snapshot, network: NetworkFacts
-) -> Iterator[tuple[PlannedEndpoint, Mapping[str, str]]]:
-    """The endpoints with their facts, without nodes whose metrics were read: a check may be older than the loss of a channel."""
+    readings = {key: list(filter(_is_complete, several)) for key, several in stored.items()}
     facts_by_host = {split_target(c.target)[0]: c.facts for c in snapshot.checks if c.id == "protocol" and c.facts}
-    read = {(one.organization, one.node) for one in snapshot.answers if one.has_metrics and one.network == network.name}
-    for endpoint in network.endpoints:
-        if endpoint.host in facts_by_host and (endpoint.organization, endpoint.release) not in read:
-            yield endpoint, facts_by_host[endpoint.host]
+    asked = {(one.network, one.organization, one.node) for one in snapshot.answers if one.has_metrics}
+    for endpoint in (endpoint for endpoint in network.endpoints if endpoint.host in facts_by_host):
+        key = (endpoint.organization, endpoint.release)
+        blank = LedgerFigures(endpoint.cluster, *key, network=network.name, asked=snapshot.taken)
+        checked = list(filter(_is_complete, read_facts(facts_by_host[endpoint.host], stored.get(key, [blank])[0])))
+        # a check may be older than the loss of a channel
+        has_metrics = (network.name, *key) in asked or bool(readings.get(key) and snapshot.answers)
+        readings[key] = _merge_figures(readings.get(key, []), checked, has_metrics=has_metrics)
+    return readings
 
 
-def _merge_figures(stored: Sequence[LedgerFigures], checked: Sequence[LedgerFigures]) -> Sequence[LedgerFigures]:
-    """Earlier versions read the metrics once, so only the checks show a height that does not change."""
+def _is_complete(figures: LedgerFigures) -> bool:
+    return bool(figures.channel) or figures.block_age is not None
+
+
+def _merge_figures(
+    stored: list[LedgerFigures], checked: list[LedgerFigures], *, has_metrics: bool
+) -> list[LedgerFigures]:
+    if has_metrics:  # only a check compares keys
+        return [replace(figures, is_unlisted=any(one.is_unlisted for one in checked)) for figures in stored]
+    # earlier versions read the metrics once, so only the checks show a height that does not change
     since = {figures.channel: figures.since for figures in checked}
     return [replace(figures, since=since.get(figures.channel, figures.since)) for figures in stored] or checked

@@ -22,11 +22,7 @@ from bevel_tui.records.kubernetes.changed_objects import (
     describe_fields,
     name_object,
 )
-from bevel_tui.records.objects import (
-    Pod,
-    matches_selector,
-    parse_time,
-)
+from bevel_tui.records.objects import Pod, matches_selector, parse_time
 from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot, NetworkFacts, Snapshot, object_key
 from bevel_tui.records.text.shell import quoted
 
@@ -64,6 +60,8 @@ def _report_change(snapshot: ClusterSnapshot, change: ChangedObject) -> Finding:
         problem = f"{name_object(change)} differs from release {change.release}"
         remedy = f"Undo the manual changes of release {change.release}" if _needs_helm(change) else "Undo the change"
         remedy += ", and restart the pods that read it." if _find_readers(snapshot, change) else "."
+    is_image_changed = any(path.endswith(".image") for path in change.fields)
+    fields = [f"changed: {describe_field(change, path)}" for path in change.fields[:8]]
     return make_finding(
         "CHANGED",
         snapshot,
@@ -73,15 +71,8 @@ def _report_change(snapshot: ClusterSnapshot, change: ChangedObject) -> Finding:
         remedy,
         where=change.namespace or None,
         command=build_repair_command(snapshot, change),
-        facts=Facts(
-            is_image_changed=any(path.endswith(".image") for path in change.fields),
-            problem=f"{problem}.",
-            change=clause,
-        ),
-        evidence=(
-            *(f"changed: {describe_field(change, path)}" for path in change.fields[:8]),
-            f"{change.by or 'somebody'} {change.when}".strip(),
-        ),
+        facts=Facts(is_image_changed=is_image_changed, problem=f"{problem}.", change=clause),
+        evidence=(*fields, f"{change.by or 'somebody'} {change.when}".strip()),
     )
 
 
@@ -169,12 +160,8 @@ def _list_way_changes(
     snapshot: Snapshot, cluster: ClusterSnapshot, namespace: str, release: str
 ) -> Iterator[ChangedObject]:
     """The changes of a node's routes, and of its gateway."""
-    gateways = {
-        endpoint.gateway.partition("/")[0]
-        for network in snapshot.networks
-        for endpoint in network.endpoints
-        if (endpoint.cluster, endpoint.service_namespace) == (cluster.cluster, namespace) and endpoint.gateway
-    }
+    endpoints = (endpoint for endpoint in snapshot.list_endpoints(cluster.cluster) if endpoint.gateway)
+    gateways = {endpoint.gateway.partition("/")[0] for endpoint in endpoints if endpoint.service_namespace == namespace}
     gateway_pods = [pod for pod in cluster.of("Pod") if pod.namespace in gateways]
     for change in cluster.changed:
         if _find_release_namespace(cluster, change) in gateways:
@@ -206,13 +193,8 @@ def _selects_any(cluster: ClusterSnapshot, change: ChangedObject, pods: Sequence
 
 
 def _list_release_pods(snapshot: Snapshot, cluster: ClusterSnapshot, namespace: str, release: str) -> list[Pod]:
-    rendered = {
-        key
-        for network in snapshot.networks
-        for step in network.steps
-        if (step.cluster, step.namespace, step.release) == (cluster.cluster, namespace, release)
-        for key in step.renders
-    }
+    steps = (step for network in snapshot.networks for step in network.steps if step.cluster == cluster.cluster)
+    rendered = {key for step in steps if (step.namespace, step.release) == (namespace, release) for key in step.renders}
     pods = []
     for pod in cluster.of("Pod"):
         if pod.namespace == namespace:

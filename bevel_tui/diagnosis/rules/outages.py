@@ -5,12 +5,13 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
+from functools import partial
 from itertools import chain
 
 from bevel_tui.diagnosis.finding import bevel_tui_command, kubectl, make_finding
 from bevel_tui.diagnosis.health.judge import judge_health
-from bevel_tui.diagnosis.health.model import BrokenLink, Health, describe_failures, describe_unreached_pod
-from bevel_tui.diagnosis.health.partitions import describe_cuts, describe_unreached
+from bevel_tui.diagnosis.health.model import BrokenLink, Health, describe_failures, describe_unreached_pod, name_nodes
+from bevel_tui.diagnosis.health.partitions import describe_split
 from bevel_tui.diagnosis.health.requests import CHECK_CHAINCODE
 from bevel_tui.diagnosis.health.services import describe_stuck_pools
 from bevel_tui.diagnosis.logs.access_logs import LOST_BACKEND
@@ -33,12 +34,21 @@ _LARGE_PACKETS = (
     "whether the way between the clusters drops large packets: compare the MTU of the pods with that of tunnels, "
     "VPNs and load balancers, and allow ICMP"
 )
-_RESTORE_KEY = "The channel does not list the orderer's TLS key. Restore its Secret from a backup."
+_DROPPED_PACKETS = (
+    "Check what can drop packets between the gateway's pods and this pod: policies of the network plugin, the firewalls of "
+    "the Kubernetes nodes, and a service mesh. Also check the ports of the route and of the Service."
+)
+_RESTART = "Check whether the pod lacks processor time or memory. If it does not, restart the pod. Its volumes stay."
+_OVERLOAD = "Check whether a client overloads the node, and whether the pod lacks processor time or memory."
+_STRANGERS = (
+    "Somebody has added these voters. Ask their owner to start them: without a quorum, no vote can remove them."
+)
+_RESTORE_KEY = "The ledger does not list the node's key. Restore its Secret from a backup."
 #: by link: the code, the remedy, and the command of bevel-tui
 _LINKS = {
     "requests": ("LEDGER-REQUESTS", "Read the node's log for the error. This command sends a transaction:", "check --transaction"),
     "chaincode": ("LEDGER-REQUESTS", f"{CHECK_CHAINCODE} This command asks each chaincode:", "check"),
-    "channel": ("LEDGER-CHANNEL", "The node has lost its volume, or its join has failed. A deployment lets it join again:", "deploy"),
+    "channel": ("LEDGER-CHANNEL", "The node has lost its volume, was removed, or has failed to join. A deployment lets it join again:", "deploy"),
     "vote": ("LEDGER-VOTE", f"{_RESTORE_KEY} This command shows what a deployment would do:", "plan --diff"),
     "blocks": ("LEDGER-BEHIND", f"Check whether its pod can connect to the nodes that make the blocks. {_TEST}", "check"),
     "download": ("LEDGER-BEHIND", "Wait until it has caught up. If its height stays, read its log.", ""),
@@ -53,11 +63,12 @@ _STEP_REMEDIES = {
 _LOGGERS = {"endorsement": "[gateway]", "ordering": "[gateway] Submit", "chaincode": "[endorser]"}
 #: seconds after which a log line says nothing about the requests that fail now
 _PRESENT = 60.0
+_DNS_LOGS = kubectl("kube-system", "logs -l k8s-app=kube-dns --tail=20")
 _LONG_ID = re.compile(r" \w{1,20}=[0-9a-f]{32,}")
-#: by the stage at which a request to another organization has failed: the code, the cause and the remedy
+#: by the stage at which a request to another organization has failed: the code, the cause, the remedy and its command
 _STAGES = {
-    "name": ("POD-RESOLVE", "cannot look up the name of", "Check the cluster's DNS, and the servers to which it forwards:"),
-    "TLS": ("CERT-UNKNOWN", "fails in the TLS handshake with", "Compare the certificate at that address with the channel's TLS CA."),
+    "name": ("POD-RESOLVE", "cannot look up the name of", "Check the cluster's DNS, and the servers to which it forwards:", _DNS_LOGS),
+    "TLS": ("CERT-UNKNOWN", "fails in the TLS handshake with", "Compare the certificate at that address with the channel's TLS CA.", None),
 }  # fmt: skip
 
 
@@ -79,72 +90,57 @@ def report_health(snapshot: Snapshot) -> Iterator[Finding]:
 def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> Iterator[Finding]:
     are_requests_explained = health.stopped or health.is_split or health.stuck_pools
     for broken in health.broken_links:
-        if broken.link == "requests" and are_requests_explained:
+        state, check = broken.state, broken.check
+        if broken.link == "requests" and (are_requests_explained or health.list_alike(broken)[0] is not broken):
             continue
-        if broken.state.is_only_unready and broken.state.node.organization in health.blocked:
-            yield _report_lost_readiness(snapshot, broken.state)
-        elif broken.link in {"pod", "program"} and broken.state.pod:
-            yield from _report_hang(snapshot, network, broken.state)
+        if state.is_only_unready and state.node.organization in health.blocked:
+            yield _report_lost_readiness(snapshot, state)
+        elif broken.link in {"pod", "program"} and state.pod:
+            yield from _report_hang(snapshot, state)
         elif broken.link in _LINKS:
             yield _report_link(snapshot, network, health, broken)
-        elif _is_cut_from_gateway(snapshot, broken):
-            yield _report_unreached_pod(broken)
+        elif check is not None and _is_cut_from_gateway(snapshot, state, check.code):
+            clause, evidence = f"Node {describe_unreached_pod(state)}.", [f"{check.target}: {check.summary}"]
+            yield _begin_pod_finding("NET-ANSWER", state)(clause, _DROPPED_PACKETS, evidence=evidence)
+
+
+def _begin_pod_finding(code: str, state: NodeState) -> partial[Finding]:
+    """`make_finding` for the pod of a node. It still needs the cause and the remedy."""
+    return partial(make_finding, code, state.cluster, "Pod", state.pod, where=state.node.namespace)
 
 
 def _report_at(
     state: NodeState, code: str, name: str, clause: str, remedy: str, command: str | None, evidence: Iterable[str]
 ) -> Finding:
     """A finding about a node, or about a whole network in the namespace of that node."""
-    cause, lines = f"{clause[0].upper()}{clause[1:]}.", list(evidence)[:_QUOTED]
+    cause, lines, where = f"{clause[0].upper()}{clause[1:]}.", list(evidence)[:_QUOTED], state.node.namespace
     return make_finding(
-        code, state.cluster, "Ledger", name, cause, remedy, where=state.node.namespace, command=command, evidence=lines
+        code, state.cluster, "Ledger", name, cause, remedy, where=where, command=command, evidence=lines
     )
 
 
-def _report_hang(snapshot: Snapshot, network: NetworkFacts, state: NodeState) -> Iterator[Finding]:
+def _report_hang(snapshot: Snapshot, state: NodeState) -> Iterator[Finding]:
     """Without an answer of its own, a program counts as hung if its pod has lost its readiness and requests to it time out."""
     evidence = [f"{answer.program}: {answer.detail}" for answer in state.answers if answer.state == "silent"]
-    if not state.silent_programs and all(answer.state == "unasked" for answer in state.answers):
-        evidence = _quote_timeouts(snapshot, network, state)
+    if all(answer.state == "unasked" for answer in state.answers):
+        timeouts = (check for check in snapshot.checks if check.code in _TIMEOUTS)
+        evidence = [f"{one.target}: {one.summary}" for one in timeouts if split_target(one.target)[0] in state.hosts]
     if evidence:
-        yield make_finding(
-            HUNG,
-            state.cluster,
-            "Pod",
-            state.pod,
-            f"The program ({join_names(state.silent_programs or [state.node.role])}) is running, but does not answer.",
-            "Check whether the pod lacks processor time or memory. If it does not, restart the pod. Its volumes stay.",
-            where=state.node.namespace,
-            command=kubectl(state.node.namespace, f"delete pod {state.pod}"),
-            evidence=evidence,
-            facts=Facts(is_guess=not state.silent_programs),
-        )
-
-
-def _quote_timeouts(snapshot: Snapshot, network: NetworkFacts, state: NodeState) -> list[str]:
-    hosts = {endpoint.host for endpoint in network.list_endpoints(state.node.organization, state.node.release)}
-    timeouts = (check for check in snapshot.checks if check.code in _TIMEOUTS)
-    return [f"{check.target}: {check.summary}" for check in timeouts if split_target(check.target)[0] in hosts]
+        programs, facts = state.silent_programs or [state.node.role], Facts(is_guess=not state.silent_programs)
+        cause = f"The program ({join_names(programs)}) is running, but does not answer."
+        command = kubectl(state.node.namespace, f"delete pod {state.pod}")
+        yield _begin_pod_finding(HUNG, state)(cause, _RESTART, command=command, evidence=evidence, facts=facts)
 
 
 def _report_lost_readiness(snapshot: Snapshot, state: NodeState) -> Finding:
     """The rule for all pods waits for a slow start. This node has worked and its clients fail, so its newest complaint counts at once."""
-    namespace, complaints = state.node.namespace, _list_complaints(snapshot, state)[-3:]
+    complaints = _list_complaints(snapshot, state)[-3:]
+    command = kubectl(state.node.namespace, f"logs {state.pod} --all-containers")
     cause, remedy = f"Node {describe_failures([state])}, so it gets no requests.", ""
     if complaints:
         message = quote(extract_message(complaints[-1]))
         cause, remedy = f"{cause} It reports: {message}", find_remedy(message)
-    return make_finding(
-        "POD-PROBE",
-        state.cluster,
-        "Pod",
-        state.pod,
-        cause,
-        remedy or "Check whether a client overloads the node, and whether the pod lacks processor time or memory.",
-        where=namespace,
-        command=kubectl(namespace, f"logs {state.pod} --all-containers"),
-        evidence=complaints,
-    )
+    return _begin_pod_finding("POD-PROBE", state)(cause, remedy or _OVERLOAD, command=command, evidence=complaints)
 
 
 def is_unreached_pod(finding: Finding) -> bool:
@@ -152,30 +148,15 @@ def is_unreached_pod(finding: Finding) -> bool:
     return (finding.code, finding.kind) == ("NET-ANSWER", "Pod")
 
 
-def _is_cut_from_gateway(snapshot: Snapshot, broken: BrokenLink) -> bool:
+def _is_cut_from_gateway(snapshot: Snapshot, state: NodeState, check_code: str | None) -> bool:
     """With TLS passthrough, only the gateway's log says so. HAProxy Ingress names a backend NAMESPACE_SERVICE_PORT."""
-    node, cluster = broken.state.node, snapshot.cluster(broken.state.cluster)
-    if broken.check is None or cluster is None or not broken.state.has_answered:
+    node, cluster = state.node, snapshot.cluster(state.cluster)
+    if cluster is None or not state.has_answered:
         return False
-    if broken.check.code != "tls-closed":
-        return broken.check.code == "protocol-backend"
+    if check_code != "tls-closed":
+        return check_code == "protocol-backend"
     lines = (line for log in cluster.logs.values() for line in log if f"{node.namespace}_" in line)
     return any(f"{node.release}_" in line and LOST_BACKEND.search(line) for line in lines)
-
-
-def _report_unreached_pod(broken: BrokenLink) -> Finding:
-    state = broken.state
-    return make_finding(
-        "NET-ANSWER",
-        state.cluster,
-        "Pod",
-        state.pod,
-        f"Node {describe_unreached_pod(state)}.",
-        "Check what can drop packets between the gateway's pods and this pod: policies of the network plugin, the firewalls of "
-        "the Kubernetes nodes, and a service mesh. Also check the ports of the route and of the Service.",
-        where=state.node.namespace,
-        evidence=[f"{broken.check.target}: {broken.check.summary}"] if broken.check else (),
-    )
 
 
 def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, broken: BrokenLink) -> Finding:
@@ -183,12 +164,13 @@ def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, brok
     clause = broken.reason if code == "LEDGER-REQUESTS" else f"Node {broken.reason}"
     if broken.is_refusal or broken.step in {"ordering", "commit"}:
         remedy, words = _STEP_REMEDIES.get(broken.step, (remedy, words))
+    if others := [link.state for link in health.list_alike(broken)[1:]]:
+        clause += f", and at {name_nodes(others)}"
     if error := _find_request_error(snapshot, broken):
         clause, remedy = f"{clause}: {error.rstrip('.')}", f"{find_remedy(error)} {remedy}".lstrip()
     command = bevel_tui_command(network.name, words) if words else None
-    finding = _report_at(
-        state, code, state.node.release, clause, remedy, command, [broken.error, *_quote_figures([state])]
-    )
+    evidence = [broken.error, *_quote_figures([state])]
+    finding = _report_at(state, code, state.node.release, clause, remedy, command, evidence)
     if broken.link == "blocks" and state.node.organization in health.blocked:
         return finding.model_copy(update={"severity": "error"})
     return finding.model_copy(update={"severity": "warning"}) if broken.is_doubt else finding
@@ -218,14 +200,14 @@ def _report_partition(network: NetworkFacts, health: Health) -> Iterator[Finding
     involved, sources = set(chain(*directions)), Counter(source for source, _ in directions)
     nodes = [state for state in health.nodes if state.cluster in involved]
     failures = {find_stage(answer.detail): (state, answer) for state, answer in _list_lost_requests(nodes)}
-    for stage, failure in failures.items():
+    for stage, (state, answer) in failures.items():
         if stage in _STAGES:
-            yield _report_stage(stage, *failure)
+            code, verb, remedy, command = _STAGES[stage]
+            cause = f"Node {state.node} {verb} a peer of {answer.partner}."
+            yield _begin_pod_finding(code, state)(cause, remedy, command=command, evidence=[answer.detail])
     reporting = [state for state in reversed(nodes) if state.figures or state.relayed]
     place = max(reporting, key=lambda state: sources[state.cluster])
-    remedy = _advise_on_partition(network, nodes)
-    if "connection" in failures:
-        remedy = f"Check the firewalls, security groups and routes between these clusters. {remedy}"
+    remedy = _advise_on_partition(nodes, has_failed_connection="connection" in failures)
     clause, command = _describe_partition(health), bevel_tui_command(network.name, "check")
     yield _report_at(place, PARTITION, network.name, clause, remedy, command, _quote_figures(nodes))
 
@@ -235,29 +217,21 @@ def _list_lost_requests(states: Sequence[NodeState]) -> list[tuple[NodeState, Pr
 
 
 def _describe_partition(health: Health) -> str:
-    fault = describe_cuts(health.cuts) if health.cuts else describe_unreached(health.unreached)
     if health.answer == "no":
-        return f"{fault}, so the ledger takes no transactions"
-    return f"{fault}, so {join_names(health.blocked or ['some clients'], most=3)} cannot send transactions"
+        return f"{describe_split(health)}, so the ledger takes no transactions"
+    return f"{describe_split(health)}, so {join_names(health.blocked or ['some clients'], most=3)} cannot send transactions"
 
 
-def _advise_on_partition(network: NetworkFacts, nodes: Sequence[NodeState]) -> str:
-    endpoints = (e for state in nodes for e in network.list_endpoints(state.node.organization, state.node.release))
-    ports = ", ".join(map(str, sorted({endpoint.port for endpoint in endpoints} - {80})))
+def _advise_on_partition(nodes: Sequence[NodeState], *, has_failed_connection: bool) -> str:
+    ports = ", ".join(map(str, sorted({endpoint.port for state in nodes for endpoint in state.endpoints} - {80})))
     remedy = f"The pods of each cluster must reach the gateway of the other{f' (TCP {ports})' if ports else ''}."
+    if has_failed_connection:
+        remedy = f"Check the firewalls, security groups and routes between these clusters. {remedy}"
+    if any(state.node.role == "validator" for state in nodes):
+        remedy += " If they do, restart the nodes, which then dial each other again."
     if unseen := sorted({state.node.organization for state in nodes if state.state == "unseen"}):
         remedy += f" Ask whether the nodes of {', '.join(unseen)} are running."
     return f"{remedy} {_TEST}"
-
-
-def _report_stage(stage: str, state: NodeState, answer: ProgramAnswer) -> Finding:
-    code, verb, remedy = _STAGES[stage]
-    cause = f"Node {state.node} {verb} a peer of {answer.partner}."
-    command = kubectl("kube-system", "logs -l k8s-app=kube-dns --tail=20") if stage == "name" else None
-    where = state.node.namespace
-    return make_finding(
-        code, state.cluster, "Pod", state.pod, cause, remedy, where=where, command=command, evidence=[answer.detail]
-    )
 
 
 def _report_lost_packets(network: NetworkFacts, health: Health) -> Finding:
@@ -291,10 +265,8 @@ def _advise_on_rounds(voters: Sequence[NodeState]) -> str:
 
 
 def _report_outage(network: NetworkFacts, health: Health) -> Finding:
-    if health.stopped:
-        place = (health.culprits or [state for state in health.nodes if state.figures] or health.nodes)[0]
-    else:
-        place = health.broken_links[0].state
+    reporting = [state for state in health.nodes if state.figures]
+    place = (health.culprits or reporting or health.nodes)[0] if health.stopped else health.broken_links[0].state
     remedy, command = _advise_on_outage(network, health)
     evidence = [f"stopped: {name}" for name in health.stopped]
     finding = _report_at(place, OUTAGE, network.name, f"No transactions: {health.reason}", remedy, command, evidence)
@@ -305,13 +277,10 @@ def _report_outage(network: NetworkFacts, health: Health) -> Finding:
 def _advise_on_outage(network: NetworkFacts, health: Health) -> tuple[str, str | None]:
     if health.culprits:
         return "Get these nodes running again. Their events and logs show why they are not.", None
+    if health.strangers and health.has_grown_rounds:
+        return f"{_STRANGERS} If they run, restart all validators together:", bevel_tui_command(network.name)
     if health.strangers:
-        remedy = (
-            "Somebody has added these voters. Ask their owner to start them: without a quorum, no vote can remove them."
-        )
-        if health.has_grown_rounds:
-            return f"{remedy} If they run, restart all validators together:", bevel_tui_command(network.name)
-        return remedy, None
+        return _STRANGERS, None
     return f"Check whether the nodes can reach each other. {_TEST}", bevel_tui_command(network.name, "check")
 
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 from functools import partial
-from itertools import chain
 
 from bevel_tui.diagnosis.check_outcomes import CONNECTED, is_timed_out, may_be_lost_behind_gateway, read_check_facts
 from bevel_tui.diagnosis.finding import (
@@ -33,9 +32,9 @@ from bevel_tui.diagnosis.rules.dependencies import (
     locate_node,
 )
 from bevel_tui.diagnosis.rules.network_policies import report_blocked_gateway, report_closed_peer_port
-from bevel_tui.platforms.common.block_lag import find_lag
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
+from bevel_tui.reachability.ledger_judge import ChannelHealth, judge_channels, select_usual_ledger
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, PlannedEndpoint, Snapshot
@@ -49,10 +48,7 @@ _CODES = {
     "dns-address": "DNS-WRONG",
     "tcp-connect": "NET-CLOSED",
     "tls-handshake": "TLS-SERVED",
-    "protocol": "NET-ANSWER",
-    "route-object": "NET-ANSWER",
-    "ledger-peers": "NET-ANSWER",
-    "ledger-grows": "NET-ANSWER",
+    **dict.fromkeys(("protocol", "route-object", "ledger-peers", "ledger-grows"), "NET-ANSWER"),
 }
 #: code by the error code of checks that query a node's ledger
 _LEDGER = {"ledger-no-peers": "LEDGER-PEERS", "ledger-halted": "LEDGER-HEIGHT"}
@@ -139,10 +135,6 @@ def _list_waiting_clusters(snapshot: Snapshot) -> set[str]:
     return {endpoint.cluster for network in snapshot.networks for endpoint in network.endpoints} - in_use
 
 
-def _list_endpoints(snapshot: Snapshot, cluster: str) -> list[PlannedEndpoint]:
-    return [endpoint for network in snapshot.networks for endpoint in network.endpoints if endpoint.cluster == cluster]
-
-
 def _report_results(snapshot: Snapshot, code: str, subject: DependencyNode, results: list[CheckResult]) -> Finding:
     first, names = results[0], tuple(dict.fromkeys(result.target for result in results))
     cause = _describe_failure(first, subject, len(names))
@@ -182,9 +174,8 @@ def _refine_remedy(snapshot: Snapshot, finding: Finding, result: CheckResult) ->
         return replace_remedy(extend_cause(finding, "The gateway timed out."), _CHECK_BACKEND)
     if finding.code == "DNS-RECORD" and (filters := _read_record_filters(snapshot, finding.cluster)):
         remedy = "Check whether these options keep external-dns from creating the record, and remove them if so."
-        return replace_remedy(
-            extend_cause(finding, f"external-dns runs with {filters}."), f"{remedy} Otherwise: {finding.remedy}"
-        )
+        finding = extend_cause(finding, f"external-dns runs with {filters}.")
+        return replace_remedy(finding, f"{remedy} Otherwise: {finding.remedy}")
     if result.code in _CHANGED and (restoration := _restore_route(snapshot, result)):
         return replace_remedy(finding, *restoration)
     if finding.code in CONNECTED and is_timed_out(finding) and _has_passed_elsewhere(snapshot, result):
@@ -207,11 +198,8 @@ def is_outdated(snapshot: Snapshot, result: CheckResult, seconds_ago: float) -> 
 
 def _has_passed_elsewhere(snapshot: Snapshot, failure: CheckResult) -> bool:
     """Whether the same check has passed for another host at the same port of the gateway."""
-    port = split_target(failure.target)[1]
-    passed = (result for result in snapshot.checks if result.status == "ok")
-    return any(
-        (each.id, each.cluster, split_target(each.target)[1]) == (failure.id, failure.cluster, port) for each in passed
-    )
+    passed = {(one.id, one.cluster, split_target(one.target)[1]) for one in snapshot.checks if one.status == "ok"}
+    return (failure.id, failure.cluster, split_target(failure.target)[1]) in passed
 
 
 def _read_record_filters(snapshot: Snapshot, cluster_name: str) -> str:
@@ -281,7 +269,7 @@ def _report_blocked_hosts(snapshot: Snapshot, cluster_name: str) -> dict[str, Fi
     if cluster is None:
         return {}
     policies_by_host: dict[str, Finding] = {}
-    for endpoint in _list_endpoints(snapshot, cluster_name):
+    for endpoint in snapshot.list_endpoints(cluster_name):
         service = cluster.find("Service", endpoint.service_namespace, endpoint.service_name)
         if service is None or not endpoint.gateway:
             continue
@@ -321,7 +309,7 @@ def _restore_route(snapshot: Snapshot, result: CheckResult) -> tuple[str, str] |
     if cluster is None:
         return None
     deployed = {(one.namespace, one.name): one for one in cluster.releases if one.status == "deployed"}
-    for endpoint in _list_endpoints(snapshot, result.cluster):
+    for endpoint in snapshot.list_endpoints(result.cluster):
         release = deployed.get((endpoint.service_namespace, endpoint.release))
         if release and host in {endpoint.host, ""} and port in {None, endpoint.port}:
             return advise_rollback(release.name, release.namespace, release.revision)
@@ -346,7 +334,7 @@ def choose_finding_code(result: CheckResult) -> str | None:
 def _locate_check(snapshot: Snapshot, result: CheckResult, code: str) -> DependencyNode:
     """The object for a check's finding."""
     place, (host, port) = partial(DependencyNode, result.cluster), split_target(result.target)
-    endpoints = _list_endpoints(snapshot, result.cluster)
+    endpoints = snapshot.list_endpoints(result.cluster)
     if code == "SVC-PORT" and (gateway := next((e.gateway for e in endpoints if e.gateway), "")):
         return place("Service", *gateway.split("/", 1))
     if result.id == "route-backend":
@@ -373,94 +361,64 @@ def _name_address(address: str, port: int | None, endpoints: Iterable[PlannedEnd
 
 
 def report_ledger_problems(snapshot: Snapshot) -> Iterator[Finding]:
-    """Report LEDGER-* by comparing the nodes of each network."""
+    """Report LEDGER-* from the heights and peers that the checks have stored. They also exist for nodes without metrics."""
     by_network: dict[str, list[LedgerFigures]] = {}
     for figures in snapshot.ledgers:
         if not figures.channel:  # the checks compare the nodes of a channel
             by_network.setdefault(figures.network, []).append(figures)
     for name, nodes in by_network.items():
-        network = next((n for n in snapshot.networks if n.name == name), None)
+        network = next((n for n in snapshot.networks if n.name == name), NetworkFacts(name))
         yield from _report_missing_peers(nodes)
-        yield from _report_genesis_mismatch(network, nodes)
+        yield from _report_other_ledgers(network, nodes)
         yield from _report_halt(network, nodes)
-        if network is None or not any(state.figures for state in judge_health(snapshot, network).nodes):
-            yield from _report_lags(nodes)
+        if not judge_health(snapshot, network).channels:
+            yield from _report_lags(judge_channels(nodes)[""])
+
+
+def _report_node(
+    code: str, node: LedgerFigures, clause: str, remedy: str, evidence: Iterable[str], command: str | None = None
+) -> Finding:
+    cause = f"Node {node.node} of {node.organization} {clause}."
+    return make_finding(code, node.cluster, "Ledger", node.node, cause, remedy, command=command, evidence=evidence)
 
 
 def _report_missing_peers(nodes: list[LedgerFigures]) -> Iterator[Finding]:
+    remedy = "Review the check results for the node's p2p address and its peers' addresses."
     for node in nodes:
         if node.peers == 0 and len(nodes) > 1:
-            yield make_finding(
-                "LEDGER-PEERS",
-                node.cluster,
-                "Ledger",
-                node.node,
-                f"Node {node.node} of {node.organization} has no peers.",
-                "Review the check results for the node's p2p address and its peers' addresses.",
-                command=bevel_tui_command(node.network, "check "),
-                evidence=(f"peers 0, height {node.height}",),
-            )
+            command, evidence = bevel_tui_command(node.network, "check "), [f"peers 0, height {node.height}"]
+            yield _report_node("LEDGER-PEERS", node, "has no peers", remedy, evidence, command)
 
 
-def _pod_of(network: NetworkFacts | None, node: LedgerFigures) -> str | None:
-    """The command that shows the configuration of a node."""
-    for endpoint in network.endpoints if network is not None else ():
-        if (endpoint.cluster, endpoint.release) == (node.cluster, node.node):
-            return kubectl(endpoint.service_namespace, "get configmaps -o yaml")
-    return None
+def _report_other_ledgers(network: NetworkFacts, nodes: list[LedgerFigures]) -> Iterator[Finding]:
+    """If two groups have the same size, the founder's is correct. Its endpoint is the first in the plan."""
+    namespaces = {(one.cluster, one.release): one.service_namespace for one in network.endpoints}
+    founder = next(iter(namespaces), None)
+    nodes = sorted((node for node in nodes if node.genesis), key=lambda node: (node.cluster, node.node) != founder)
+    usual = select_usual_ledger(nodes)
+    for node in (node for node in nodes if node not in usual):
+        clause = f"has a different genesis block from {usual[0].node}"
+        namespace = namespaces.get((node.cluster, node.node))
+        evidence = [f"{one.node}: {one.genesis}, latest block {one.height}" for one in (node, usual[0])]
+        command = kubectl(namespace, "get configmaps -o yaml") if namespace else None
+        yield _report_node("LEDGER-GENESIS", node, clause, TWO_LEDGERS, evidence, command)
 
 
-def _report_genesis_mismatch(network: NetworkFacts | None, nodes: list[LedgerFigures]) -> Iterator[Finding]:
-    groups: dict[str, list[LedgerFigures]] = {}
-    for node in nodes:
-        if node.genesis:
-            groups.setdefault(node.genesis, []).append(node)
-    if len(groups) < 2:
-        return
-    # if two groups have the same size, the founder's is correct; its endpoint is the first in the plan
-    founder = next(((e.cluster, e.release) for e in network.endpoints), None) if network is not None else None
-    most = max(groups.values(), key=lambda several: (len(several), founder in {(n.cluster, n.node) for n in several}))
-    for node in chain(*groups.values()):
-        if node not in most:
-            yield make_finding(
-                "LEDGER-GENESIS",
-                node.cluster,
-                "Ledger",
-                node.node,
-                f"Node {node.node} of {node.organization} has a different genesis block from {most[0].node}.",
-                TWO_LEDGERS,
-                command=_pod_of(network, node),
-                evidence=[f"{one.node}: {one.genesis}, latest block {one.height}" for one in (node, most[0])],
-            )
-
-
-def _report_halt(network: NetworkFacts | None, nodes: list[LedgerFigures]) -> Iterator[Finding]:
-    nodes_with_height = [node for node in nodes if node.height is not None]
-    record = PLATFORMS.get(network.platform) if network is not None else None
-    pause = min((node.since for node in nodes_with_height), default=0.0)
+def _report_halt(network: NetworkFacts, nodes: list[LedgerFigures]) -> Iterator[Finding]:
+    nodes = [node for node in nodes if node.height is not None]
+    record, pause = PLATFORMS.get(network.platform), min((node.since for node in nodes), default=0.0)
     if record is not None and record.steady_blocks and pause >= _STILL:
-        highest = max(nodes_with_height, key=lambda node: node.height or 0)
-        yield make_finding(
-            "LEDGER-HEIGHT",
-            highest.cluster,
-            "Ledger",
-            highest.node,
-            f"No block has been created for {pause:.0f} s: the latest block is {highest.height}.",
-            "Check the validators: more than two thirds of them must be running and connected to each other.",
-            evidence=[f"{node.node}: height {node.height}" for node in nodes_with_height][:5],
-        )
+        highest = max(nodes, key=lambda node: node.height or 0)
+        cause = f"No block has been created for {pause:.0f} s: the latest block is {highest.height}."
+        remedy = "Check the validators: more than two thirds of them must be running and connected to each other."
+        evidence = [f"{node.node}: height {node.height}" for node in nodes[:5]]
+        yield make_finding("LEDGER-HEIGHT", highest.cluster, "Ledger", highest.node, cause, remedy, evidence=evidence)
 
 
-def _report_lags(nodes: list[LedgerFigures]) -> Iterator[Finding]:
-    """For nodes without metrics, about which `Health` knows no heights."""
-    for node in nodes:
-        if lag := find_lag(node, nodes):
-            yield make_finding(
-                "LEDGER-BEHIND",
-                node.cluster,
-                "Ledger",
-                node.node,
-                f"Node {node.node} of {node.organization} is {lag.blocks} blocks behind {lag.front.node}.",
-                "If the node has just started, wait for it to catch up. Otherwise, check its peers.",
-                evidence=(f"height {node.height}, {lag.front.node}: {lag.front.height}",),
-            )
+def _report_lags(chain: ChannelHealth) -> Iterator[Finding]:
+    remedy = "If the node has just started, wait for it to catch up. Otherwise, check its peers."
+    for node in chain.peers:
+        if lag := chain.find_lag(node):
+            evidence = [f"height {node.height}, {lag.front.node}: {lag.front.height}"]
+            clause = f"is {lag.blocks} blocks behind {lag.front.node}"
+            yield _report_node("LEDGER-BEHIND", node, clause, remedy, evidence)

@@ -21,7 +21,6 @@ from bevel_tui.clusters.nodes.node_answers import NO_ANSWERS, NodeAnswers, ask_n
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import Health
-from bevel_tui.diagnosis.health.partitions import count_missing_blocks
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.dns.addresses import find_gateway_step, locate_endpoints
 from bevel_tui.operations.deploy.probe.listed_voters import needs_listed_voters, read_listed_voters
@@ -31,11 +30,12 @@ from bevel_tui.operations.watch.check_answers import CheckAnswers
 from bevel_tui.plan.decide.proposal import Planner
 from bevel_tui.plan.network_facts import read_past
 from bevel_tui.platforms.registry import platform
+from bevel_tui.reachability.ledger_facts import read_facts
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.snapshot import LedgerFigures, ListedVoters, NetworkFacts, Snapshot
 from bevel_tui.records.steps import CheckStep, Endpoint
-from bevel_tui.tasks import run_tasks
+from bevel_tui.tasks import gather_or_stop, run_tasks
 
 if TYPE_CHECKING:
     from bevel_tui.operations.watch.watch_one_cluster import ClusterFeed
@@ -57,11 +57,10 @@ def read_ledger_figures(
         facts |= {"peer-count": "0"} if result.code == "ledger-no-peers" else result.facts
     all_figures = []
     for endpoint in endpoints:
-        facts = facts_by_host.get((endpoint.cluster, endpoint.host), {})
-        height, peers = (int(facts[name]) if name in facts else None for name in ("block", "peer-count"))
-        if height is not None or peers is not None:
-            place = (endpoint.cluster, endpoint.organization, endpoint.release)
-            all_figures.append(LedgerFigures(*place, height, peers, facts.get("genesis"), network))
+        place = (endpoint.cluster, endpoint.organization, endpoint.release)
+        for reading in read_facts(facts_by_host.get((endpoint.cluster, endpoint.host), {})):
+            if not reading.channel and (reading.height, reading.peers) != (None, None):
+                all_figures.append(LedgerFigures(*place, reading.height, reading.peers, reading.genesis, network))
     return tuple(all_figures)
 
 
@@ -110,7 +109,7 @@ async def probe_for_ever(watching: CheckedClusters, every: float) -> None:
     """Check all networks in parallel, in rounds with a pause of `every` seconds."""
     await watching.settled(5.0)
     while True:
-        await asyncio.gather(*(probe_once(watching, network) for network in watching.running_networks()))
+        await gather_or_stop(*(probe_once(watching, network) for network in watching.running_networks()))
         await watching.investigate(every)
         await asyncio.sleep(every)
 
@@ -122,7 +121,7 @@ async def ask_nodes_for_ever(watching: CheckedClusters) -> None:
     for number in count():
         names = [network.name for network in watching.now().networks]
         quiet = healthy if number % _RELAY_ROUNDS else set()
-        healths = await asyncio.gather(*(ask_nodes_once(watching, name, relays=name not in quiet) for name in names))
+        healths = await gather_or_stop(*(ask_nodes_once(watching, name, relays=name not in quiet) for name in names))
         healthy = {name for name, health in zip(names, healths, strict=True) if not health.reason}
         await asyncio.sleep(_ASK_AGAIN)
 
@@ -214,11 +213,11 @@ def _needs_no_block(health: Health) -> bool:
 
 def _has_current_nodes(health: Health) -> bool:
     """Whether every node has told its own state, and none is alone or lacks blocks."""
-    for state in health.nodes:
-        is_alone = any(figures.peers == 0 and not figures.channel for figures in state.figures)
-        if not state.has_answered or is_alone or count_missing_blocks(state, health.nodes) > 1:
-            return False
-    return health.answer == "yes" and not health.reason
+    for channel in health.channels.values():
+        for peer in channel.peers:
+            if (peer.peers == 0 and not channel.name) or channel.count_missing_blocks(peer) > 1:
+                return False
+    return health.answer == "yes" and not health.reason and all(state.has_answered for state in health.nodes)
 
 
 async def probe_once(watching: CheckedClusters, network: Network, *, is_quick: bool = False) -> None:
@@ -253,7 +252,7 @@ async def probe_once(watching: CheckedClusters, network: Network, *, is_quick: b
             watching.checks.put(network.name, step.cluster, began, _rename_clusters(results.values(), names))
         _store_figures(watching, network.name, step, results.values())
 
-    await asyncio.gather(*(check_cluster(step) for step in plan.steps if isinstance(step, CheckStep)))
+    await gather_or_stop(*(check_cluster(step) for step in plan.steps if isinstance(step, CheckStep)))
     if rounds.endpoints:
         watching.checks.put(network.name, "", start, _rename_clusters(_sum_up(network.name, reach, rounds), names))
         watching.touch()
@@ -268,7 +267,7 @@ def _sum_up(network: str, reach: LiveReachability, rounds: CheckRounds) -> list[
     if line is None:
         return compared
     if line.status == "ok" and any(result.status == "failed" for result in rounds.results):
-        line = line.model_copy(update={"status": "warning", "summary": f"{line.summary}; some nodes cannot be reached"})
+        line = line.model_copy(update={"status": "warning", "summary": f"some nodes cannot be reached; {line.summary}"})
     return [*compared, line]
 
 

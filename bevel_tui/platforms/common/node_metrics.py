@@ -103,14 +103,13 @@ class Relay:
 class NodeMetrics:
     """The page ``/metrics`` at `port` of the nodes with `roles`.
 
-    Both readers get a record that names the node, and return copies with figures: one for each channel, or none.
+    `read_page` gets a record that names the node, and returns copies with figures: one for each channel, or none.
     """
 
     port: int
     roles: frozenset[str]
     read_page: Callable[[str, LedgerFigures], Sequence[LedgerFigures]]
-    read_facts: Callable[[Mapping[str, str], LedgerFigures], Sequence[LedgerFigures]]
-    """Reads the facts of the node's checks. They serve users who may not forward ports, and earlier snapshots."""
+
     read_requests: Callable[[str], Sequence[RequestCounts]]
     """Reads from the page what clients have met. Every page of a node gives the same steps."""
     list_channels: Callable[[LedgerNode], Sequence[str]] = lambda node: ()

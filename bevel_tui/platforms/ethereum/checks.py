@@ -8,7 +8,7 @@ from functools import partial
 
 from bevel_tui.platforms.common.checks import Checks, ReachedNode, RoundTimers
 from bevel_tui.platforms.common.organizations import founder
-from bevel_tui.platforms.ethereum import block_agreement, exposure, pod_checks, pod_transaction, private_transaction
+from bevel_tui.platforms.ethereum import exposure, pod_checks, pod_transaction, private_transaction
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.consensus_limits import (
     REQUEST_TIMEOUT,
@@ -26,6 +26,7 @@ from bevel_tui.platforms.ethereum.tessera.tessera_probe import tessera
 from bevel_tui.platforms.ethereum.transaction import prove
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.reachability.ledger_agreement import compare_ledgers
+from bevel_tui.reachability.ledger_comparison import compare_nodes, describe_blocks
 from bevel_tui.reachability.ledger_questions import Ask, NodeInterface, NodeQuestions, ProtocolProbe
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.services import AnswerVerdict, PodProbe, PodProbes, unhealthy_component
@@ -120,7 +121,7 @@ def _choose_questions(network: Network, together: bool, ours: bool) -> NodeQuest
 
 def _describe_ledger(results: Iterable[CheckResult]) -> Iterator[str]:
     results = list(results)
-    yield from block_agreement.describe_blocks(results)
+    yield from describe_blocks(results)
     if any(result.id == "ledger-grows" and result.status == "ok" for result in results):
         yield "new blocks are being created"
 
@@ -200,7 +201,7 @@ CHECKS = Checks(
     pod_probes=lambda network: pod_probes(len(_list_node_clusters(network)) - 1),
     nodes=_choose_questions,
     asked_again=lambda network: frozenset({RPC} if _has_several_clusters(network) else ()),
-    compare=(compare_ledgers, block_agreement.compare, mesh),
+    compare=(compare_ledgers, compare_nodes, mesh),
     common=_describe_ledger,
     node_metrics=describe_metrics,
     health=pod_checks,

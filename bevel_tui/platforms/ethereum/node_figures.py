@@ -5,12 +5,10 @@ Besu drops a silent peer after about 30 seconds [hyperledger/besu: ethereum/p2p,
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from dataclasses import replace
 
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, count_outcomes, read_samples
 from bevel_tui.platforms.ethereum.besu_settings import Besu
-from bevel_tui.platforms.ethereum.block_agreement import AGE
 from bevel_tui.platforms.ethereum.consensus_limits import idle_period, longest_pause
 from bevel_tui.platforms.ethereum.rpc_interfaces import CONTAINER, TOKEN_PORT
 from bevel_tui.records.network import Network
@@ -40,7 +38,6 @@ def describe_metrics(network: Network) -> NodeMetrics | None:
         port=9545,
         roles=frozenset(_ROLES),
         read_page=_read_page,
-        read_facts=_read_facts,
         read_requests=_read_requests,
         block_period=idle_period(network.platform),
         longest_pause=longest_pause(network),
@@ -62,10 +59,6 @@ def _read_page(page: str, node: LedgerFigures) -> list[LedgerFigures]:
         return []
     node = replace(node, height=numbers[_HEIGHT], peers=numbers.get(_PEERS), block_age=node.asked - numbers[_TIME])
     return [replace(node, waiting=numbers.get(_WAITING), committed=numbers.get(_COMMITTED))]
-
-
-def _read_facts(facts: Mapping[str, str], node: LedgerFigures) -> list[LedgerFigures]:
-    return [replace(node, block_age=float(facts[AGE]))] if AGE in facts else []
 
 
 def _read_requests(page: str) -> list[RequestCounts]:

@@ -14,10 +14,13 @@ import re
 import secrets
 import time
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from itertools import pairwise
 
-from bevel_tui.platforms.ethereum.block_agreement import AGE, INTERVAL, NEWEST, RECENT, recent_numbers
+from bevel_tui.platforms.ethereum.signing import decode
 from bevel_tui.reachability.ledger_agreement import list_node_answers
+from bevel_tui.reachability.ledger_facts import UNNAMED, write_chain_facts
+from bevel_tui.reachability.ledger_judge import LATENESS
 from bevel_tui.reachability.protocols.http import as_json, http, must_be_served, quote_response
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
@@ -142,6 +145,10 @@ CLOCKS_DIFFER = 5.0
 SELDOM = 30.0
 #: a chain that stopped with at most this number of blocks has never worked
 YOUNG = 5
+#: bytes of a client's request with a transaction. A limit or a link that drops large packets lets small reads pass
+TRANSACTION_SIZE = 4096
+#: the newest blocks whose hashes a node reports. It also reports older ones whose number is a multiple of one of the steps
+_NEWEST, _STEPS = 8, (16, 64, 256)
 
 
 async def json_rpc(target: Target, trust: Trust | None, *, over_tls: bool) -> ProbeResult:
@@ -149,7 +156,7 @@ async def json_rpc(target: Target, trust: Trust | None, *, over_tls: bool) -> Pr
     reports it."""
     phases: dict[str, float] = {}
     chain = _parse_quantity(await call(target, trust, over_tls, "eth_chainId", phases), "eth_chainId")
-    block = _parse_quantity(await call(target, trust, over_tls, "eth_blockNumber", phases), "eth_blockNumber")
+    block = await _request_height_like_client(target, trust, over_tls, phases)
     facts = {"chain-id": str(chain), "block": str(block)}
     with contextlib.suppress(ProbeError):  # a node without this API can be healthy
         first = await call(target, trust, over_tls, "eth_getBlockByNumber", {}, ["0x0", False])
@@ -159,15 +166,38 @@ async def json_rpc(target: Target, trust: Trust | None, *, over_tls: bool) -> Pr
         own_id = node_id(await call(target, trust, over_tls, "admin_nodeInfo", {}))
         facts |= {NODE: own_id} if own_id else {}
     with contextlib.suppress(ProbeError, ValueError, TypeError, KeyError):
-        facts |= await _recent_blocks(target, trust, over_tls, block)
+        facts |= await _read_recent_blocks(target, trust, over_tls, block)
     evidence = [*target.route, f"eth_chainId {chain}", f"eth_blockNumber {block}"]
     evidence += [f"genesis block {facts['genesis']}"] if "genesis" in facts else []
     return ProbeResult(f"the node is responding: block {block} of chain {chain}", tuple(evidence), phases, facts=facts)
 
 
-async def _recent_blocks(target: Target, trust: Trust | None, over_tls: bool, newest: int) -> dict[str, str]:
-    """Request several blocks at once, for the facts that `block_agreement` compares."""
-    numbers = recent_numbers(newest)
+async def _request_height_like_client(
+    target: Target, trust: Trust | None, over_tls: bool, phases: dict[str, float]
+) -> int:
+    """Request `eth_blockNumber` in the size of a transaction. Call this after a small request has passed."""
+    try:
+        height = await call(target, trust, over_tls, "eth_blockNumber", phases, size=TRANSACTION_SIZE)
+    except ProbeError as error:
+        error.words += f" (the request had {TRANSACTION_SIZE} bytes, like a transaction; a small one has passed)"
+        raise
+    return _parse_quantity(height, "eth_blockNumber")
+
+
+def list_recent_numbers(newest: int) -> list[int]:
+    """The numbers of the blocks whose hashes a node reports, newest first.
+
+    Nodes answer at different times, but two that are in step have one of these in common. Block 1 tells a second chain from a
+    late node.
+    """
+    numbers = {newest - i for i in range(_NEWEST)} | {min(newest, 1)}
+    numbers |= {newest - newest % step - back for step in _STEPS for back in (0, step)}
+    return sorted((number for number in numbers if number > 0), reverse=True)
+
+
+async def _read_recent_blocks(target: Target, trust: Trust | None, over_tls: bool, newest: int) -> dict[str, str]:
+    """Request several blocks at once, for the facts that `ledger_comparison` compares."""
+    numbers = list_recent_numbers(newest)
     if not numbers:
         return {}
     requests = [
@@ -181,18 +211,28 @@ async def _recent_blocks(target: Target, trust: Trust | None, over_tls: bool, ne
     answers = json.loads(response.body)
     if not isinstance(answers, list):  # a single error instead of a list
         return {}
-    blocks = [answer["result"] for answer in answers if answer.get("result")]
-    blocks_by_number = {int(block["number"], 16): (block["hash"], int(block["timestamp"], 16)) for block in blocks}
-    times = [
-        blocks_by_number[number][1] for number in sorted(blocks_by_number, reverse=True) if number > newest - NEWEST
-    ]
-    return {
-        RECENT: " ".join(
-            f"{number}:{block[2:18]}" for number, (block, _) in sorted(blocks_by_number.items(), reverse=True)
-        ),
-        AGE: f"{current_time - max(times):.0f}",
-        INTERVAL: str(max((late - early for late, early in pairwise(times)), default=0)),
-    }
+    blocks = {int(answer["result"]["number"], 16): answer["result"] for answer in answers if answer.get("result")}
+    times = sorted(int(block["timestamp"], 16) for number, block in blocks.items() if number > newest - _NEWEST)
+    age, hashes = current_time - max(times), {number: block["hash"][2:18] for number, block in blocks.items()}
+    interval = max((late - early for early, late in pairwise(times)), default=0)
+    is_unlisted = age > LATENESS and await _is_unlisted(
+        target, trust, over_tls, blocks[max(blocks)].get("extraData", "")
+    )
+    return write_chain_facts(
+        replace(UNNAMED, hashes=hashes, block_age=age, longest_interval=interval, is_unlisted=is_unlisted)
+    )
+
+
+async def _is_unlisted(target: Target, trust: Trust | None, over_tls: bool, extra_data: str) -> bool:
+    """Whether a header of QBFT or IBFT 2.0 lacks the key with which a Besu node runs. False if either does not tell."""
+    with contextlib.suppress(ProbeError, ValueError, LookupError):
+        if key := re.match(r"enode://([0-9a-fA-F]{128})@", str(await call(target, trust, over_tls, "net_enode", {}))):
+            from eth_hash.auto import keccak
+
+            validators = decode(bytes.fromhex(extra_data.removeprefix("0x")))[1]
+            address = keccak(bytes.fromhex(key[1]))[-20:]
+            return isinstance(validators, list) and bool(validators) and address not in validators
+    return False
 
 
 async def peers(target: Target, trust: Trust | None, *, over_tls: bool, others: int, enough: int = 0) -> ProbeResult:
@@ -306,9 +346,10 @@ async def call(
     method: str,
     phases: dict[str, float],
     params: Sequence[object] = (),
+    size: int = 0,
 ) -> object:
-    """The result of a JSON-RPC method. Raises ProbeError with the node's error message."""
-    body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": list(params)}).encode()
+    """The result of a JSON-RPC method. Blanks fill the request up to `size` bytes. Raises ProbeError with the node's message."""
+    body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": list(params)}).encode().rjust(size)
     headers = {"Content-Type": "application/json"}
     response = await http(target, trust, over_tls, phases, method="POST", headers=headers, body=body)
     must_be_served(response, target, phases)

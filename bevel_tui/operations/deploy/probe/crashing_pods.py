@@ -6,13 +6,12 @@ that ends it later only shows as an address without an answer.
 
 from __future__ import annotations
 
-import asyncio
-
 from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.records.events import FindingRaised
 from bevel_tui.records.findings import insert_context
 from bevel_tui.records.steps import CheckStep, ReleaseStep
+from bevel_tui.tasks import gather_or_stop
 
 
 async def report_crashing_pods(ctx: RunContext, step: CheckStep) -> None:
@@ -22,7 +21,7 @@ async def report_crashing_pods(ctx: RunContext, step: CheckStep) -> None:
     own, access = _list_checked_objects(ctx, step), ctx.access(step)
     namespaces = sorted({namespace for namespace, _, _ in own})
     object_caches = [ctx.tools.watcher.object_cache(step.cluster, access.client, namespace) for namespace in namespaces]
-    await asyncio.gather(*(object_cache.follow(("Pod", "ReplicaSet", "Event")) for object_cache in object_caches))
+    await gather_or_stop(*(object_cache.follow(("Pod", "ReplicaSet", "Event")) for object_cache in object_caches))
     snapshot = ctx.tools.watcher.snapshot(step.cluster, object_caches, ctx.failure_logs.get(step.cluster, {}))
     for finding in apply_rules(snapshot, ctx.pending(step.cluster)):
         pod = snapshot.find("Pod", finding.namespace, finding.name) if finding.kind == "Pod" else None

@@ -44,7 +44,8 @@ async def end_grown_rounds(ctx: RunContext, step: Step) -> None:
     async def is_decided() -> bool:
         nonlocal health
         health = await read_health(ctx.proposal, ctx.clusters)
-        return health.answer != "unknown" or not _has_new_nodes(health)
+        is_explained = health.answer == "yes" or bool(health.culprits) or health.has_grown_rounds
+        return is_explained or not _has_new_nodes(health)
 
     async def has_blocks() -> bool:
         return (await read_health(ctx.proposal, ctx.clusters)).answer == "yes"

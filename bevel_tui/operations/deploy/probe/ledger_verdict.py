@@ -22,7 +22,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network_record import HOME
 from bevel_tui.records.objects import Object
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
-from bevel_tui.tasks import gather_all
+from bevel_tui.tasks import gather_all, gather_or_stop
 
 _API_VERSIONS = {"Pod": "v1", "StatefulSet": "apps/v1", "Deployment": "apps/v1", "Job": "batch/v1"}
 #: seconds between two attempts
@@ -87,7 +87,7 @@ async def _read_snapshot(
     network, plan, past = proposal.network, proposal.plan, proposal.new_state or proposal.former_state
     facts = describe_network(network, dump(network), plan, past)
     reads = (_read_cluster(facts, access, holds_lease=holds_lease) for access in clusters.values())
-    snapshot = Snapshot(time.time(), tuple(await asyncio.gather(*reads)), (facts,), tuple(results))
+    snapshot = Snapshot(time.time(), await gather_or_stop(*reads), (facts,), tuple(results))
     answers, figures = await recount_requests(snapshot, facts, clients, await ask_nodes(snapshot, facts, clients))
     snapshot = replace(snapshot, answers=answers, ledgers=figures)
     if past is None or not needs_listed_voters(judge_health(snapshot, facts)):
@@ -102,7 +102,7 @@ async def _read_cluster(network: NetworkFacts, access: ConnectedCluster, *, hold
     requests["Node"] = ("v1", [""])
     if not holds_lease:
         requests["Lease"] = ("coordination.k8s.io/v1", [HOME])
-    lists = await asyncio.gather(*(_list_objects(access.client, kind, *request) for kind, request in requests.items()))
+    lists = await gather_or_stop(*(_list_objects(access.client, kind, *request) for kind, request in requests.items()))
     objects = {kind: several for kind, several in zip(requests, lists, strict=True) if several is not None}
     is_simulated = access.simulation is not None
     return ClusterSnapshot(access.name, time.time(), objects, simulated=is_simulated, namespaces=tuple(namespaces))

@@ -46,6 +46,7 @@ from bevel_tui.records.objects import KubeService
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import AddressStep, CheckStep, DnsStep, Endpoint
 from bevel_tui.records.text.address_names import read_address
+from bevel_tui.tasks import gather_or_stop
 
 #: timeout in seconds for a name server when a run only determines the necessary changes
 FORESEE = 2.0
@@ -254,7 +255,7 @@ class LiveReachability:
             except ProbeError as error:
                 failures[endpoint.id] = f"{endpoint.url} at {address}: {error.words}"
 
-        await asyncio.gather(*(ask(endpoint, each) for endpoint in endpoints for each in choose_addresses(addresses)))
+        await gather_or_stop(*(ask(endpoint, each) for endpoint in endpoints for each in choose_addresses(addresses)))
         return failures
 
     async def makes_records(self, access: ConnectedCluster, step: DnsStep, gateway: AddressStep) -> CheckResult:

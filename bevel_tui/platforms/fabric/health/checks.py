@@ -8,7 +8,7 @@ from functools import partial
 from bevel_tui.platforms.common.checks import Checks
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
 from bevel_tui.platforms.common.quorums import LedgerNode
-from bevel_tui.platforms.fabric.health import channel_agreement, node_figures
+from bevel_tui.platforms.fabric.health import node_figures
 from bevel_tui.platforms.fabric.health.find_exposures import find_exposures, probe_log_level
 from bevel_tui.platforms.fabric.health.issued_certificates import check_certificates
 from bevel_tui.platforms.fabric.health.probes import fabric_ca, fabric_grpc, fabric_operations
@@ -16,7 +16,7 @@ from bevel_tui.platforms.fabric.health.relay import describe_relay
 from bevel_tui.platforms.fabric.health.request_counts import read_requests
 from bevel_tui.platforms.fabric.health.transaction import prove
 from bevel_tui.platforms.fabric.names import chaincodes, channels, split_by_channel
-from bevel_tui.reachability.channel_facts import read_facts
+from bevel_tui.reachability.ledger_comparison import compare_nodes, describe_channels, is_synchronized
 from bevel_tui.reachability.ledger_questions import ProtocolProbe
 from bevel_tui.reachability.probe_pod.services import AnswerVerdict, PodProbe, unhealthy_component
 from bevel_tui.reachability.protocols.streams import ProbeResult, Target
@@ -71,7 +71,6 @@ def _describe_metrics(network: Network) -> NodeMetrics:
         port=9443,
         roles=frozenset({"peer", "orderer"}),
         read_page=node_figures.read_page,
-        read_facts=read_facts,
         read_requests=partial(read_requests, [(one.channel or "", one.name) for one in definitions]),
         list_channels=partial(_list_channels, network),
         foreign_contracts=frozenset(one.name for one in definitions if one.external and one.external.address),
@@ -96,9 +95,9 @@ CHECKS = Checks(
     pod_probes=lambda network: POD_PROBES,
     asked_again=lambda network: frozenset({OPERATIONS}),
     preliminary_probes={OPERATIONS: ProtocolProbe(_probe_operations_quickly)},
-    is_synchronized=channel_agreement.is_synchronized,
-    compare=(channel_agreement.compare,),
-    common=channel_agreement.describe_channels,
+    is_synchronized=is_synchronized,
+    compare=(compare_nodes,),
+    common=describe_channels,
     node_metrics=_describe_metrics,
     pod_transaction=prove,
     exposure_probes={OPERATIONS: probe_log_level},

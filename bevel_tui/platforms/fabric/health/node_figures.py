@@ -8,7 +8,7 @@ repeats its leader's number [orderer/consensus/etcdraft/tracker.go].
 from __future__ import annotations
 
 from bevel_tui.platforms.common.node_metrics import read_samples
-from bevel_tui.reachability.channel_facts import UNNAMED, make_figures
+from bevel_tui.reachability.ledger_facts import UNNAMED, make_figures
 from bevel_tui.records.snapshot import LedgerFigures
 
 _LENGTH, _PEERS = "ledger_blockchain_height", "gossip_membership_total_peers_known"

@@ -10,7 +10,7 @@ from collections.abc import Collection
 from dataclasses import replace
 
 from bevel_tui.platforms.fabric.health.node_figures import read_page
-from bevel_tui.reachability.channel_facts import UNNAMED, write_facts
+from bevel_tui.reachability.ledger_facts import UNNAMED, write_channel_facts
 from bevel_tui.reachability.protocols.grpc import health
 from bevel_tui.reachability.protocols.http import as_json, http, must_be_served, quote_response
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target, secured
@@ -42,7 +42,7 @@ async def fabric_operations(target: Target, unused_parts: Collection[str] = (), 
 
 
 async def _read_channels(target: Target, pause: float) -> dict[str, str]:
-    """The facts that `channel_agreement` compares. None if the component has no metrics or no channel.
+    """The facts that `ledger_comparison` compares. Empty if the component has no metrics or no channel.
 
     A peer is read twice, which shows whether it gets new blocks.
     """
@@ -51,7 +51,7 @@ async def _read_channels(target: Target, pause: float) -> dict[str, str]:
         if pause and first and all(figures.voters is None for figures in first):
             await asyncio.sleep(pause)
             last = await _read_metrics(target)
-        return write_facts(first, last)
+        return write_channel_facts(first, last)
     return {}
 
 

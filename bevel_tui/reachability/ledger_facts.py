@@ -1,6 +1,6 @@
-"""What a node says about each of its channels, as facts of the check `protocol`. Pure.
+"""The stored form of a node's reading: facts of the check `protocol`. Pure.
 
-Facts are texts, in events and in stored snapshots. Only this module writes and reads them.
+Facts are texts, in released events and in stored snapshots. Only this module packs and unpacks them.
 """
 
 from __future__ import annotations
@@ -16,6 +16,10 @@ UNNAMED = LedgerFigures("", "", "")
 _FIRST, _LAST, _FIRST_AT, _LAST_AT = "first-heights", "last-heights", "first-read-at", "last-read-at"
 #: facts: "channel:number" of the other peers that a peer knows, and "channel:leader/active/all" of an orderer
 _KNOWN_PEERS, _CONSENTERS = "known-peers", "consenters"
+#: facts of a chain without channels: "number:hash" of recent blocks, and seconds since the newest one and between two
+_RECENT, _AGE, _INTERVAL = "blocks", "newest-age", "longest-interval"
+#: the fact that the newest block does not list the node's key among its validators
+_UNLISTED = "unlisted"
 
 
 def make_figures(
@@ -31,7 +35,7 @@ def make_figures(
     return replace(figures, is_leader=bool(leads), active_voters=active, voters=size)
 
 
-def write_facts(first: Sequence[LedgerFigures], last: Sequence[LedgerFigures]) -> dict[str, str]:
+def write_channel_facts(first: Sequence[LedgerFigures], last: Sequence[LedgerFigures]) -> dict[str, str]:
     """The facts for two readings of a node. Those of a voter have no heights."""
     if voting := [one for one in last if one.voters is not None]:
         return {_CONSENTERS: " ".join(f"{f.channel}:{f.is_leader:d}/{f.active_voters}/{f.voters}" for f in voting)}
@@ -48,8 +52,32 @@ def _write_lengths(reading: Sequence[LedgerFigures]) -> str:
     return " ".join(f"{figures.channel}:{figures.height + 1}" for figures in reading if figures.height is not None)
 
 
+def write_chain_facts(reading: LedgerFigures) -> dict[str, str]:
+    """The facts about the recent blocks of a node without channels."""
+    hashes = " ".join(f"{number}:{block}" for number, block in sorted(reading.hashes.items(), reverse=True))
+    facts = {_RECENT: hashes, _AGE: f"{reading.block_age:.0f}", _INTERVAL: f"{reading.longest_interval:.0f}"}
+    return facts | {_UNLISTED: "yes"} if reading.is_unlisted else facts
+
+
 def read_facts(facts: Mapping[str, str], node: LedgerFigures = UNNAMED) -> list[LedgerFigures]:
-    """The last reading in the facts of `write_facts`."""
+    """The reading in the facts of a node's checks: copies of `node` for each channel, one for a chain without any, or none."""
+    if facts.keys().isdisjoint({"block", "peer-count", "genesis"}):
+        return _read_channels(facts, node)
+    hashes = {int(number): block for number, block in (entry.split(":") for entry in facts.get(_RECENT, "").split())}
+    reading = replace(
+        node,
+        height=int(facts["block"]) if "block" in facts else max(hashes, default=node.height),
+        peers=int(facts["peer-count"]) if "peer-count" in facts else node.peers,
+        genesis=facts.get("genesis"),
+        hashes=hashes,
+        block_age=float(facts[_AGE]) if _AGE in facts else None,
+        longest_interval=float(facts.get(_INTERVAL, 0.0)),
+        is_unlisted=_UNLISTED in facts,
+    )
+    return [reading]
+
+
+def _read_channels(facts: Mapping[str, str], node: LedgerFigures) -> list[LedgerFigures]:
     first, last, peers, consenters = (_split_fact(facts, name) for name in (_FIRST, _LAST, _KNOWN_PEERS, _CONSENTERS))
     node = replace(node, asked=float(facts.get(_LAST_AT, node.asked)))
     all_figures = [make_figures(node, channel, None, None, raft) for channel, raft in consenters.items()]

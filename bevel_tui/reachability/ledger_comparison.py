@@ -1,0 +1,184 @@
+"""The checks ``ledger-channels`` and ``ledger-blocks``: the result of `ledger_judge` in words. Nothing is judged here. Pure.
+
+The readings are those of the check ``protocol``, so their field `node` is its target.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+
+from bevel_tui.reachability.ledger_agreement import list_node_answers
+from bevel_tui.reachability.ledger_facts import read_facts
+from bevel_tui.reachability.ledger_judge import ChannelHealth, judge_channels, select_usual_ledger
+from bevel_tui.reachability.ledger_questions import TRANSACTION
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.snapshot import LedgerFigures
+
+_CHANNELS, _BLOCKS = "ledger-channels", "ledger-blocks"
+#: problems with which a ledger still works
+_WARNINGS = frozenset({"ledger-behind", "ledger-missing-peers", "ledger-stopped-consenter"})
+_PEER_BEHIND = (
+    "Check the peer's log to see whether it can reach the orderers and the other peers in its organization. A peer that has just "
+    "joined catches up automatically."
+)
+_NODE_BEHIND = (
+    "Check whether the node has peers (ledger-peers, ledger-mesh), and whether its log reports blocks that it cannot import. "
+    "A node that has just started catches up automatically."
+)
+_FORK = (
+    "Some validators continued without the others, and this node may have the only copy of its blocks. Back up its "
+    "volume before you restart or reconnect it (bevel-tui backup --volumes copy). If its blocks are the right ones, stop "
+    "the other validators and restore their volumes. Only if they are not, delete its chain data (not its keys)."
+)
+_MISSING_PEERS = (
+    "Peers that have just started find each other within a minute. If the peer's log says that a certificate "
+    "contains no IP SANs, the peers announce their pods' addresses. This command corrects that: bevel-tui close --preset FILE"
+)
+_CONSENTERS = (
+    "Check which orderers are running. Then check their logs to see whether they can reach each other at the addresses in "
+    "the channel's configuration."
+)
+
+
+def _list_readings(results: Iterable[CheckResult]) -> list[LedgerFigures]:
+    readings = []
+    for answer in list_node_answers(results):
+        # the peers of one organization share the rest of their host
+        readings += read_facts(
+            answer.facts, LedgerFigures(answer.cluster, answer.target.partition(".")[2], answer.target)
+        )
+    return readings
+
+
+def _judge_answers(results: Iterable[CheckResult]) -> list[ChannelHealth]:
+    """The check ``ledger-agrees`` reports the nodes with another genesis block."""
+    readings = [reading for reading in _list_readings(results) if reading.channel or reading.hashes]
+    return list(judge_channels(select_usual_ledger(readings)).values())
+
+
+def compare_nodes(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
+    """The problems at the nodes of a cluster, or else one result for all of them. Empty if there is nothing to compare."""
+    channels = _judge_answers(results)
+    problems = [problem for channel in channels for problem in _report_problems(channel) if problem.cluster == cluster]
+    own = [channel for channel in channels if any(node.cluster == cluster for node in channel.peers + channel.voters)]
+    if problems or not own:
+        return problems
+    return [_confirm_channels(own, cluster)] if own[0].name else _confirm_blocks(own[0].peers, cluster)
+
+
+def is_synchronized(results: Sequence[CheckResult]) -> bool:
+    """Whether every channel has all its voters, and the same height at all its peers."""
+    channels = _judge_answers(results)
+    return not any(one.find_voter_problem() or any(map(one.count_missing_blocks, one.peers)) for one in channels)
+
+
+def _report_problems(channel: ChannelHealth) -> Iterator[CheckResult]:
+    for peer in channel.peers:
+        if fork := channel.find_fork(peer):
+            number, usual_hash = fork
+            summary = f"its block {number} does not match the block on most other nodes"
+            evidence = (f"its block {number}: {peer.hashes[number]}", f"most nodes: {usual_hash}")
+            yield _report_at(peer, "ledger-fork", summary, evidence, _FORK)
+        elif lag := channel.find_lag(peer):
+            yield _report_lag(peer, lag.front)
+        elif siblings := channel.list_split_organization(peer):
+            summary = f"it is not connected to all peers of its organization in channel {channel.name}, so it can miss private data"
+            counts = (f"{other.node} knows {_count_peers(other.peers or 0)}" for other in siblings)
+            yield _report_at(peer, "ledger-missing-peers", summary, counts, _MISSING_PEERS)
+    if code := channel.find_voter_problem():
+        yield _report_voters(channel, code)
+
+
+def _report_lag(node: LedgerFigures, front: LedgerFigures) -> CheckResult:
+    if node.channel:
+        own, most = _count_blocks(node), _count_blocks(front)
+        summary = f"it is behind in channel {node.channel}: it has {own} blocks, but {front.node} has {most}"
+        return _report_at(node, "ledger-behind", summary, [f"{front.node}: {most} blocks"], _PEER_BEHIND)
+    summary = f"it is behind: its latest block is {node.height}, but {front.node} is at block {front.height}"
+    ages = f"its latest block is {node.block_age:.0f} s old, but the latest block on {front.node} is only {front.block_age:.0f} s old"
+    return _report_at(node, "ledger-behind", summary, [ages], _NODE_BEHIND)
+
+
+def _report_voters(channel: ChannelHealth, code: str) -> CheckResult:
+    """The result belongs to the first voter, so that only one cluster reports it."""
+    active, size = channel.count_voters()
+    stopped = f"{size - (active or len(channel.voters))} of {size} orderers are not participating"
+    state = {
+        "ledger-no-quorum": f"is not accepting transactions: {stopped}, and more than half must be active",
+        "ledger-no-leader": "is not accepting transactions: its orderers have no leader",
+        "ledger-stopped-consenter": f"is working, but {stopped}",
+    }[code]
+    evidence = (
+        f"{voter.node}: leader {'yes' if voter.is_leader else 'no'}, {voter.active_voters} of {voter.voters} active"
+        for voter in channel.voters
+    )
+    return _report_at(channel.voters[0], code, f"channel {channel.name} {state}", evidence, _CONSENTERS)
+
+
+def _report_at(node: LedgerFigures, code: str, summary: str, evidence: Iterable[str], remedy: str) -> CheckResult:
+    return CheckResult(
+        id=_CHANNELS if node.channel else _BLOCKS,
+        cluster=node.cluster,
+        target=node.node,
+        status="warning" if code in _WARNINGS else "failed",
+        summary=summary,
+        code=code,
+        evidence=tuple(evidence),
+        remedy=remedy,
+    )
+
+
+def _confirm_channels(channels: Sequence[ChannelHealth], cluster: str) -> CheckResult:
+    summary = "every channel has a leader, and all its peers have the same blocks"
+    target, evidence = f"the channels of {cluster}", tuple(map(_describe_channel, channels))
+    return CheckResult(id=_CHANNELS, cluster=cluster, target=target, status="ok", summary=summary, evidence=evidence)
+
+
+def _confirm_blocks(nodes: Sequence[LedgerFigures], cluster: str) -> list[CheckResult]:
+    if len(nodes) < 2:
+        return []
+    number, target = min(node.height or 0 for node in nodes), f"the nodes of {cluster}"
+    summary = f"the nodes in {cluster} have the same blocks as all other nodes, at least up to block {number}"
+    evidence = tuple(f"{node.node}: latest block {node.height}" for node in nodes if node.cluster == cluster)
+    return [CheckResult(id=_BLOCKS, cluster=cluster, target=target, status="ok", summary=summary, evidence=evidence)]
+
+
+def describe_channels(results: Iterable[CheckResult]) -> Iterator[str]:
+    """The state of each channel at the peers that report it, for the line about the ledger. Empty if none does."""
+    if channels := [channel for channel in _judge_answers(results) if channel.peers]:
+        yield "; ".join(f"channel {_describe_channel(channel)}" for channel in channels)
+
+
+def _describe_channel(channel: ChannelHealth) -> str:
+    text = f"{channel.name}: no blocks"
+    if lengths := sorted(map(_count_blocks, channel.peers)):
+        span = " to ".join(map(str, dict.fromkeys((lengths[0], lengths[-1]))))
+        text = f"{channel.name}: {span} blocks at {_count_peers(len(lengths))}"
+    active, size = channel.count_voters()
+    return f"{text}, {active} of {size} orderers active" if channel.voters else text
+
+
+def describe_blocks(results: Sequence[CheckResult]) -> Iterator[str]:
+    """The common state of all nodes, for the line about the ledger. Empty if no node reports its blocks.
+
+    A transaction has created a later block, which the line names already. So the number is left out then. Some nodes of a
+    new network may have only the genesis block when they are asked.
+    """
+    readings = _list_readings(results)
+    heights = [reading.height or 0 for reading in readings if reading.hashes]
+    chains = [reading.genesis for reading in readings if reading.genesis]
+    has_sent = any((result.id, result.status) == (TRANSACTION, "ok") for result in results)
+    if len(chains) > max(len(heights), 1) and len(set(chains)) == 1:
+        yield f"all {len(chains)} nodes have the same genesis block"
+    elif len(heights) > 1:
+        yield f"all {len(heights)} nodes have the same blocks" + ("" if has_sent else f" (latest: {min(heights)})")
+    elif heights and not has_sent:
+        yield f"block {heights[0]}"
+
+
+def _count_blocks(figures: LedgerFigures) -> int:
+    return (figures.height or 0) + 1
+
+
+def _count_peers(count: int) -> str:
+    return "1 peer" if count == 1 else f"{count} peers"
