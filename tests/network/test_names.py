@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 
 from bevel_tui.platforms import names_and_ports
+from bevel_tui.platforms.besu.rules import list_addresses
 from bevel_tui.platforms.common import organizations, shared_names
 from bevel_tui.platforms.corda import names as corda
-from bevel_tui.platforms.ethereum import names as ethereum
 from bevel_tui.platforms.fabric import names as fabric
 from tests.network.documents import BESU, CORDA, ENTERPRISE, FABRIC, QUORUM, SUBSTRATE, Json, change, network
 
@@ -201,13 +201,12 @@ def test_without_a_gateway_there_are_no_hosts() -> None:
 def test_enode_addresses_inside_and_outside() -> None:
     outside, inside = network(BESU), network(BESU, ("gateway.type", "none"))
     first = outside.organizations[0]
-    genesis, validator, *_ = names_and_ports.releases(outside, first)
-    assert ethereum.enode_addresses(outside, first, genesis, names_and_ports.p2p_ports(outside)) == ()
-    assert ethereum.enode_addresses(outside, first, validator, names_and_ports.p2p_ports(outside)) == (
+    validator = names_and_ports.releases(outside, first)[1]
+    assert list(list_addresses(outside, first, validator, names_and_ports.p2p_ports(outside))) == [
         "besu-node-validator-1.supplychain-bes:30303?discport=0",
         "validator-1.east.example.test:15010?discport=0",
-    )
-    assert ethereum.enode_addresses(inside, first, validator, names_and_ports.p2p_ports(inside))[1] == (
+    ]
+    assert list(list_addresses(inside, first, validator, names_and_ports.p2p_ports(inside)))[1] == (
         "besu-node-validator-1-0.besu-node-validator-1.supplychain-bes.svc.cluster.local:30303?discport=0"
     )
 

@@ -9,12 +9,13 @@ import pytest
 from hypothesis import given
 
 from bevel_tui.network.model import Network
-from bevel_tui.network.rules import all_rules, problems
+from bevel_tui.network.rules import list_rules, problems
 from bevel_tui.platforms import names_and_ports
+from bevel_tui.platforms.besu.rules import list_addresses
 from bevel_tui.platforms.common.versions.supported_node_versions import CANNOT_START, format_version
 from bevel_tui.platforms.common.versions.version_facts import read_limits
 from bevel_tui.platforms.corda.rules import find_name_problem
-from bevel_tui.platforms.ethereum import names as ethereum
+from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import PresetProblem
 from tests.gateways.pairs import make_pair
 from tests.network.documents import (
@@ -712,10 +713,10 @@ def test_every_rule_is_seen_to_find_something() -> None:
     judged.append(network(ENTERPRISE))
     stranger = {"endorsement": "OR('nobodyMSP.peer')", "collections": [{"name": "a", "organizations": ["nobody"]}]}
     judged.append(network(change(FABRIC, ("platform.chaincodes", [{**SERVER, **stranger}]))))
-    silent = [
-        f"{rule.__module__}.{rule.__qualname__}" for rule in all_rules() if not any(list(rule(n)) for n in judged)
-    ]
-    assert silent == []
+    silent = {rule for name in PLATFORMS for rule in list_rules(name)}
+    for n in judged:
+        silent -= {rule for rule in silent.intersection(list_rules(n.platform.type)) if list(rule(n))}
+    assert silent == set()
 
 
 def test_host_collision() -> None:
@@ -773,7 +774,7 @@ def test_no_release_name_occurs_in_another_enode_unless_reported(network: Networ
     for o, r in nodes:
         for other, victim in nodes:
             if (o.name, r.name) != (other.name, victim.name):
-                for address in ethereum.enode_addresses(network, other, victim, names_and_ports.p2p_ports(network)):
+                for address in list_addresses(network, other, victim, names_and_ports.p2p_ports(network)):
                     assert r.name not in f"enode://@{address}"
 
 

@@ -14,8 +14,9 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.corrections import take_back_corrections
 from bevel_tui.plan.decide.steps.release_digests import expected_digest, release_digest
 from bevel_tui.platforms.besu.expected_objects import manifests
-from bevel_tui.platforms.besu.planner import DROP_WS_MAPPING, steps
+from bevel_tui.platforms.besu.planner import steps
 from bevel_tui.platforms.common.step_ids import address_step_id, gateway_crds_id
+from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING
 from bevel_tui.records.steps import ClusterFact, HandoffStep, ObjectRef, ReleaseStep, SecretStep, SecretValue
 from tests.platforms.ethereum.networks import as_open
 from tests.platforms.networks import CLUSTERS, REGISTRY, VAULT, besu

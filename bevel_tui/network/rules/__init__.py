@@ -2,7 +2,7 @@
 
 A rule is a pure function Network -> problems. To add one, write it in the module of its subject and add it to that
 module's `RULES`. Rules get any Network that the models accept, for example with unknown references, without nodes, or
-with a range whose end is before its start.
+with a range whose end is before its start. A platform's rules get only networks of that platform.
 """
 
 from __future__ import annotations
@@ -17,36 +17,23 @@ from bevel_tui.network.rules import (
     exposure,
     gateway,
     load_balancers,
-    name_conflicts,
-    name_lengths,
+    names,
     organizations,
     pods,
 )
 from bevel_tui.platforms.common.computed_once import compute_once
 from bevel_tui.platforms.common.versions.supported_node_versions import CANNOT_START
-from bevel_tui.platforms.registry import PLATFORMS, platform
+from bevel_tui.platforms.registry import platform
 from bevel_tui.records.preset_problem import UNUSABLE, PresetProblem
 
 Rule = Callable[[Network], Iterator[PresetProblem]]
 
-_BEFORE: tuple[Rule, ...] = (
-    *load_balancers.RULES,
-    *gateway.RULES,
-    *clusters.RULES,
-    *organizations.RULES,
-    *name_conflicts.RULES,
-    *name_lengths.RULES,
-)
 
-
-def rules_of(platform_name: str) -> tuple[Rule, ...]:
+def list_rules(platform_name: str) -> tuple[Rule, ...]:
     """The rules for a platform, in the display order of their problems."""
-    return (*_BEFORE, *platform(platform_name).rules().RULES, *dns_vault_charts.RULES, *exposure.RULES, *pods.RULES)
-
-
-def all_rules() -> tuple[Rule, ...]:
-    """The rules of all platforms, without duplicates."""
-    return tuple(dict.fromkeys(rule for name in PLATFORMS for rule in rules_of(name)))
+    own = platform(platform_name).rules()
+    subjects = (load_balancers, gateway, clusters, organizations, names, own, dns_vault_charts, exposure, pods)
+    return tuple(rule for subject in subjects for rule in subject.RULES)
 
 
 #: codes of rules about names and counts that cannot change in a running organization
@@ -62,7 +49,7 @@ def is_refusal(problem: PresetProblem) -> bool:
 
 
 def problems(network: Network) -> list[PresetProblem]:
-    """All problems: errors first, otherwise in the order of `rules_of`."""
+    """All problems: errors first, otherwise in the order of `list_rules`."""
     return list(_find_problems(network))
 
 
@@ -70,7 +57,7 @@ def problems(network: Network) -> list[PresetProblem]:
 def _find_problems(network: Network) -> tuple[PresetProblem, ...]:
     all_problems = [
         _tolerate_running_names(network, problem)
-        for rule in rules_of(network.platform.type)
+        for rule in list_rules(network.platform.type)
         for problem in rule(network)
     ]
     return tuple(sorted(all_problems, key=lambda problem: problem.severity != "error"))
@@ -88,4 +75,4 @@ def _tolerate_running_names(network: Network, problem: PresetProblem) -> PresetP
     return problem
 
 
-__all__ = ["CANNOT_START", "Rule", "all_rules", "is_refusal", "problems", "rules_of"]
+__all__ = ["CANNOT_START", "is_refusal", "list_rules", "problems"]

@@ -3,13 +3,35 @@
 from __future__ import annotations
 
 from bevel_tui.platforms.besu.node_addresses import derive_address, find_keys
-from bevel_tui.platforms.besu.pod_defaults import POD_DEFAULTS
 from bevel_tui.platforms.besu.versions import choose_new_settings
-from bevel_tui.platforms.common.platform import DerivedConfigMaps, Platform, share
-from bevel_tui.platforms.common.volumes import VolumeSize
+from bevel_tui.platforms.common.platform import DerivedConfigMaps, share
 from bevel_tui.platforms.ethereum.besu_settings import Besu, BesuRoles
-from bevel_tui.platforms.ethereum.services import list_services
+from bevel_tui.platforms.ethereum.shared_record import MODULES, NODE_VOLUMES, ONLY_IN_NODE_VOLUMES, describe_platform
 from bevel_tui.records.network import Network
+from bevel_tui.records.pods import PodDefaults, Resources, Size, make_resources
+
+#: Java takes a quarter of a container's memory limit for its heap
+_NODE: dict[Size, Resources] = {
+    "production": make_resources("500m 2Gi", "2 4Gi"),
+    "small": make_resources("50m 512Mi", "1 2Gi"),
+}
+_POD_DEFAULTS = PodDefaults(
+    resources={
+        "validator": _NODE,
+        "member": _NODE,
+        "transaction-manager": {
+            "production": make_resources("250m 1Gi", "2 4Gi"),
+            "small": make_resources("50m 512Mi", "2 2Gi"),
+        },
+    },
+    database_resources={
+        "production": make_resources("100m 512Mi", "1 2Gi"),
+        "small": make_resources("25m 384Mi", "1 1Gi"),
+    },
+    voters=("validator", 4),
+    # the subcharts for Tessera and its certificate
+    root_workloads=("tessera-", "tls"),
+)
 
 
 def _list_notes(network: Network) -> tuple[str, ...]:
@@ -18,13 +40,12 @@ def _list_notes(network: Network) -> tuple[str, ...]:
     return tuple(describe_cluster_loss(network))
 
 
-PLATFORM = Platform(
+PLATFORM = describe_platform(
     name="besu",
     title="Hyperledger Besu",
     purpose="Ethereum for organizations that know each other",
     sentence="Ethereum for organizations that know each other. Blocks are final within seconds; applications use JSON-RPC.",
     needs="four validators (one can fail), one member node per organization",
-    tried_on="real nodes and gateways",
     maintenance="maintained",
     list_notes=_list_notes,
     settings=Besu,
@@ -37,44 +58,23 @@ PLATFORM = Platform(
     roles_field="besu",
     roles_description="The organization's nodes in a Besu network.",
     namespace_suffix="bes",
-    pod_defaults=POD_DEFAULTS,
-    list_services=list_services,
+    pod_defaults=_POD_DEFAULTS,
     proposed_nodes=lambda index, count: {"validators": share(4, index, count), "members": 1},
     requests={"besu-node": {"tessera": (50, 10**9), "": (50, 300 * 10**6)}},
-    only_in_volumes={"besu-node": {"tessera": "private payloads that no other participant has"}},
-    volumes={
-        "besu-node": (
-            VolumeSize("storage.size", "ledger"),
-            VolumeSize("tessera.storage.size", "fixed", "transaction-manager"),
-            VolumeSize("tessera.storage.dbSize", "database", "transaction-manager"),
-        ),
-    },
+    only_in_volumes={"besu-node": ONLY_IN_NODE_VOLUMES},
+    volumes={"besu-node": NODE_VOLUMES},
     modules={
-        "names": "bevel_tui.platforms.besu.names",
+        **MODULES,
         "adoption": "bevel_tui.platforms.besu.adoption",
         "rules": "bevel_tui.platforms.besu.rules",
         "change_rules": "bevel_tui.platforms.besu.change_rules",
-        "connection": "bevel_tui.platforms.ethereum.connection",
         "planner": "bevel_tui.platforms.besu.planner",
         "history": "bevel_tui.platforms.besu.history",
         "keys": "bevel_tui.platforms.besu.keys",
-        "members": "bevel_tui.platforms.ethereum.members",
-        "member_reader": "bevel_tui.platforms.ethereum.member_reader",
         "changes": "bevel_tui.platforms.besu.network_changes",
-        "early_starts": "bevel_tui.platforms.ethereum.early_starts",
-        "certificates": "bevel_tui.platforms.ethereum.certificates",
-        "checks": "bevel_tui.platforms.ethereum.checks",
-        "contracts": "bevel_tui.platforms.ethereum.contracts.commands",
-        "ledger_reader": "bevel_tui.platforms.ethereum.ledger.ledger_reader",
-        "bevel_yaml": "bevel_tui.platforms.ethereum.bevel_yaml",
     },
     change_charts=("bevel_tui.platforms.ethereum.validator_votes", "bevel_tui.platforms.besu.membership_chart"),
     rewritten_config_maps=("besu-peers", "besu-bootnodes"),  # [besu-node/templates/node-hooks-pre-install.yaml]
-    steady_blocks=True,
-    shell_question=("eth_blockNumber", "[]"),
-    narrows_rpc=True,
-    protocols=frozenset({"tcp", "http", "https", "ws", "wss"}),
-    keeps_ports=True,
     derived_config_maps=DerivedConfigMaps(find_keys, derive_address),
     ports_per_chart={"besu-node": 1},
 )

@@ -14,17 +14,17 @@ from bevel_tui.platforms.besu import membership
 from bevel_tui.platforms.besu.chain_rules import CONFIRMATION, CONFIRMED_KEY, RuleChange, estimate_delay
 from bevel_tui.platforms.besu.history import read_history
 from bevel_tui.platforms.besu.membership_chart import CHART
-from bevel_tui.platforms.besu.names import releases
 from bevel_tui.platforms.besu.versions import read_settings
 from bevel_tui.platforms.common import release_steps
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.step_ids import secret_id
+from bevel_tui.platforms.ethereum.names import releases
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import ReleaseStep, SecretStep, Step
 
 
-def add_confirmations(network: Network, past: PermanentFacts | None, steps: Sequence[Step], account: str) -> list[Step]:
-    """Return the steps with those for the confirmations. `account` is the ServiceAccount of the namespaces."""
+def add_confirmations(network: Network, past: PermanentFacts | None, steps: Sequence[Step]) -> list[Step]:
+    """Return the steps with those for the confirmations."""
     changes = read_history(past).changes
     if past is None or not changes:
         return list(steps)
@@ -41,7 +41,7 @@ def add_confirmations(network: Network, past: PermanentFacts | None, steps: Sequ
         needs = _list_ids([*earlier, *proposed])
     patience = 2 * estimate_delay(read_settings(past.founding), changes[:-1], latest)
     for organization in network.organizations:
-        job = _plan_job(network, organization, latest, needs or _list_own_ids(earlier, organization.name), account)
+        job = _plan_job(network, organization, latest, needs or _list_own_ids(earlier, organization.name))
         # a node that joins later may need hours to download the ledger
         planned.append(
             membership.without_wait(job) if latest.state == "reached" else replace(job, waits_up_to=patience)
@@ -91,9 +91,7 @@ def _plan_first_confirmation(
     return replace(step, id=step_id, needs=needs, too_late_at=change.confirm_by)
 
 
-def _plan_job(
-    network: Network, organization: Organization, change: RuleChange, needs: tuple[str, ...], account: str
-) -> ReleaseStep:
+def _plan_job(network: Network, organization: Organization, change: RuleChange, needs: tuple[str, ...]) -> ReleaseStep:
     environment = {
         "SECRET": change.secret,
         "CONFIRM_BY": str(change.confirm_by),
@@ -101,5 +99,5 @@ def _plan_job(
         "CHANGE_BLOCK": str(change.block),
         "URLS": membership.join_urls(network, organization, releases(network, organization)[1:]),
     }
-    step = membership.plan_job(network, organization, CONFIRMATION, {"environment": environment}, account, needs)
+    step = membership.plan_job(network, organization, CONFIRMATION, {"environment": environment}, needs)
     return membership.finish_job(replace(step, about="wait for a block that follows the new rules"))

@@ -25,7 +25,7 @@ from bevel_tui.platforms.ethereum.expected.expected_objects import (
     enode_address,
     tessera_name,
 )
-from bevel_tui.platforms.ethereum.expected.expected_pods import VERSION, charts
+from bevel_tui.platforms.ethereum.expected.expected_pods import charts
 from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import tessera, tls
 from bevel_tui.platforms.ethereum.patch_names import (
     CHAIN_RULES,
@@ -40,8 +40,6 @@ from bevel_tui.platforms.ethereum.patch_names import (
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour, ChartFile, init_container, server_container
 from bevel_tui.records.steps import ReleaseStep
-
-__all__ = ["BEHAVIOURS", "VERSION"]
 
 BEHAVIOURS: dict[str, ChartBehaviour] = charts(
     "besu",

@@ -12,13 +12,11 @@ from dataclasses import replace
 
 from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.besu import keys
-from bevel_tui.platforms.besu.names import releases
-from bevel_tui.platforms.besu.versions import read_settings
-from bevel_tui.platforms.common import release_steps
-from bevel_tui.platforms.common.organizations import founder, identify_release, namespace_of
+from bevel_tui.platforms.common.organizations import founder, identify_release
 from bevel_tui.platforms.common.shared_names import full_name
-from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id, keys_id, namespace_id
-from bevel_tui.platforms.ethereum.names import besu_roles
+from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id
+from bevel_tui.platforms.ethereum.names import besu_roles, releases
+from bevel_tui.platforms.ethereum.passwords import plan_keys
 from bevel_tui.platforms.ethereum.patch_names import ALL_VALIDATORS
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import HandoffStep, KeysStep, ObjectRef, ReleaseStep, Step
@@ -49,9 +47,9 @@ def add_founding_validators(network: Network, steps: Sequence[Step]) -> list[Ste
     for organization, release in names_and_ports.nodes(network):
         if organization is first or release.role != "validator":
             continue
-        node = release.name
-        node_keys = _plan_keys(network, organization, node)
-        config_map = ObjectRef("v1", "ConfigMap", f"{full_name('besu-node', node)}-address", node_keys.namespace)
+        node, name = release.name, full_name("besu-node", release.name)
+        node_keys = replace(plan_keys(network, organization, node, f"{name}-keys"), is_for_genesis=True)
+        config_map = ObjectRef("v1", "ConfigMap", f"{name}-address", node_keys.namespace)
         copy = replace(_plan_handoff(node_keys, f"address-of-{node}", organization), target_object=config_map)
         address = _plan_handoff(node_keys, f"address-of-{node}", first)
         files.append(f"{ADDRESS_FOLDER}/{node}")
@@ -66,22 +64,6 @@ def _add_files(genesis: Step, files: Sequence[str]) -> Step:
     if not isinstance(genesis, ReleaseStep):
         return genesis
     return replace(genesis, files=tuple(files), patches=(*genesis.patches, ALL_VALIDATORS))
-
-
-def _plan_keys(network: Network, organization: Organization, node: str) -> KeysStep:
-    namespace = namespace_of(network, organization)
-    return KeysStep(
-        id=keys_id(organization.cluster, namespace, node),
-        cluster=organization.cluster,
-        namespace=namespace,
-        organization=organization.name,
-        needs=(namespace_id(organization.cluster, namespace),),
-        estimate=0.1,
-        name=f"{full_name('besu-node', node)}-keys",
-        keys=keys.KIND,
-        is_for_genesis=True,
-        password=release_steps.unquoted_reference(read_settings(network).account_password),
-    )
 
 
 def _plan_handoff(node_keys: KeysStep, what: str, target: Organization) -> HandoffStep:

@@ -15,7 +15,6 @@ from typing import get_args
 from bevel_tui.platforms.besu import running_rules
 from bevel_tui.platforms.besu.chain_rules import CONFIRMATION, ChainRules, RuleChange, State, choose_room
 from bevel_tui.platforms.besu.founding import can_found_together
-from bevel_tui.platforms.besu.names import releases
 from bevel_tui.platforms.besu.versions import read_settings
 from bevel_tui.platforms.common.membership import Member, list_nodes
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -25,7 +24,7 @@ from bevel_tui.platforms.ethereum import history
 from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
 from bevel_tui.platforms.ethereum.consensus_limits import count_validators, quorum
 from bevel_tui.platforms.ethereum.history import MostValidators
-from bevel_tui.platforms.ethereum.names import besu_roles
+from bevel_tui.platforms.ethereum.names import besu_roles, releases
 from bevel_tui.records.kubernetes.readiness import judge_readiness
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import JsonView, Object, Workload

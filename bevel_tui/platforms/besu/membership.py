@@ -21,7 +21,6 @@ from typing import Literal
 
 from bevel_tui.platforms.besu import membership_chart
 from bevel_tui.platforms.besu.membership_chart import CHART, NODES_KEY, OWN_VARIABLE, name_variable
-from bevel_tui.platforms.besu.names import releases
 from bevel_tui.platforms.besu.versions import read_settings
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
@@ -29,6 +28,7 @@ from bevel_tui.platforms.common.organizations import (
     domain_of,
     founder,
     identify_release,
+    name_account,
     namespace_of,
     place_handoff,
     place_release,
@@ -36,7 +36,7 @@ from bevel_tui.platforms.common.organizations import (
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id
 from bevel_tui.platforms.ethereum.consensus_limits import idle_period
-from bevel_tui.platforms.ethereum.names import besu_roles
+from bevel_tui.platforms.ethereum.names import besu_roles, releases
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, HTTP_PORT
 from bevel_tui.platforms.ethereum.validator_votes import METHODS
 from bevel_tui.records.network import Network, Organization
@@ -51,17 +51,17 @@ _LIST_METHODS = {
 _DOWNLOAD_SECONDS = 600
 
 
-def plan_membership(network: Network, most_validators: Mapping[str, int], account: str) -> list[Step]:
+def plan_membership(network: Network, most_validators: Mapping[str, int]) -> list[Step]:
     """The steps of all organizations.
 
     `most_validators` is the largest number of validators that each organization has had. It is empty while the genesis
-    has all validators. `account` is the ServiceAccount of the namespaces.
+    has all validators.
     """
     steps: list[Step] = []
     if read_settings(network).node_allowlist:
-        steps += _AdmissionRound(network, "nodes", most_validators, account).plan()
+        steps += _AdmissionRound(network, "nodes", most_validators).plan()
     if most_validators:
-        steps += _AdmissionRound(network, "validators", most_validators, account).plan()
+        steps += _AdmissionRound(network, "validators", most_validators).plan()
     return steps
 
 
@@ -72,7 +72,6 @@ class _AdmissionRound:
     network: Network
     subject: Literal["nodes", "validators"]
     most_validators: Mapping[str, int]
-    account: str
 
     def plan(self) -> list[Step]:
         deployed = [organization for organization in self.network.organizations if organization.state == "new"]
@@ -233,7 +232,7 @@ class _AdmissionRound:
         self, organization: Organization, action: str, values: Mapping[str, object], product: str
     ) -> ReleaseStep:
         release, needs = f"{action}-{self.subject}", self._list_needs(organization)
-        step = plan_job(self.network, organization, release, values, self.account, needs)
+        step = plan_job(self.network, organization, release, values, needs)
         return replace(step, produces=(Produced(ObjectRef("v1", "ConfigMap", product, step.namespace), (NODES_KEY,)),))
 
 
@@ -249,12 +248,11 @@ def plan_job(
     organization: Organization,
     release: str,
     values: Mapping[str, object],
-    account: str,
     needs: tuple[str, ...],
 ) -> ReleaseStep:
     """A release of `membership_chart`, whose name begins with its action. Pass the result to `finish_job`."""
     placement = shared_chart_values.placement_values(network)
-    global_values = {"serviceAccountName": account, **({"placement": placement} if placement else {})}
+    global_values = {"serviceAccountName": name_account(network), **({"placement": placement} if placement else {})}
     action = release.partition("-")[0]
     return ReleaseStep(
         **place_release(network, organization, release),

@@ -11,30 +11,27 @@ from bevel_tui.platforms.besu import containers, expected_objects, keys, version
 from bevel_tui.platforms.besu.chain_rule_steps import add_confirmations
 from bevel_tui.platforms.besu.chain_rules import TIMED_SETTINGS, build_node_values
 from bevel_tui.platforms.besu.corrections import correct_node, correct_node_js
-from bevel_tui.platforms.besu.expected_objects import BEHAVIOURS, VERSION
+from bevel_tui.platforms.besu.expected_objects import BEHAVIOURS
 from bevel_tui.platforms.besu.genesis import build_additions
 from bevel_tui.platforms.besu.history import read_history
 from bevel_tui.platforms.besu.membership import plan_membership
-from bevel_tui.platforms.besu.names import releases
 from bevel_tui.platforms.besu.patches import table
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import Ports, founder, is_joining, name_account, namespace_of
+from bevel_tui.platforms.common.organizations import Ports, founder, is_joining
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum import monitoring, passwords
 from bevel_tui.platforms.ethereum.besu_settings import HIGHEST_GAS_LIMIT, Besu
 from bevel_tui.platforms.ethereum.history import list_voters
-from bevel_tui.platforms.ethereum.names import has_tessera
-from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING, PEER_RETRY
+from bevel_tui.platforms.ethereum.names import has_tessera, releases
+from bevel_tui.platforms.ethereum.patch_names import PEER_RETRY
 from bevel_tui.platforms.ethereum.planner import EthereumPlanner, FounderFile
 from bevel_tui.platforms.ethereum.rpc_interfaces import BESU_PUBLIC_APIS
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pods import Role
-from bevel_tui.records.steps import EarlierForm, ObjectRef, Produced, ReleaseStep, Step
-
-__all__ = ["DROP_WS_MAPPING", "behaviours", "manifests", "steps"]
+from bevel_tui.records.steps import EarlierForm, Produced, ReleaseStep, Step
 
 behaviours = {**BEHAVIOURS, monitoring.BESU.chart: monitoring_chart.BEHAVIOUR}
 
@@ -54,9 +51,8 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 
 def steps(network: Network, ports: Ports | None = None, past: PermanentFacts | None = None) -> tuple[Step, ...]:
     """All steps of a Besu network except the gateways'. `ports`: p2p port by (cluster, namespace, release)."""
-    account = name_account(network)
-    planned = (*_BesuPlanner.plan(network, ports, past), *plan_membership(network, list_voters(past, network), account))
-    return tuple(add_confirmations(network, past, planned, account))
+    planned = (*_BesuPlanner.plan(network, ports, past), *plan_membership(network, list_voters(past, network)))
+    return tuple(add_confirmations(network, past, planned))
 
 
 #: the JSON-RPC interfaces in the chart's default values, and Clique's [besu-node/values.yaml]
@@ -70,8 +66,8 @@ class _BesuPlanner(EthereumPlanner):
     title = "Besu"
     node_rows = table.NODE_ROWS
     genesis_rows = table.GENESIS_ROWS
-    version = VERSION
     behaviours = BEHAVIOURS
+    manifests = staticmethod(expected_objects.manifests)
 
     @property
     def besu(self) -> Besu:
@@ -83,17 +79,11 @@ class _BesuPlanner(EthereumPlanner):
         founded = versions.read_settings(self.founding)
         return self.besu.model_copy(update={name: getattr(founded, name) for name in (*TIMED_SETTINGS, "gas_limit")})
 
-    def manifests(self, step: ReleaseStep) -> tuple[Object, ...]:
-        return manifests(step)
-
     @property
     def handed(self) -> tuple[FounderFile, ...]:
         required_files = super().handed
         bootnodes = FounderFile("bootnodes", "besu-bootnodes", "bootnodes-json", "files/bootnodes.json")
         return (*required_files, bootnodes) if self.besu.bootnodes else required_files
-
-    def account(self) -> str:
-        return name_account(self.network)
 
     def list_traits(self, organization: Organization, release: NamedRelease) -> dict[str, bool]:
         for_version = versions.list_patches(self.network, self.founding, has_tessera=has_tessera(self.network, release))
@@ -134,20 +124,15 @@ class _BesuPlanner(EthereumPlanner):
         forms = (EarlierForm(step.values, patches), *super().earlier_forms(values, replace(step, patches=patches)))
         return tuple(replace(form, values=_drop_cpu_limit(form.values)) for form in forms)
 
-    def genesis_products(self, namespace: str, validators: int) -> tuple[Produced, ...]:
+    def genesis_products(self, organization: Organization, validators: int) -> tuple[Produced, ...]:
         """The ConfigMaps and Secrets that the genesis Job writes. They are kept as long as the chain data."""
-        maps = (
-            ("besu-genesis", ("genesis.json",)),
-            ("besu-peers", ("static-nodes.json",)),
-            ("besu-bootnodes", ("bootnodes-json",)),
-        )
+        files = {"besu-genesis": "genesis.json", "besu-peers": "static-nodes.json", "besu-bootnodes": "bootnodes-json"}
         products = [
-            Produced(ObjectRef("v1", "ConfigMap", name, namespace), entries, keep=True) for name, entries in maps
+            Produced(self.locate(organization, "ConfigMap", name), (key,), keep=True) for name, key in files.items()
         ]
         for index in range(1, validators + 1):
-            name = f"besu-node-validator-{index}"
-            address = ObjectRef("v1", "ConfigMap", f"{name}-address", namespace)
-            products += [Produced(address, ("address",), keep=True), _produced_keys(name, namespace)]
+            node_keys, address = self.node_products(organization, f"validator-{index}")
+            products += [replace(address, keep=True), node_keys]
         return tuple(products)
 
     def own_values(self, organization: Organization, release: NamedRelease) -> dict[str, object]:
@@ -187,18 +172,15 @@ class _BesuPlanner(EthereumPlanner):
         # the chart does not enable Clique's interface, which is necessary for votes and for the list of signers
         return CLIQUE_APIS if self.besu.consensus == "clique" else None
 
-    def node_products(self, organization: Organization, release: NamedRelease) -> tuple[Produced, ...]:
-        namespace = namespace_of(self.network, organization)
-        name = full_name("besu-node", release.name)
-        # the pre-install hook writes it, and the pre-delete hook deletes it
-        address = ObjectRef("v1", "ConfigMap", f"{name}-address", namespace)
-        return (_produced_keys(name, namespace), Produced(address, ("address",)))
+    def node_products(self, organization: Organization, node: str) -> tuple[Produced, ...]:
+        """The keys and the address. The pre-install hook writes the latter, and the pre-delete hook deletes it."""
+        name = full_name("besu-node", node)
+        return (
+            Produced(self.locate(organization, "Secret", f"{name}-keys"), keys.NAMES, keys.PRIVATE_NAMES, keep=True),
+            Produced(self.locate(organization, "ConfigMap", f"{name}-address"), ("address",)),
+        )
 
 
 def _drop_cpu_limit(values: Mapping[str, Any]) -> dict[str, object]:
     settings = {key: value for key, value in values["node"]["besu"].items() if key != "resources"}
     return {**values, "node": {**values["node"], "besu": settings}}
-
-
-def _produced_keys(name: str, namespace: str) -> Produced:
-    return Produced(ObjectRef("v1", "Secret", f"{name}-keys", namespace), keys.NAMES, keys.PRIVATE_NAMES, keep=True)

@@ -9,11 +9,11 @@ from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.besu import versions
 from bevel_tui.platforms.common import organizations
 from bevel_tui.platforms.common.naming import NamedRelease, PortMap
+from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.versions.supported_node_versions import CANNOT_START, format_version
 from bevel_tui.platforms.common.versions.version_facts import read_current
 from bevel_tui.platforms.ethereum import names as ethereum
 from bevel_tui.platforms.ethereum import rules
-from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
 
@@ -23,26 +23,18 @@ MOST_PER_ROLE = 9
 
 def check_node_counts(network: Network) -> Iterator[PresetProblem]:
     """An organization can have at most nine nodes of a role."""
-    if not isinstance(network.platform, Besu):
-        return
     for i, organization in enumerate(network.organizations):
         roles = ethereum.besu_roles(organization)
         path = ("organizations", i, "besu")
+        reason = f"at most {MOST_PER_ROLE}: Bevel's hooks remove peers whose names begin with the release name, so installing or removing"
         if roles.validators > MOST_PER_ROLE:
-            yield error(
-                "validators-many",
-                (*path, "validators"),
-                f"at most {MOST_PER_ROLE}: Bevel's hooks remove peers whose names begin with the release name, so "
-                "installing or removing validator-1 would also remove validator-10. The keys in the genesis are tied "
-                "to these names",
+            text = (
+                f"{reason} validator-1 would also remove validator-10. The keys in the genesis are tied to these names"
             )
+            yield error("validators-many", (*path, "validators"), text)
         if roles.members > MOST_PER_ROLE:
-            yield error(
-                "members-many",
-                (*path, "members"),
-                f"at most {MOST_PER_ROLE}: Bevel's hooks remove peers whose names begin with the release name, so "
-                f"installing or removing member-{organization.name}-1 would also remove member-{organization.name}-10",
-            )
+            text = f"{reason} member-{organization.name}-1 would also remove member-{organization.name}-10"
+            yield error("members-many", (*path, "members"), text)
 
 
 def check_release_names(network: Network) -> Iterator[PresetProblem]:
@@ -52,8 +44,6 @@ def check_release_names(network: Network) -> Iterator[PresetProblem]:
     The chart compares every entry of static-nodes.json with the release name as a regular expression.
     [besu-node/templates/node-hooks-pre-install.yaml, node-hooks-pre-delete.yaml]
     """
-    if not isinstance(network.platform, Besu):
-        return
     ports = names_and_ports.p2p_ports(network)
     enodes = [_list_enodes(network, organization, ports) for organization in network.organizations]
     for (i, own), (j, others) in product(enumerate(enodes), repeat=2):
@@ -63,16 +53,26 @@ def check_release_names(network: Network) -> Iterator[PresetProblem]:
 
 def _list_enodes(network: Network, organization: Organization, ports: PortMap) -> list[tuple[NamedRelease, str]]:
     """An organization's nodes, each with its entries in the list of peers."""
-    return [
-        (
-            node,
-            "\n".join(
-                f"enode://@{address}" for address in ethereum.enode_addresses(network, organization, node, ports)
-            ),
-        )
-        for node in names_and_ports.releases(network, organization)
-        if node.chart == "besu-node" and node.index < MOST_PER_ROLE
-    ]
+    nodes = [node for node in ethereum.releases(network, organization)[1:] if node.index < MOST_PER_ROLE]
+    addresses = ((node, list_addresses(network, organization, node, ports)) for node in nodes)
+    return [(node, "\n".join(f"enode://@{address}" for address in own)) for node, own in addresses]
+
+
+def list_addresses(network: Network, organization: Organization, node: NamedRelease, ports: PortMap) -> Iterator[str]:
+    """The addresses after ``enode://<public key>@`` that a node has in static-nodes.json over time.
+
+    A validator of the founder first has the address that the genesis Job wrote. The node's own hook replaces it.
+    [besu-genesis/templates/genesis-job-init.yaml, besu-node/templates/_helpers.tpl besu-node.enodeURL]
+    """
+    namespace = organizations.namespace_of(network, organization)
+    if node.role == "validator" and not organizations.is_joining(network, organization):
+        yield f"besu-node-{node.name}.{namespace}:30303?discport=0"
+    if network.gateway.type == "none":
+        name = full_name("besu-node", node.name)
+        yield f"{name}-0.{name}.{namespace}.svc.cluster.local:30303?discport=0"
+    else:
+        domain = organizations.domain_of(network, organization) or ""
+        yield f"{node.name}.{domain}:{ports[organization.cluster, namespace, node.name]}?discport=0"
 
 
 def _find_conflict(
@@ -114,9 +114,7 @@ def _report_substring(network: Network, i: int, j: int, release: NamedRelease, v
 
 def check_fork(network: Network) -> Iterator[PresetProblem]:
     """The version must have the fork."""
-    besu = network.platform
-    if not isinstance(besu, Besu):
-        return
+    besu = versions.read_settings(network)
     version = versions.read_version(network)
     # an omitted version is known only when the network is planned
     is_known = version is not None and "version" in besu.model_fields_set
@@ -133,9 +131,7 @@ def check_fork(network: Network) -> Iterator[PresetProblem]:
 
 def check_accounts(network: Network) -> Iterator[PresetProblem]:
     """An account has one balance, and its address a valid checksum."""
-    besu = network.platform
-    if not isinstance(besu, Besu):
-        return
+    besu = versions.read_settings(network)
     addresses = [account.address.lower() for account in besu.accounts]
     for index, address in enumerate(addresses):
         path, stated = ("platform", "accounts", index, "address"), besu.accounts[index].address
@@ -158,8 +154,8 @@ def _has_wrong_checksum(address: str) -> bool:
 
 def check_allowlist(network: Network) -> Iterator[PresetProblem]:
     """The allowlist needs the Jobs and containers of bevel-tui in every organization, and a fixed list of peers."""
-    besu, path = network.platform, ("platform", "node_allowlist")
-    if not isinstance(besu, Besu) or not besu.node_allowlist:
+    besu, path = versions.read_settings(network), ("platform", "node_allowlist")
+    if not besu.node_allowlist:
         return
     if besu.bootnodes:
         yield error(

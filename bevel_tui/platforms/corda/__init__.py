@@ -2,10 +2,23 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Sequence
+
 from bevel_tui.platforms.common.platform import Platform
+from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.platforms.common.volumes import VolumeSize
-from bevel_tui.platforms.corda.notaries import list_services
 from bevel_tui.platforms.corda.settings import Corda, CordaRoles
+from bevel_tui.records.network import Network
+
+
+def _list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterator[Service]:
+    """Each notary and each node is a party of its own, so none stands in for another."""
+    for node in nodes:
+        if node.role == "notary":
+            yield Service("consensus", f"notarization by {node.release}", NodeQuorum(1, (node,)))
+        elif node.role == "node":
+            yield Service("access", f"{node.release}'s access to the ledger", NodeQuorum(1, (node,)))
+
 
 PLATFORM = Platform(
     name="corda",
@@ -20,7 +33,7 @@ PLATFORM = Platform(
     roles_field="corda",
     roles_description="The organization's nodes in a Corda network (open source or Enterprise).",
     namespace_suffix="ns",
-    list_services=list_services,
+    list_services=_list_services,
     proposed_nodes=lambda index, count: {"notaries": 0 if index else 1, "nodes": 1 if index or count == 1 else 0},
     settings_not_asked=("cordapps",),
     subjects=True,

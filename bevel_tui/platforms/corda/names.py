@@ -7,12 +7,12 @@ Notaries are installed before nodes.
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import cast
 
 from bevel_tui.platforms.common.naming import NamedHost, NamedRelease, PortMap, ReleaseRole
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
 from bevel_tui.platforms.common.shared_names import LABEL, STATEFUL_SET, whole_name, with_preserved_names
-from bevel_tui.platforms.corda.enterprise_settings import CordaEnterprise
-from bevel_tui.platforms.corda.settings import Corda, CordaRoles
+from bevel_tui.platforms.corda.settings import Corda, CordaEnterprise, CordaRoles
 from bevel_tui.records.fields import Subject
 from bevel_tui.records.network import Network, Organization
 
@@ -24,14 +24,8 @@ P2P_ROUTE = "bevel-p2p-route"
 HTTPS_PORT = 443
 #: release names that are part of host names and of other releases' values
 CENM, NETWORK_MAP = "cenm", "networkmap"
-#: ports inside the cluster: doorman and network map, identity manager and network map
-SERVICE_PORT = 8080
-CENM_PORT = 10000
-
-
-def is_corda(network: Network) -> bool:
-    """Whether the network is Corda or Corda Enterprise."""
-    return isinstance(network.platform, Corda | CordaEnterprise)
+#: ports inside the cluster: doorman and network map, identity manager and network map, nodes
+SERVICE_PORT, CENM_PORT, P2P_PORT = 8080, 10000, 10002
 
 
 def roles(organization: Organization) -> CordaRoles:
@@ -40,10 +34,8 @@ def roles(organization: Organization) -> CordaRoles:
 
 
 def read_settings(network: Network) -> Corda | CordaEnterprise:
-    """The platform's settings. Raises TypeError for a network of another platform."""
-    if not isinstance(network.platform, Corda | CordaEnterprise):
-        raise TypeError(network.platform.type)
-    return network.platform
+    """The `platform` of a Corda network."""
+    return cast("Corda | CordaEnterprise", network.platform)
 
 
 def is_enterprise(network: Network) -> bool:

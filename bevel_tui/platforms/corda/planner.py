@@ -12,14 +12,7 @@ from dataclasses import replace
 
 from bevel_tui.platforms.common import release_steps
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import (
-    Ports,
-    founder,
-    is_joining,
-    namespace_of,
-    place_handoff,
-    place_release,
-)
+from bevel_tui.platforms.common.organizations import founder, is_joining, namespace_of, place_handoff
 from bevel_tui.platforms.common.shared_names import whole_name
 from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id
 from bevel_tui.platforms.corda import expected_objects, names, notary_registration
@@ -34,9 +27,8 @@ from bevel_tui.platforms.corda.expected_objects import HANDED
 from bevel_tui.platforms.corda.expected_pods import BEHAVIOURS
 from bevel_tui.platforms.corda.passwords import ADMIN, RPC
 from bevel_tui.platforms.corda.shared_planner import MAVEN, CordaPlanner, PodNeeds
-from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.objects import Object
-from bevel_tui.records.steps import ContainerLog, EarlierForm, HandoffStep, ObjectRef, Produced, ReleaseStep, Step
+from bevel_tui.records.network import Organization
+from bevel_tui.records.steps import ContainerLog, EarlierForm, HandoffStep, Produced, ReleaseStep, Step
 
 behaviours, manifests = BEHAVIOURS, expected_objects.manifests
 
@@ -60,17 +52,10 @@ NODE_KEYS = ("network-map-truststore.jks", "nodekeystore.jks", "node.crt", "node
 PRIVATE_NODE_KEYS = ("nodekeystore.jks", "node.key", "sslkeystore.jks")
 
 
-def steps(network: Network, ports: Ports | None = None) -> tuple[Step, ...]:
-    """All steps of a Corda network except the gateways'. `ports`: p2p port by (cluster, namespace, release)."""
-    return _OpenSourcePlanner.plan(network, ports)
-
-
 class _OpenSourcePlanner(CordaPlanner):
     name = "corda"
     behaviours = BEHAVIOURS
-
-    def manifests(self, step: ReleaseStep) -> tuple[Object, ...]:
-        return expected_objects.manifests(step)
+    manifests = staticmethod(expected_objects.manifests)
 
     def wants_maven(self, organization: Organization) -> bool:
         roles = names.roles(organization)
@@ -83,14 +68,13 @@ class _OpenSourcePlanner(CordaPlanner):
         if not self.exposed or not is_joining(self.network, organization):
             return ()
         first = founder(self.network)
-        source = namespace_of(self.network, first)
         return tuple(
             HandoffStep(
                 id=handoff_id(name.removesuffix("-tls-certs"), first.name, organization.name),
                 **place_handoff(self.network, first, organization),
                 needs=self.founders("network-service"),
                 estimate=0.2,
-                source=ObjectRef("v1", "Secret", name, source),
+                source=self.locate(first, "Secret", name),
                 key="tls.crt",
                 keep_base64=True,
                 target_step=self.init(organization),
@@ -103,25 +87,23 @@ class _OpenSourcePlanner(CordaPlanner):
 
     def services(self, organization: Organization, release: NamedRelease) -> ReleaseStep:
         network, password = self.network, self.password
-        namespace = namespace_of(network, organization)
+        name, make_variable = release.name, self.passwords(organization).make_variable
         # one value is both the database's own variable and a word in three scripts, so they share the variable's name
-        database = self.passwords(organization).make_variable(
-            "MONGO_INITDB_ROOT_PASSWORD", f"{release.name}-database", "mongodb", "doorman", "nms"
-        )
-        admin = self.passwords(organization).make_variable("ADMIN_PASSWORD", ADMIN, "doorman", "nms")
+        database = make_variable("MONGO_INITDB_ROOT_PASSWORD", f"{name}-database", "mongodb", "doorman", "nms")
+        admin = make_variable("ADMIN_PASSWORD", ADMIN, "doorman", "nms")
         secret: dict[str, object] = {} if password is None else {"authPassword": password, "dbPassword": password}
         if organization.is_closed:
             secret = {"authPassword": admin.reference, "dbPassword": database.reference}
         values: dict[str, object] = {
             "global": self.global_values(organization, proxy=self.proxy(organization)),
-            "storage": self.storage(organization),
+            "storage": self.storage_values(organization, size="1Gi", dbSize="1Gi"),
             # identities and signed data belong together, so both are deleted only with --purge-data
             "settings": {"removeKeysOnDelete": False},
             "doorman": {"username": DB_USER, **secret},
             "nms": {"username": DB_USER, **secret},
             "tls": self.tls(release, services=True),
         }
-        keys = ObjectRef("v1", "Secret", f"{release.name}-certs", namespace)
+        keys = self.locate(organization, "Secret", f"{name}-certs")
         step = self.release(
             organization,
             release,
@@ -131,11 +113,11 @@ class _OpenSourcePlanner(CordaPlanner):
             needs=(self.init(organization), *release_steps.gateway_needs(network, organization.cluster)),
             produces=(
                 Produced(keys, SERVICE_KEYS, PRIVATE_SERVICE_KEYS, keep=True),
-                *self.tls_products(namespace, f"{release.name}-tls-certs", DOORMAN_TLS, NMS_TLS),
+                *self.tls_products(organization, f"{name}-tls-certs", DOORMAN_TLS, NMS_TLS),
             ),
             endpoints=(
-                self.service_endpoint(organization, release, "doorman", f"{release.name}-doorman", names.SERVICE_PORT),
-                self.service_endpoint(organization, release, "network-map", f"{release.name}-nms", names.SERVICE_PORT),
+                self.service_endpoint(organization, name, "doorman", (f"{name}-doorman", names.SERVICE_PORT)),
+                self.service_endpoint(organization, name, "network-map", (f"{name}-nms", names.SERVICE_PORT)),
             ),
         )
         # the hook runs only once, so an upgrade would not change the certificates of a running network
@@ -201,7 +183,7 @@ class _OpenSourcePlanner(CordaPlanner):
 
     def node_products(self, organization: Organization, release: NamedRelease) -> tuple[Produced, ...]:
         """An open notary's Secret is complete only after its registration with the network map."""
-        ref = ObjectRef("v1", "Secret", f"{release.name}-certs", namespace_of(self.network, organization))
+        ref = self.locate(organization, "Secret", f"{release.name}-certs")
         product = Produced(ref, NODE_KEYS, PRIVATE_NODE_KEYS, keep=True)
         if release.role == "notary":
             product = replace(product, awaited=("truststore.jks",), within=REGISTERED_WITHIN)
@@ -238,32 +220,30 @@ class _OpenSourcePlanner(CordaPlanner):
         )
         return organization.is_closed or registers
 
-    def organization(self, organization: Organization) -> Iterator[Step]:
-        yield from super().organization(organization)
+    def plan_organization(self, organization: Organization) -> Iterator[Step]:
+        yield from super().plan_organization(organization)
         for notary in self.list_handed_notaries(organization):
             yield from self.plan_registration(organization, notary)
 
     def plan_registration(self, organization: Organization, notary: NamedRelease) -> tuple[HandoffStep, ReleaseStep]:
         """Copy a notary's description from its log to the founder, and register it there."""
         network, first, name = self.network, founder(self.network), f"register-{notary.name}"
-        source, target = namespace_of(network, organization), namespace_of(network, first)
         handoff = HandoffStep(
             id=handoff_id("node-info", notary.name, first.name),
             **place_handoff(network, organization, first),
-            needs=(self.id(organization, notary.name), namespace_id(first.cluster, target)),
+            needs=(self.id(organization, notary.name), namespace_id(first.cluster, namespace_of(network, first))),
             estimate=0.2,
-            source=ObjectRef("v1", "Pod", f"{whole_name(notary.chart, notary.name)}-0", source),
+            source=self.locate(organization, "Pod", f"{whole_name(notary.chart, notary.name)}-0"),
             key=notary_registration.NODE_INFO,
             log=ContainerLog(NODE_INFO_CONTAINER, r"nodeInfo: ([A-Za-z0-9+/]+=*)"),
-            target_object=ObjectRef("v1", "ConfigMap", name, target),
+            target_object=self.locate(first, "ConfigMap", name),
             policy="frozen",
         )
         tree = self.global_values(first)
-        step = ReleaseStep(
-            **place_release(self.network, first, name),
+        step = self.start_step(
+            first,
+            NamedRelease(name, "identity", notary_registration.CHART),
             needs=(handoff.id, *self.founders("network-service")),
-            chart=notary_registration.CHART,
-            chart_version=notary_registration.BEHAVIOUR.version,
             origin="own",
             values={
                 "global": {key: tree[key] for key in ("placement", "serviceAccountName") if key in tree},
@@ -274,8 +254,11 @@ class _OpenSourcePlanner(CordaPlanner):
         )
         if self.has_password_secret(first):
             password = self.passwords(first).make_variable("NMS_PASSWORD", ADMIN, notary_registration.CONTAINER)
-            step = self.apply_policy(step, PodNeeds(passwords=(password,)))
-        return handoff, release_steps.finish_step(step, self.manifests(step), notary_registration.BEHAVIOUR)
+            step = PodNeeds(passwords=(password,)).apply_to(step)
+        return handoff, self.finish_step(step)
+
+
+steps = _OpenSourcePlanner.plan
 
 
 def _add_earlier_form(patch: str, step: ReleaseStep) -> ReleaseStep:

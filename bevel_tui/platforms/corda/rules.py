@@ -16,7 +16,6 @@ from bevel_tui.platforms.common.versions.supported_node_versions import (
 )
 from bevel_tui.platforms.common.versions.version_facts import read_limits
 from bevel_tui.platforms.corda import names
-from bevel_tui.platforms.corda.enterprise_settings import CordaEnterprise
 from bevel_tui.platforms.corda.settings import Corda
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
@@ -41,8 +40,6 @@ UZ VA VC VE VG VI VN VU WF WS YE YT ZA ZM ZW ZZ
 
 def check_notaries(network: Network) -> Iterator[PresetProblem]:
     """A network needs a notary. Enterprise's network map starts from the notaries in its own namespace."""
-    if not names.is_corda(network):
-        return
     first = founder(network)
     holders = [i for i, o in enumerate(network.organizations) if names.roles(o).notaries]
     if not holders:
@@ -51,20 +48,17 @@ def check_notaries(network: Network) -> Iterator[PresetProblem]:
             ("organizations", 0, "corda", "notaries"),
             f"no organization has a notary, and without one, transactions never become final; add one to {first.name}",
         )
-    if names.is_enterprise(network):
-        for i in holders:
-            if i:
-                yield error(
-                    "notaries-elsewhere",
-                    ("organizations", i, "corda", "notaries"),
-                    "only the first organization can have notaries: the network map reads their registration from a Secret in its own namespace",
-                )
+    for i in holders:
+        if i and names.is_enterprise(network):
+            yield error(
+                "notaries-elsewhere",
+                ("organizations", i, "corda", "notaries"),
+                "only the first organization can have notaries: the network map reads their registration from a Secret in its own namespace",
+            )
 
 
 def check_nodes(network: Network) -> Iterator[PresetProblem]:
     """Every organization except the first one, which runs the services, needs a node."""
-    if not names.is_corda(network):
-        return
     for i, organization in enumerate(network.organizations[1:], start=1):
         roles = names.roles(organization)
         if roles.nodes + roles.notaries == 0:
@@ -75,8 +69,6 @@ def check_nodes(network: Network) -> Iterator[PresetProblem]:
 
 def check_legal_names(network: Network) -> Iterator[PresetProblem]:
     """Subjects must be valid legal names, and each node of a network needs a different one."""
-    if not names.is_corda(network):
-        return
     owners_by_name: dict[str, str] = {}
     for i, organization in enumerate(network.organizations):
         path: YamlPath = ("organizations", i, "subject" if organization.subject else "name")
@@ -162,8 +154,6 @@ def check_version(network: Network) -> Iterator[PresetProblem]:
 
 def check_certificate_names(network: Network) -> Iterator[PresetProblem]:
     """Common names in the gateway's certificates have a length limit."""
-    if not names.is_corda(network):
-        return
     yield from shared_names.check_common_names(
         network,
         lambda organization: [
@@ -176,9 +166,7 @@ def check_certificate_names(network: Network) -> Iterator[PresetProblem]:
 
 def check_licence(network: Network) -> Iterator[PresetProblem]:
     """Enterprise's images need a licence."""
-    if not isinstance(network.platform, CordaEnterprise):
-        return
-    if network.registry is None:
+    if names.is_enterprise(network) and network.registry is None:
         yield warning(
             "licensed-images",
             ("registry",),
@@ -187,9 +175,9 @@ def check_licence(network: Network) -> Iterator[PresetProblem]:
         )
 
 
-def vault_ca(network: Network) -> Iterator[PresetProblem]:
+def check_vault_ca(network: Network) -> Iterator[PresetProblem]:
     """Vault needs a publicly trusted certificate, because Corda's charts cannot give pods another CA."""
-    if names.is_corda(network) and network.vault is not None and network.vault.ca is not None:
+    if network.vault is not None and network.vault.ca is not None:
         yield error(
             "vault-ca",
             ("vault", "ca"),
@@ -205,5 +193,5 @@ RULES = (
     check_legal_names,
     check_certificate_names,
     check_licence,
-    vault_ca,
+    check_vault_ca,
 )

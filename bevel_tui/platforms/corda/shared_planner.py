@@ -7,31 +7,32 @@ charts.
 
 from __future__ import annotations
 
-from abc import ABC, abstractmethod
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
-from typing import Any, ClassVar, NamedTuple
+from abc import abstractmethod
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Any, Literal, NamedTuple
 
 from bevel_tui.platforms.common import p2p_route_chart, release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import Ports, namespace_of, place_release
+from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
 from bevel_tui.platforms.common.pod_policy import PasswordVariable, apply_pod_policy
-from bevel_tui.platforms.common.step_ids import secret_id
+from bevel_tui.platforms.common.step_ids import dns_step_id, secret_id
 from bevel_tui.platforms.corda import names
-from bevel_tui.platforms.corda.names import P2P_ROUTE
+from bevel_tui.platforms.corda.chart_parts import DOORMAN_TLS, NMS_TLS
+from bevel_tui.platforms.corda.names import P2P_PORT
 from bevel_tui.platforms.corda.passwords import Passwords
 from bevel_tui.platforms.corda.patches import table
-from bevel_tui.platforms.corda.release_builder import P2P_PORT, CordaView
-from bevel_tui.platforms.names_and_ports import p2p_ports
-from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.objects import Object
+from bevel_tui.platforms.corda.settings import Corda, CordaEnterprise
+from bevel_tui.platforms.network_planner import NetworkPlanner
+from bevel_tui.records.network import Organization
 from bevel_tui.records.patches import select_patches
-from bevel_tui.records.pod_behaviour import ChartBehaviour
 from bevel_tui.records.steps import (
+    Endpoint,
     HandoffStep,
     Produced,
     ReleaseStep,
     SecretStep,
+    SecretValue,
     Step,
 )
 
@@ -45,26 +46,17 @@ class PodNeeds(NamedTuple):
     token_for: Sequence[str] = ()
     passwords: Sequence[PasswordVariable] = ()
 
+    def apply_to(self, step: ReleaseStep) -> ReleaseStep:
+        """The step with the pod policy, and with the need for the Secret of its passwords."""
+        secret_steps = {secret_id(step.cluster, str(step.namespace), password.secret) for password in self.passwords}
+        step = replace(step, needs=(*step.needs, *secret_steps))
+        return apply_pod_policy(step, token_for=self.token_for, passwords=self.passwords)
 
-@dataclass(frozen=True)
-class CordaPlanner(CordaView, ABC):
-    """Plans one network."""
 
-    behaviours: ClassVar[Mapping[str, ChartBehaviour]]
-
-    @classmethod
-    def plan(cls, network: Network, ports: Ports | None) -> tuple[Step, ...]:
-        """All steps of a network except the gateways'. Raises TypeError for a network of another platform."""
-        if network.platform.type != cls.name:
-            raise TypeError(f"not a network of {cls.name}: {network.platform.type}")
-        planner = cls(network, p2p_ports(network) if ports is None else ports)
-        return tuple(step for organization in network.organizations for step in planner.organization(organization))
+class CordaPlanner(NetworkPlanner):
+    """Plans one network. Behind a gateway, all services and nodes use TLS."""
 
     # ------------------------------------------------------------ differences between the platforms
-
-    @abstractmethod
-    def manifests(self, step: ReleaseStep) -> tuple[Object, ...]:
-        """The reduced manifests for a release step."""
 
     @abstractmethod
     def handoffs(self, organization: Organization) -> tuple[HandoffStep, ...]:
@@ -96,15 +88,11 @@ class CordaPlanner(CordaView, ABC):
 
     # ------------------------------------------------------------ steps
 
-    def organization(self, organization: Organization) -> Iterator[Step]:
-        """All steps of an organization."""
-        network = self.network
-        yield release_steps.namespace_step(network, organization)
-        yield from release_steps.secret_steps(network, organization)
+    def plan_organization(self, organization: Organization) -> Iterator[Step]:
         if self.has_password_secret(organization):
             yield self.passwords(organization).plan_step()
         handoffs = self.handoffs(organization)
-        for release in names.releases(network, organization):
+        for release in names.releases(self.network, organization):
             match release.role:
                 case "init":
                     yield from handoffs
@@ -142,24 +130,10 @@ class CordaPlanner(CordaView, ABC):
             table.OWN_REGISTRY: self.network.registry is not None,
         }
         patches = select_patches(table.BY_CHART.get(release.chart, ()), traits)
-        chart = self.behaviours[release.chart]
-        step = ReleaseStep(
-            **place_release(self.network, organization, release.name),
-            chart=release.chart,
-            chart_version=chart.version,
-            values=shared_chart_values.with_images(self.network, values, *sub_charts),
-            patches=(*patches, *release_steps.common_patches(self.network)),
-            **more,
-        )
-        if policy is not None and organization.is_closed:
-            step = self.apply_policy(step, policy)
-        return release_steps.finish_step(step, self.manifests(step), chart)
-
-    def apply_policy(self, step: ReleaseStep, policy: PodNeeds) -> ReleaseStep:
-        """The step with the pod policy, and with the need for the Secret of its passwords."""
-        secret_steps = {secret_id(step.cluster, str(step.namespace), password.secret) for password in policy.passwords}
-        step = replace(step, needs=(*step.needs, *secret_steps))
-        return apply_pod_policy(step, token_for=policy.token_for, passwords=policy.passwords)
+        patches += release_steps.common_patches(self.network)
+        values = shared_chart_values.with_images(self.network, values, *sub_charts)
+        step = self.start_step(organization, release, values=values, patches=patches, **more)
+        return self.finish_step(policy.apply_to(step) if policy is not None and organization.is_closed else step)
 
     def first(
         self, organization: Organization, release: NamedRelease, handoffs: tuple[HandoffStep, ...]
@@ -196,49 +170,127 @@ class CordaPlanner(CordaView, ABC):
 
     def node(self, organization: Organization, release: NamedRelease) -> ReleaseStep:
         """A notary or a node."""
-        network = self.network
-        namespace = namespace_of(network, organization)
-        proxy = {**self.proxy(organization), "p2p": self.p2p_port(organization, release)}
+        name, gateway = release.name, release_steps.gateway_needs(self.network, organization.cluster)
+        proxy = {**self.proxy(organization), "p2p": self.find_port(organization, name) if self.exposed else P2P_PORT}
         values = {
-            "global": self.global_values(organization, proxy=proxy),
-            "storage": self.storage(organization),
+            "global": self.global_values(organization, proxy),
+            "storage": self.storage_values(organization, size="1Gi", dbSize="1Gi"),
             "tls": self.tls(release),
             **self.node_values(organization, release),
         }
         needs = [self.init(organization), *self.node_needs(organization, release)]
         if self.wants_maven(organization):
-            needs.append(secret_id(organization.cluster, namespace, MAVEN))
+            needs.append(secret_id(organization.cluster, namespace_of(self.network, organization), MAVEN))
         return self.release(
             organization,
             release,
             values,
             *(("tls",) if self.exposed else ()),
-            needs=tuple(dict.fromkeys((*needs, *release_steps.gateway_needs(network, organization.cluster)))),
+            needs=tuple(dict.fromkeys((*needs, *gateway))),
             produces=(
                 *self.node_products(organization, release),
-                *self.tls_products(namespace, f"{release.name}-tls-certs"),
+                *self.tls_products(organization, f"{name}-tls-certs"),
             ),
-            endpoints=(self.node_endpoint(organization, release),),
+            endpoints=(self.node_endpoint(organization, name),),
             policy=self.node_policy(organization, release),
             lane=self.node_lane(organization, release),
         )
 
     def route(self, organization: Organization, release: NamedRelease) -> ReleaseStep:
         """The route from the gateway's p2p port to a node, in a chart of bevel-tui."""
-        network = self.network
-        node = replace(release, name=release.name.removesuffix("-p2p"))
-        host, port = f"{node.name}.{self.suffix(organization)}", self.p2p_port(organization, node)
-        endpoint = replace(
-            self.endpoint(organization, node, "p2p", node.name, P2P_PORT), host=host, port=port, exposed=True
-        )
-        step = ReleaseStep(
-            **place_release(self.network, organization, release.name),
-            needs=(self.init(organization), *release_steps.gateway_needs(network, organization.cluster)),
-            chart=P2P_ROUTE,
-            chart_version=p2p_route_chart.VERSION,
+        node = release.name.removesuffix("-p2p")
+        published = f"{node}.{self.suffix(organization)}", self.find_port(organization, node)
+        endpoint = self.describe_endpoint(organization, node, "p2p", (node, P2P_PORT), published)
+        step = self.start_step(
+            organization,
+            release,
+            needs=(self.init(organization), *release_steps.gateway_needs(self.network, organization.cluster)),
             origin="own",
-            values=p2p_route_chart.values(host, port, endpoint.service),
+            values=p2p_route_chart.values(*published, endpoint.service),
             about="Bevel's chart has no route to the port at which other clusters reach the node",
             endpoints=(endpoint,),
         )
-        return release_steps.finish_step(step, p2p_route_chart.manifests(step), p2p_route_chart.BEHAVIOUR)
+        return self.finish_step(step)
+
+    # ------------------------------------------------------------ names and values
+
+    @property
+    def platform(self) -> Corda | CordaEnterprise:
+        """The platform's settings."""
+        return names.read_settings(self.network)
+
+    @property
+    def password(self) -> SecretValue | None:
+        """The preset's password, which the charts' scripts use without quotes."""
+        return release_steps.unquoted_reference(self.platform.password)
+
+    def init(self, organization: Organization) -> str:
+        """The id of the first release's step in an organization's namespace."""
+        return self.id(organization, names.releases(self.network, organization)[0].name)
+
+    def founders(self, role: str) -> tuple[str, ...]:
+        """The steps of the founder's releases with a role."""
+        first = founder(self.network)
+        return tuple(self.id(first, r.name) for r in names.releases(self.network, first) if r.role == role)
+
+    @property
+    def notaries(self) -> tuple[str, ...]:
+        """The steps of all notaries."""
+        parties = names.list_parties(self.network)
+        return tuple(self.id(owner, release.name) for owner, release in parties if release.role == "notary")
+
+    @property
+    def reachable(self) -> tuple[str, ...]:
+        """The steps after which nodes can resolve the services' names."""
+        return (dns_step_id(founder(self.network).cluster),) if self.exposed else ()
+
+    def suffix(self, organization: Organization) -> str:
+        """global.proxy.externalUrlSuffix: the part after a release's name in published addresses."""
+        domain = domain_of(self.network, organization)
+        if self.exposed and domain is not None:
+            return domain
+        return f"{namespace_of(self.network, organization)}.svc.cluster.local"
+
+    def proxy(self, organization: Organization) -> dict[str, object]:
+        """The `global.proxy` tree."""
+        return {"provider": self.network.gateway.type, "externalUrlSuffix": self.suffix(organization)}
+
+    def tls(self, release: NamedRelease, *, services: bool = False) -> dict[str, object]:
+        """The `tls` tree. Without a given name, the Job has one fixed name per namespace."""
+        if not self.exposed:
+            return {"enabled": False}
+        more = {"settings": {"networkServices": True}} if services else {}
+        return {"enabled": True, "nameOverride": f"{release.name}-tls", **more}
+
+    def tls_products(self, organization: Organization, *secrets: str) -> tuple[Produced, ...]:
+        """The Secrets of the TLS Job. None without a gateway."""
+        refs = (self.locate(organization, "Secret", name) for name in secrets)
+        return tuple(Produced(ref, ("tls.crt", "tls.key"), ("tls.key",)) for ref in refs) if self.exposed else ()
+
+    # ------------------------------------------------------------ endpoints
+
+    def node_endpoint(self, organization: Organization, node: str) -> Endpoint:
+        """The endpoint of a node: HTTPS with its certificate, or p2p inside a cluster."""
+        if not self.exposed:
+            return self.describe_endpoint(organization, node, "p2p", (node, P2P_PORT))
+        endpoint = self.describe_endpoint(organization, node, "https", (node, P2P_PORT), probe="tls")
+        return self.publish(organization, endpoint, node, f"{node}-tls-certs")
+
+    def service_endpoint(
+        self,
+        organization: Organization,
+        release: str,
+        what: Literal["doorman", "network-map"],
+        backend: tuple[str, int],
+    ) -> Endpoint:
+        """The endpoint of the doorman (identity manager) or network map. `backend` is its Service and port."""
+        endpoint = self.describe_endpoint(organization, release, what, backend, protocol="http", probe=what)
+        if not self.exposed:
+            return endpoint
+        short, secret = ("doorman", DOORMAN_TLS) if what == "doorman" else ("nms", NMS_TLS)
+        return self.publish(organization, endpoint, f"{names.service_name(self.network)}-{short}", secret)
+
+    def publish(self, organization: Organization, endpoint: Endpoint, label: str, secret: str) -> Endpoint:
+        """The endpoint at the gateway's host that begins with `label`, with the certificate in `secret`."""
+        host, trust = f"{label}.{self.suffix(organization)}", (self.locate(organization, "Secret", secret), "tls.crt")
+        return replace(endpoint, host=host, port=names.HTTPS_PORT, protocol="https", trust=trust, exposed=True)

@@ -8,27 +8,26 @@ them from files.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from typing import cast
 from urllib.parse import urlsplit
 
-from bevel_tui.platforms.common import release_steps, shared_chart_values
+from bevel_tui.platforms.common import release_steps
 from bevel_tui.platforms.common.chart_values import value
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import Ports, founder, is_joining, namespace_of, place_handoff
+from bevel_tui.platforms.common.organizations import founder, is_joining, namespace_of, place_handoff
 from bevel_tui.platforms.common.pod_policy import PasswordVariable
 from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id
 from bevel_tui.platforms.corda import names as corda
 from bevel_tui.platforms.corda.chart_parts import DOORMAN_TLS, NMS_TLS
-from bevel_tui.platforms.corda.enterprise_settings import CordaEnterprise
 from bevel_tui.platforms.corda.names import CENM_PORT
 from bevel_tui.platforms.corda.passwords import RPC, STORED_SAMPLES
+from bevel_tui.platforms.corda.settings import CordaEnterprise
 from bevel_tui.platforms.corda.shared_planner import MAVEN, CordaPlanner, PodNeeds
 from bevel_tui.platforms.corda_enterprise import expected_objects
 from bevel_tui.platforms.corda_enterprise.expected_cenm_objects import CERTS, NOTARY_INFO
 from bevel_tui.platforms.corda_enterprise.expected_pods import BEHAVIOURS
-from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.objects import Object
-from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseStep, Step
+from bevel_tui.records.network import Organization
+from bevel_tui.records.steps import HandoffStep, Produced, ReleaseStep
 
 behaviours, manifests = BEHAVIOURS, expected_objects.manifests
 
@@ -51,24 +50,14 @@ SERVICE_IMAGES = {
 }
 
 
-def steps(network: Network, ports: Ports | None = None) -> tuple[Step, ...]:
-    """All steps of a Corda Enterprise network except the gateways'. `ports`: p2p port by (cluster, namespace,
-    release)."""
-    return _EnterprisePlanner.plan(network, ports)
-
-
 class _EnterprisePlanner(CordaPlanner):
     name = "corda-enterprise"
     behaviours = BEHAVIOURS
-
-    def manifests(self, step: ReleaseStep) -> tuple[Object, ...]:
-        return expected_objects.manifests(step)
+    manifests = staticmethod(expected_objects.manifests)
 
     @property
     def settings(self) -> CordaEnterprise:
-        if not isinstance(self.network.platform, CordaEnterprise):
-            raise TypeError(self.network.platform.type)
-        return self.network.platform
+        return cast("CordaEnterprise", self.network.platform)
 
     def images(self, names: dict[str, str]) -> dict[str, object]:
         """The `image` tree of a service."""
@@ -84,33 +73,27 @@ class _EnterprisePlanner(CordaPlanner):
         keys_by_secret = {CERTS: ROOT_TRUST}
         if self.exposed:
             keys_by_secret |= {DOORMAN_TLS: "tls.crt", NMS_TLS: "tls.crt"}
-        return tuple(self._copy_secrets(organization, keys_by_secret))
-
-    def _copy_secrets(self, organization: Organization, keys_by_secret: dict[str, str]) -> Iterator[HandoffStep]:
-        first = founder(self.network)
-        source, target = namespace_of(self.network, first), namespace_of(self.network, organization)
-        for name, key in keys_by_secret.items():
-            yield HandoffStep(
+        first, target = founder(self.network), namespace_of(self.network, organization)
+        return tuple(
+            HandoffStep(
                 id=handoff_id(name.removesuffix("-certs").removesuffix("-tls"), first.name, organization.name),
                 **place_handoff(self.network, first, organization),
                 needs=(*self.founders("network-service"), namespace_id(organization.cluster, target)),
                 estimate=0.2,
-                source=ObjectRef("v1", "Secret", name, source),
+                source=self.locate(first, "Secret", name),
                 keep=(key,),
-                target_object=ObjectRef("v1", "Secret", name, target),
+                target_object=self.locate(organization, "Secret", name),
             )
+            for name, key in keys_by_secret.items()
+        )
 
     # ------------------------------------------------------------ the network manager
 
     def services(self, organization: Organization, release: NamedRelease) -> ReleaseStep:
         network = self.network
         first = (self.init(organization), *release_steps.gateway_needs(network, organization.cluster))
-        namespace = namespace_of(network, organization)
-        tree = self.global_values(organization, proxy=self.proxy(organization))
-        values: dict[str, object] = {
-            "global": tree,
-            "storage": shared_chart_values.storage_values(network.cluster(organization.cluster)),
-        }
+        name, tree = release.name, self.global_values(organization, self.proxy(organization))
+        values: dict[str, object] = {"global": tree, "storage": self.storage_values(organization)}
         if release.role == "network-map":
             # the certificate's name starts with that of CENM, so the host must start with it, too
             tree["vault"] = {"type": value(tree, "vault.type")}  # it has no keys of its own
@@ -124,12 +107,12 @@ class _EnterprisePlanner(CordaPlanner):
                 values,
                 policy=PodNeeds(),
                 needs=(*first, *self.founders("network-service"), *self.notaries),
-                endpoints=(self.service_endpoint(organization, release, "network-map", "cenm-networkmap", CENM_PORT),),
+                endpoints=(self.service_endpoint(organization, name, "network-map", ("cenm-networkmap", CENM_PORT)),),
             )
         values |= {"settings": {"removeKeysOnDelete": False}, "image": self.images({"pki": "pkitool"})}
         values |= {part: {"image": self.images(names)} for part, names in SERVICE_IMAGES.items()}
         values["tls"] = self.tls(release, services=True)
-        certs = ObjectRef("v1", "Secret", CERTS, namespace)
+        certs = self.locate(organization, "Secret", CERTS)
         return self.release(
             organization,
             release,
@@ -140,9 +123,9 @@ class _EnterprisePlanner(CordaPlanner):
             needs=first,
             produces=(
                 Produced(certs, (*PUBLIC_KEYS, *PRIVATE_KEYS), PRIVATE_KEYS, keep=True),
-                *self.tls_products(namespace, f"{release.name}-tls-certs", DOORMAN_TLS, NMS_TLS),
+                *self.tls_products(organization, f"{name}-tls-certs", DOORMAN_TLS, NMS_TLS),
             ),
-            endpoints=(self.service_endpoint(organization, release, "doorman", "idman", CENM_PORT),),
+            endpoints=(self.service_endpoint(organization, name, "doorman", ("idman", CENM_PORT)),),
         )
 
     # ------------------------------------------------------------ nodes
@@ -208,10 +191,12 @@ class _EnterprisePlanner(CordaPlanner):
         return values
 
     def node_products(self, organization: Organization, release: NamedRelease) -> tuple[Produced, ...]:
-        namespace = namespace_of(self.network, organization)
-        certs = ObjectRef("v1", "Secret", f"{release.name}-certs", namespace)
+        certs = self.locate(organization, "Secret", f"{release.name}-certs")
         products = [Produced(certs, NODE_KEYS, NODE_KEYS[:2], keep=True)]
         if release.role == "notary":
             # its keys are named after their content
-            products.append(Produced(ObjectRef("v1", "Secret", NOTARY_INFO, namespace), keep=True))
+            products.append(Produced(self.locate(organization, "Secret", NOTARY_INFO), keep=True))
         return tuple(products)
+
+
+steps = _EnterprisePlanner.plan

@@ -7,7 +7,7 @@ core/blockchain.go, core/tx_pool.go and p2p/metrics.go for GoQuorum.
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from bevel_tui.platforms.common.monitoring import alert_rules, grafana_dashboard, monitoring_chart
@@ -21,7 +21,7 @@ from bevel_tui.platforms.ethereum.names import ethereum_roles
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import JsonView, MutableObject, Object
-from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.steps import ReleaseStep, Step
 
 #: the shortest time without a block that counts: several scrapes at Prometheus' default interval of a minute
 SHORTEST_PAUSE = 300
@@ -69,22 +69,23 @@ QUORUM = ProgramMetrics(
 PROGRAMS = {program.chart: program for program in (BESU, QUORUM)}
 
 
-def build_step(
-    network: Network,
-    organization: Organization,
-    planned: Sequence[ReleaseStep],
-    manifests: Mapping[str, Sequence[Object]],
-) -> ReleaseStep | None:
-    """The release with an organization's monitoring. None if the preset has none."""
+def plan_steps(
+    network: Network, organization: Organization, own: Sequence[Step], render: Callable[[ReleaseStep], Sequence[Object]]
+) -> tuple[ReleaseStep, ...]:
+    """The release with which Prometheus and Grafana find the nodes in an organization's `own` steps, if the preset has it."""
+    if network.monitoring is None:
+        return ()
     program = BESU if network.platform.type == "besu" else QUORUM
+    planned = [step for step in own if isinstance(step, ReleaseStep)]
+    manifests = {step.id: render(step) for step in planned}
     targets = monitoring_chart.find_targets(network, organization, planned, program.ports, manifests)
     ledger = _describe_ledger(network, organization)
     step = monitoring_chart.build_step(network, organization, program.chart, planned, targets, ledger)
     if step is None:
-        return None
+        return ()
     if len({owner.cluster for owner in network.organizations if _count_nodes(network, owner)}) > 1:
         step = monitoring_chart.add_verdict_facts(step, partitionPause=max(60, math.ceil(longest_pause(network))))
-    return monitoring_chart.finish_step(step, build_manifests(step))
+    return (monitoring_chart.finish_step(step, build_manifests(step)),)
 
 
 def _describe_ledger(network: Network, organization: Organization) -> dict[str, object]:

@@ -1,14 +1,13 @@
-"""The names in a Besu or GoQuorum network: releases, hosts, and the addresses in enodes."""
+"""The names in a Besu or GoQuorum network: releases, hosts, and the objects of their charts."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from typing import Literal
 
-from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.common.naming import NamedHost, NamedRelease, PortMap
 from bevel_tui.platforms.common.organizations import domain_of, is_joining, namespace_of
-from bevel_tui.platforms.common.shared_names import LABEL, STATEFUL_SET, full_name, whole_name, with_preserved_names
+from bevel_tui.platforms.common.shared_names import LABEL, STATEFUL_SET, whole_name, with_preserved_names
 from bevel_tui.platforms.ethereum.besu_settings import BesuRoles
 from bevel_tui.platforms.ethereum.quorum_settings import QuorumRoles
 from bevel_tui.platforms.ethereum.settings import read_settings
@@ -24,31 +23,32 @@ def besu_roles(organization: Organization) -> BesuRoles:
     return organization.nodes("besu", BesuRoles)
 
 
-def quorum_roles(organization: Organization) -> QuorumRoles:
-    """The organization's GoQuorum nodes, with the model's defaults for missing values."""
-    return organization.nodes("quorum", QuorumRoles)
-
-
 def ethereum_roles(network: Network, organization: Organization) -> BesuRoles | QuorumRoles:
     """The organization's validators and members on either platform."""
-    return quorum_roles(organization) if network.platform.type == "quorum" else besu_roles(organization)
+    return organization.nodes("quorum", QuorumRoles) if network.platform.type == "quorum" else besu_roles(organization)
 
 
-def releases_of(
-    charts: str, organization: Organization, roles: BesuRoles | QuorumRoles, *, first: int, validator: str = "validator"
-) -> tuple[NamedRelease, ...]:
-    """Genesis, validators and members. `charts` is the prefix of the charts' names, `first` the number of the
-    first node, and `validator` the prefix of the validators' names."""
+def releases(network: Network, organization: Organization) -> tuple[NamedRelease, ...]:
+    """Genesis, validators and members, in the order of their installation. Besu counts from 1, and GoQuorum from 0.
+
+    A node finds its key from the genesis only with the name ``validator-<i>``. Other nodes are called
+    ``validator-<org>-<i>`` (only Besu has them) and ``member-<org>-<i>``. These names are unique over the network, because
+    hosts do not contain the namespace. They are also no substring of ``<org>-bes``, with which Besu's charts would confuse them.
+    """
+    kind, roles = network.platform.type, ethereum_roles(network, organization)
+    first = 1 if kind == "besu" else 0
+    is_outside_genesis = kind == "besu" and is_joining(network, organization)
+    validator = f"validator-{organization.name}" if is_outside_genesis else "validator"
 
     def node(name: str, role: Literal["validator", "member"], index: int) -> NamedRelease:
-        return NamedRelease(f"{name}-{index + first}", role, f"{charts}-node", index, owns_storage_class=True)
+        return NamedRelease(f"{name}-{index + first}", role, f"{kind}-node", index, owns_storage_class=True)
 
-    releases = (
-        NamedRelease("genesis", "genesis", f"{charts}-genesis"),
+    planned = (
+        NamedRelease("genesis", "genesis", f"{kind}-genesis"),
         *(node(validator, "validator", i) for i in range(roles.validators)),
         *(node(f"member-{organization.name}", "member", i) for i in range(roles.members)),
     )
-    return with_preserved_names(organization, releases)
+    return with_preserved_names(organization, planned)
 
 
 def choose_rpc_access(network: Network, organization: Organization) -> Literal["public", "token", "none"]:
@@ -84,36 +84,12 @@ def has_tessera(network: Network, release: NamedRelease) -> bool:
 
 def list_managers(network: Network, organization: Organization) -> list[NamedRelease]:
     """The nodes of an organization that have a transaction manager."""
-    return [release for release in names_and_ports.releases(network, organization) if has_tessera(network, release)]
+    return [release for release in releases(network, organization) if has_tessera(network, release)]
 
 
 def name_node(endpoint: Endpoint) -> tuple[str, str, str]:
     """What all endpoints of one node have in common: cluster, organization and release."""
     return endpoint.cluster, endpoint.organization, endpoint.release
-
-
-def enode_addresses(
-    network: Network,
-    organization: Organization,
-    release: NamedRelease,
-    ports: PortMap,
-) -> tuple[str, ...]:
-    """The addresses after ``enode://<public key>@`` that a Besu node has in static-nodes.json over time.
-
-    A validator of the founder first has the address that the genesis Job wrote. The node's own hook replaces it.
-    [besu-genesis/templates/genesis-job-init.yaml, besu-node/templates/_helpers.tpl besu-node.enodeURL]
-    """
-    if release.chart != "besu-node":
-        return ()
-    namespace = namespace_of(network, organization)
-    full = full_name("besu-node", release.name)
-    is_in_genesis = release.role == "validator" and not is_joining(network, organization)
-    first = (f"besu-node-{release.name}.{namespace}:30303?discport=0",) if is_in_genesis else ()
-    if network.gateway.type != "none":
-        domain = domain_of(network, organization) or ""
-        port = ports[organization.cluster, namespace, release.name]
-        return (*first, f"{release.name}.{domain}:{port}?discport=0")
-    return (*first, f"{full}-0.{full}.{namespace}.svc.cluster.local:30303?discport=0")
 
 
 def object_names(network: Network, release: NamedRelease) -> Iterator[tuple[str, str, int]]:

@@ -9,10 +9,12 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bevel_tui.platforms.common import release_steps
+from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.pod_policy import PasswordVariable
+from bevel_tui.platforms.common.step_ids import keys_id, namespace_id
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.steps import SecretStep, SecretValue
+from bevel_tui.records.steps import KeysStep, SecretStep, SecretValue
 
 SECRET, KEY, VARIABLE = "bevel-account-password", "password", "ACCOUNT_PASSWORD"
 
@@ -43,6 +45,23 @@ def plan_secrets(network: Network, organization: Organization) -> tuple[SecretSt
         f"nodes this one, delete Secret {step.namespace}/{SECRET} and deploy again"
     )
     return (replace(step, fixed_reason=reason),)
+
+
+def plan_keys(network: Network, organization: Organization, node: str, secret: str) -> KeysStep:
+    """The step that creates a node's keys before its release. The preset's password protects the account's key."""
+    namespace = namespace_of(network, organization)
+    return KeysStep(
+        id=keys_id(organization.cluster, namespace, node),
+        cluster=organization.cluster,
+        namespace=namespace,
+        organization=organization.name,
+        managed=organization.managed,
+        needs=(namespace_id(organization.cluster, namespace),),
+        estimate=0.1,
+        name=secret,
+        keys=f"{network.platform.type}-node",
+        password=_find_given(network),
+    )
 
 
 def list_variables(network: Network, *containers: str) -> tuple[PasswordVariable, ...]:

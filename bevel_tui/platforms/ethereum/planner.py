@@ -7,25 +7,15 @@ static nodes, the other organizations get copies of the genesis and this list, a
 
 from __future__ import annotations
 
-from abc import ABC, abstractmethod
+from abc import abstractmethod
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Any, ClassVar
 
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import (
-    Ports,
-    domain_of,
-    founder,
-    identify_release,
-    is_joining,
-    namespace_of,
-    place_handoff,
-    place_release,
-)
+from bevel_tui.platforms.common.organizations import domain_of, founder, is_joining, namespace_of, place_handoff
 from bevel_tui.platforms.common.passwords import plan_passwords
-from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.pod_policy import apply_pod_policy
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id
@@ -37,7 +27,7 @@ from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import (
     TESSERA_TABLES,
     THIRD_PARTY_PORT,
 )
-from bevel_tui.platforms.ethereum.names import choose_rpc_access, ethereum_roles, has_tessera, list_managers
+from bevel_tui.platforms.ethereum.names import choose_rpc_access, ethereum_roles, has_tessera, list_managers, releases
 from bevel_tui.platforms.ethereum.patch_names import CERTIFICATE_NAMES, KEYS_ONCE, STOP_SIGNAL
 from bevel_tui.platforms.ethereum.patches import table
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
@@ -51,12 +41,10 @@ from bevel_tui.platforms.ethereum.rpc_interfaces import (
     WS_PORT,
 )
 from bevel_tui.platforms.ethereum.settings import read_settings
-from bevel_tui.platforms.names_and_ports import p2p_ports, releases
-from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.objects import Object
+from bevel_tui.platforms.network_planner import NetworkPlanner
+from bevel_tui.records.network import Organization
 from bevel_tui.records.patches import Row, select_patches
-from bevel_tui.records.pod_behaviour import ChartBehaviour
-from bevel_tui.records.steps import EarlierForm, Endpoint, HandoffStep, ObjectRef, Produced, ReleaseStep, Step, StepNeed
+from bevel_tui.records.steps import EarlierForm, Endpoint, HandoffStep, Produced, ReleaseStep, Step, StepNeed
 
 #: patches of the hook that prepares a node
 _HOOK_PATCHES = frozenset({PEERS_AT_ONCE, KEYS_ONCE})
@@ -78,43 +66,18 @@ class FounderFile:
     file: str
 
 
-@dataclass(frozen=True)
-class EthereumPlanner(ABC):
-    """Plans one network. `ports`: p2p port by (cluster, namespace, release). `past` is None for a new network."""
+class EthereumPlanner(NetworkPlanner):
+    """Plans one network. Its `name` is the prefix of its charts' names."""
 
-    network: Network
-    ports: Ports
-    past: PermanentFacts | None
-
-    #: the platform's name, which is the prefix of its charts' names
-    name: ClassVar[str]
     #: the program's name in texts for users
     title: ClassVar[str]
     node_rows: ClassVar[tuple[Row, ...]]
     genesis_rows: ClassVar[tuple[Row, ...]]
-    version: ClassVar[str]
-    behaviours: ClassVar[Mapping[str, ChartBehaviour]]
-
-    @classmethod
-    def plan(cls, network: Network, ports: Ports | None, past: PermanentFacts | None = None) -> tuple[Step, ...]:
-        """All steps of a network except the gateways'. Raises TypeError for a network of another platform."""
-        if network.platform.type != cls.name:
-            raise TypeError(f"not a network of {cls.name}: {network.platform.type}")
-        planner = cls(network, p2p_ports(network) if ports is None else ports, past)
-        return tuple(step for organization in network.organizations for step in planner.organization(organization))
 
     # ------------------------------------------------------------ differences between the platforms
 
     @abstractmethod
-    def manifests(self, step: ReleaseStep) -> tuple[Object, ...]:
-        """The reduced manifests for a release step."""
-
-    @abstractmethod
-    def account(self) -> str:
-        """The ServiceAccount for all releases of a namespace, with the name in Bevel's sample files."""
-
-    @abstractmethod
-    def genesis_products(self, namespace: str, validators: int) -> tuple[Produced, ...]:
+    def genesis_products(self, organization: Organization, validators: int) -> tuple[Produced, ...]:
         """The objects that the genesis Job writes."""
 
     @abstractmethod
@@ -122,7 +85,7 @@ class EthereumPlanner(ABC):
         """A node's values `image` and `node`, which differ between the platforms' charts."""
 
     @abstractmethod
-    def node_products(self, organization: Organization, release: NamedRelease) -> tuple[Produced, ...]:
+    def node_products(self, organization: Organization, node: str) -> tuple[Produced, ...]:
         """The objects that a node's hook writes, without those of the Jobs for Tessera and TLS."""
 
     @property
@@ -178,16 +141,6 @@ class EthereumPlanner(ABC):
 
     # ------------------------------------------------------------ common values
 
-    @property
-    def founding(self) -> Network:
-        """The network that created the ledger."""
-        return self.network if self.past is None else self.past.founding
-
-    @property
-    def exposed(self) -> bool:
-        """Whether nodes are behind a gateway."""
-        return self.network.gateway.type != "none"
-
     def suffix(self, organization: Organization) -> str:
         """global.proxy.externalUrlSuffix: the domain behind a gateway, or else the cluster's own."""
         domain = domain_of(self.network, organization)
@@ -208,28 +161,19 @@ class EthereumPlanner(ABC):
 
     # ------------------------------------------------------------ steps
 
-    def organization(self, organization: Organization) -> list[Step]:
-        """All steps of an organization, in their order."""
-        network = self.network
-        first_organization = founder(network)
-        handoffs = self.handoffs(first_organization, organization) if is_joining(self.network, organization) else ()
-        genesis, *nodes = releases(network, organization)
+    def plan_organization(self, organization: Organization) -> list[Step]:
+        handoffs = self.handoffs(organization) if is_joining(self.network, organization) else ()
+        genesis, *nodes = releases(self.network, organization)
         first = self.genesis(organization, genesis, handoffs)
-        secrets = (*passwords.plan_secrets(network, organization), *self.token_steps(organization))
-        planned: list[Step] = [
-            release_steps.namespace_step(network, organization),
-            *release_steps.secret_steps(network, organization),
-            *secrets,
-            *handoffs,
-            first,
-        ]
+        secrets = (*passwords.plan_secrets(self.network, organization), *self.token_steps(organization))
+        planned: list[Step] = [*secrets, *handoffs, first]
         previous = first.id
         for node in nodes:
             preparing_steps = self.before(organization, node)
             step = self.node(organization, node, (previous, *(need.id for need in (*preparing_steps, *secrets))))
             planned += [*preparing_steps, step]
             previous = step.id
-        return [*planned, *self.monitoring_steps(organization, planned)]
+        return [*planned, *monitoring.plan_steps(self.network, organization, planned, self.manifests)]
 
     def token_steps(self, organization: Organization) -> tuple[Step, ...]:
         """The Secrets with the token and the certificate for JSON-RPC, if clients need a token."""
@@ -245,43 +189,32 @@ class EthereumPlanner(ABC):
             replace(certificate, certificate_for=f"*.{self.suffix(organization)}"),
         )
 
-    def monitoring_steps(self, organization: Organization, planned: list[Step]) -> tuple[ReleaseStep, ...]:
-        """The release with which Prometheus and Grafana find the organization's nodes, if the preset has it."""
-        if self.network.monitoring is None:
-            return ()
-        nodes = [step for step in planned if isinstance(step, ReleaseStep)]
-        rendered = {step.id: self.manifests(step) for step in nodes}
-        step = monitoring.build_step(self.network, organization, nodes, rendered)
-        return () if step is None else (step,)
-
     def genesis(
         self, organization: Organization, release: NamedRelease, handoffs: tuple[HandoffStep, ...]
     ) -> ReleaseStep:
         """The first release of a namespace. It creates the chain, or installs the founder's files."""
         network = self.network
-        namespace = namespace_of(network, organization)
         password_secrets = () if handoffs else passwords.plan_secrets(network, organization)
         validators = ethereum_roles(network, organization).validators
         values = self.genesis_values(organization, is_copy=bool(handoffs))
-        step = ReleaseStep(
-            **place_release(network, organization, release.name),
+        step = self.start_step(
+            organization,
+            release,
             needs=(
                 *release_steps.first_needs(network, organization),
                 *(need.id for need in (*handoffs, *password_secrets)),
             ),
-            chart=release.chart,
-            chart_version=self.version,
             values=shared_chart_values.with_images(network, values, "bevel-vault-mgmt"),
             files=tuple(h.target_file for h in handoffs if h.target_file),
             patches=select_patches(
                 self.genesis_rows, {**self.list_traits(organization, release), table.FOUNDER: not handoffs}
             ),
-            produces=() if handoffs else self.genesis_products(namespace, validators),
+            produces=() if handoffs else self.genesis_products(organization, validators),
         )
         step = self.adapt_genesis(step)
         if password_secrets:
             step = apply_pod_policy(step, passwords=passwords.list_variables(network, "generate-genesis"))
-        finished = release_steps.finish_step(step, self.manifests(step), self.behaviours[step.chart])
+        finished = self.finish_step(step)
         if handoffs:
             return finished
         # The genesis Job has run already, so a patch of its script is no reason to run it again.
@@ -291,9 +224,7 @@ class EthereumPlanner(ABC):
     def genesis_values(self, organization: Organization, *, is_copy: bool) -> dict[str, object]:
         """The values of the first release. Only the founder's describe the chain."""
         values: dict[str, object] = {
-            "global": shared_chart_values.global_values(
-                self.network, organization, platform=self.name, account=self.account(), first=True
-            ),
+            "global": self.global_values(organization, first=True),
             # genesis, keys and chain data belong together, so all are deleted only with --purge-data
             "settings": {"removeGenesisOnDelete": False, "secondaryGenesis": is_copy},
         }
@@ -305,23 +236,23 @@ class EthereumPlanner(ABC):
             blockchain["accountPassword"] = password
         return {**values, "rawGenesisConfig": {"genesis": self.raw_genesis(), "blockchain": blockchain}}
 
-    def handoffs(self, source: Organization, target: Organization) -> tuple[HandoffStep, ...]:
+    def handoffs(self, target: Organization) -> tuple[HandoffStep, ...]:
         """Copy the founder's files to another organization, after all nodes of the founder have been added to them.
 
         The copies are frozen. Hooks later change the ConfigMaps with these files, and an upgrade would undo their
         changes.
         """
-        network = self.network
+        network, source = self.network, founder(self.network)
         last = releases(network, source)[-1]
         return tuple(
             HandoffStep(
                 id=handoff_id(handed.what, source.name, target.name),
                 **place_handoff(network, source, target),
-                needs=(identify_release(network, source, last.name),),
+                needs=(self.id(source, last.name),),
                 estimate=0.2,
-                source=ObjectRef("v1", "ConfigMap", handed.source, namespace_of(network, source)),
+                source=self.locate(source, "ConfigMap", handed.source),
                 key=handed.key,
-                target_step=identify_release(network, target, releases(network, target)[0].name),
+                target_step=self.id(target, releases(network, target)[0].name),
                 target_file=handed.file,
                 policy="frozen",
             )
@@ -330,27 +261,27 @@ class EthereumPlanner(ABC):
 
     def node(self, organization: Organization, release: NamedRelease, needs: tuple[str, ...]) -> ReleaseStep:
         """A validator or member. Those with Tessera one at a time: its hooks rewrite one ConfigMap without a lock."""
-        network = self.network
-        namespace = namespace_of(network, organization)
-        values = self.node_values(organization, release)
+        network, privacy = self.network, has_tessera(self.network, release)
         names = self.peer_names(organization, release)
-        step = ReleaseStep(
-            **place_release(network, organization, release.name),
+        step = self.start_step(
+            organization,
+            release,
             needs=(*needs, *release_steps.gateway_needs(network, organization.cluster), *(wait.step for wait in names)),
             waits=names,
-            chart=release.chart,
-            chart_version=self.version,
-            values=values,
+            values=self.node_values(organization, release),
             patches=select_patches(self.node_rows, self.list_traits(organization, release)),
-            produces=(*self.node_products(organization, release), *_sub_products(namespace, release.name, values)),
+            produces=(*self.node_products(organization, release.name), *self.tessera_products(organization, release)),
             endpoints=self.endpoints(organization, release),
-            lane=f"{organization.cluster}/{namespace}/tessera-peers" if has_tessera(network, release) else None,
+            lane=f"{organization.cluster}/{namespace_of(network, organization)}/tessera-peers" if privacy else None,
         )
-        if organization.is_closed:
-            step = self.close_node(organization, release, step)
-            return release_steps.finish_step(step, self.manifests(step), self.behaviours[step.chart])
         step = self.adapt_node(release, step)
-        finished = release_steps.finish_step(step, self.manifests(step), self.behaviours[step.chart])
+        if organization.is_closed:
+            charts = (release.chart, "tessera") if privacy else (release.chart,)
+            hooks = [f"{full_name(chart, release.name)}-keygen" for chart in charts]
+            token_for = ("certificates-init",) if privacy and network.vault is not None else ()
+            step = apply_pod_policy(step, token_for=token_for, passwords=passwords.list_variables(network, *hooks))
+            return self.finish_step(step)
+        finished = self.finish_step(step)
         earlier = self.earlier_forms(step.values, finished)
         if not self.exposed:
             return replace(finished, earlier=earlier)
@@ -358,16 +289,19 @@ class EthereumPlanner(ABC):
         impatient = EarlierForm(finished.values, finished.patches, "its routes end every request after 3 seconds")
         return replace(finished, patches=(*finished.patches, ROUTE_TIMEOUT), earlier=(impatient, *earlier))
 
-    def close_node(self, organization: Organization, release: NamedRelease, step: ReleaseStep) -> ReleaseStep:
-        """The node's release with the pod policy of a closed organization."""
-        privacy = has_tessera(self.network, release)
-        charts = (release.chart, "tessera") if privacy else (release.chart,)
-        hooks = [f"{full_name(chart, release.name)}-keygen" for chart in charts]
-        return apply_pod_policy(
-            self.adapt_node(release, step),
-            token_for=("certificates-init",) if privacy and self.network.vault is not None else (),
-            passwords=passwords.list_variables(self.network, *hooks),
-        )
+    def tessera_products(self, organization: Organization, release: NamedRelease) -> list[Produced]:
+        """The objects that the subcharts' Jobs write for a node."""
+        if not has_tessera(self.network, release):
+            return []
+        keys = self.locate(organization, "Secret", f"{full_name('tessera', release.name)}-keys")
+        products = [
+            Produced(keys, ("tm.key", "tm.pub", "tm.password"), ("tm.key", "tm.password"), keep=True),
+            Produced(self.locate(organization, "ConfigMap", "tessera-peers"), ("tesseraPeers",), keep=True),
+        ]
+        if self.holds_tls(organization, release):
+            certificate = self.locate(organization, "Secret", "tls-tls-certs")
+            products.append(Produced(certificate, ("tls.crt", "tls.key"), ("tls.key",)))
+        return products
 
     def earlier_forms(self, values: Mapping[str, Any], step: ReleaseStep) -> tuple[EarlierForm, ...]:
         """The node's release as version 0.1.0 installed it with these `values`, without later patches."""
@@ -408,14 +342,12 @@ class EthereumPlanner(ABC):
         provider = "ambassador" if self.exposed else "none"  # the charts' only switch for public addresses
         proxy: dict[str, object] = {"provider": provider, "externalUrlSuffix": self.suffix(organization)}
         if self.exposed:
-            proxy["p2p"] = self.ports[organization.cluster, namespace_of(network, organization), release.name]
+            proxy["p2p"] = self.find_port(organization, release.name)
             if privacy:
                 proxy["tmport"] = 443
         values: dict[str, Any] = {
-            "global": shared_chart_values.global_values(
-                network, organization, platform=self.name, account=self.account(), proxy=proxy
-            ),
-            "storage": {"size": "2Gi", **shared_chart_values.storage_values(network.cluster(organization.cluster))},
+            "global": self.global_values(organization, proxy),
+            "storage": self.storage_values(organization, size="2Gi"),
             "tessera": {"enabled": privacy},
             "tls": {"enabled": self.holds_tls(organization, release)},
             **self.own_values(organization, release),
@@ -469,68 +401,41 @@ class EthereumPlanner(ABC):
 
     def endpoints(self, organization: Organization, release: NamedRelease) -> tuple[Endpoint, ...]:
         """The endpoints of a node: JSON-RPC and WebSocket with their own hosts, and devp2p with its own port."""
-        network = self.network
-        namespace = namespace_of(network, organization)
-        service = f"{full_name(release.chart, release.name)}.{namespace}"
-        base = identify_release(network, organization, release.name)
-        access = choose_rpc_access(network, organization)
-        p2p = self.ports[organization.cluster, namespace, release.name] if self.exposed else 30303
+        name, suffix, service = release.name, self.suffix(organization), full_name(release.chart, release.name)
+        access = choose_rpc_access(self.network, organization)
 
-        def endpoint(what: str, host_suffix: str, port: int, backend: int, exposed: bool, **kinds: Any) -> Endpoint:
-            host = f"{release.name}{host_suffix}.{self.suffix(organization)}"
-            return Endpoint(
-                id=f"{base}/{what}",
-                cluster=organization.cluster,
-                organization=organization.name,
-                release=release.name,
-                host=host if exposed else f"{service}.svc.cluster.local",
-                port=port if exposed else backend,
-                service=f"{service}:{backend}",
-                exposed=exposed,
-                **kinds,
-            )
+        def describe(what: str, backend: int, port: int, **fields: object) -> Endpoint:
+            published = None if access == "none" else (f"{name}{what}.{suffix}", port)
+            return self.describe_endpoint(organization, name, what, (service, backend), published, **fields)
 
         if access == "token":
-            credentials = {
-                "trust": (ObjectRef("v1", "Secret", TLS_SECRET, namespace), "tls.crt"),
-                "token": (ObjectRef("v1", "Secret", TOKEN_SECRET, namespace), TOKEN_KEY),
-            }
-            rpc = endpoint("rpc", "rpc", 443, TOKEN_PORT, True, protocol="https", probe="json-rpc", **credentials)
-            ws = endpoint("ws", "ws", 443, TOKEN_PORT, True, protocol="wss", probe="ws", **credentials)
+            trust = (self.locate(organization, "Secret", TLS_SECRET), "tls.crt")
+            token = (self.locate(organization, "Secret", TOKEN_SECRET), TOKEN_KEY)
+            rpc = describe("rpc", TOKEN_PORT, 443, protocol="https", probe="json-rpc", trust=trust, token=token)
+            ws = describe("ws", TOKEN_PORT, 443, protocol="wss", probe="ws", trust=trust, token=token)
         else:
-            rpc = endpoint("rpc", "rpc", 80, HTTP_PORT, access == "public", protocol="http", probe="json-rpc")
-            ws = endpoint("ws", "ws", 80, WS_PORT, access == "public", protocol="ws", probe="ws")
+            rpc = describe("rpc", HTTP_PORT, 80, protocol="http", probe="json-rpc")
+            ws = describe("ws", WS_PORT, 80, protocol="ws", probe="ws")
         if organization.is_closed:
-            rpc = replace(rpc, administration=f"{service}:{ADMINISTRATION_PORT}")
-        endpoints = [rpc, ws, endpoint("p2p", "", p2p, 30303, self.exposed, protocol="tcp", probe="tcp")]
-        if has_tessera(network, release):
-            endpoints.append(self.tessera_endpoint(organization, release, base))
-        return tuple(endpoints)
+            namespace = namespace_of(self.network, organization)
+            rpc = replace(rpc, administration=f"{service}.{namespace}:{ADMINISTRATION_PORT}")
+        published = (f"{name}.{suffix}", self.find_port(organization, name)) if self.exposed else None
+        p2p = self.describe_endpoint(organization, name, "p2p", (service, 30303), published)
+        if has_tessera(self.network, release):
+            return rpc, ws, p2p, self.tessera_endpoint(organization, name)
+        return rpc, ws, p2p
 
-    def tessera_endpoint(self, organization: Organization, release: NamedRelease, base: str) -> Endpoint:
-        """The endpoint of a transaction manager. All transaction managers of a namespace use the same certificate
-        from its tls Job."""
-        namespace = namespace_of(self.network, organization)
-        service = f"{full_name('tessera', release.name)}.{namespace}"
-        holder = self.tls_release(organization)
-        port = 443 if self.exposed else 9000
-        secure = holder is not None
-        certificate_names = (f"{holder}.{self.suffix(organization)}",) if holder not in (None, release.name) else ()
-        return Endpoint(
-            id=f"{base}/tessera",
-            cluster=organization.cluster,
-            organization=organization.name,
-            release=release.name,
-            host=f"{release.name}.{self.suffix(organization)}" if self.exposed else f"{service}.svc.cluster.local",
-            port=port,
-            protocol="https" if secure else "tcp",
-            probe="tessera" if secure else "tcp",
-            service=f"{service}:{port}",
-            trust=(ObjectRef("v1", "Secret", "tls-tls-certs", namespace), "tls.crt") if secure else None,
-            exposed=self.exposed,
-            certificate_names=certificate_names,
-            health=f"{service}:{THIRD_PARTY_PORT}",
-        )
+    def tessera_endpoint(self, organization: Organization, release: str) -> Endpoint:
+        """All transaction managers of a namespace use the same certificate from its tls Job."""
+        service, suffix = full_name("tessera", release), self.suffix(organization)
+        port, published = (443, (f"{release}.{suffix}", 443)) if self.exposed else (9000, None)
+        health = f"{service}.{namespace_of(self.network, organization)}:{THIRD_PARTY_PORT}"
+        endpoint = self.describe_endpoint(organization, release, "tessera", (service, port), published, health=health)
+        if (holder := self.tls_release(organization)) is None:
+            return endpoint
+        trust = (self.locate(organization, "Secret", "tls-tls-certs"), "tls.crt")
+        other_names = () if holder == release else (f"{holder}.{suffix}",)
+        return replace(endpoint, protocol="https", probe="tessera", trust=trust, certificate_names=other_names)
 
 
 def _without_resources(values: Mapping[str, Any]) -> Mapping[str, Any]:
@@ -540,18 +445,3 @@ def _without_resources(values: Mapping[str, Any]) -> Mapping[str, Any]:
         return values
     manager = {name: value for name, value in subchart["tessera"].items() if name != "resources"}
     return {**values, "tessera": {**subchart, "tessera": manager}}
-
-
-def _sub_products(namespace: str, release: str, values: Mapping[str, Any]) -> tuple[Produced, ...]:
-    """The objects that the subcharts' Jobs write for a node."""
-    products = []
-    if values["tessera"]["enabled"]:
-        keys = ("tm.key", "tm.pub", "tm.password")
-        secret = ObjectRef("v1", "Secret", f"{full_name('tessera', release)}-keys", namespace)
-        products.append(Produced(secret, keys, ("tm.key", "tm.password"), keep=True))
-        peers = ObjectRef("v1", "ConfigMap", "tessera-peers", namespace)
-        products.append(Produced(peers, ("tesseraPeers",), keep=True))
-    if values["tls"]["enabled"]:
-        secret = ObjectRef("v1", "Secret", "tls-tls-certs", namespace)
-        products.append(Produced(secret, ("tls.crt", "tls.key"), ("tls.key",)))
-    return tuple(products)

@@ -22,9 +22,7 @@ BFT_VALIDATORS = 4
 
 def check_validators(network: Network) -> Iterator[PresetProblem]:
     """The genesis needs a validator of the first organization. Bevel requires at least four for GoQuorum."""
-    platform = network.platform
-    if not isinstance(platform, Besu | Quorum):
-        return
+    platform = read_settings(network)
     first = names.ethereum_roles(network, organizations.founder(network)).validators
     path = ("organizations", 0, platform.type, "validators")
     if first == 0:
@@ -70,8 +68,6 @@ def check_later_validators(network: Network) -> Iterator[PresetProblem]:
 
 def check_nodes(network: Network) -> Iterator[PresetProblem]:
     """Every organization needs a node."""
-    if not isinstance(network.platform, Besu | Quorum):
-        return
     for i, organization in enumerate(network.organizations[1:], start=1):
         roles = names.ethereum_roles(network, organization)
         if roles.members + roles.validators == 0:
@@ -79,13 +75,12 @@ def check_nodes(network: Network) -> Iterator[PresetProblem]:
             yield error("organization-empty", path, f"{organization.name} would have no nodes")
 
 
-def transaction_manager(network: Network) -> Iterator[PresetProblem]:
+def check_transaction_manager(network: Network) -> Iterator[PresetProblem]:
     """Behind Ambassador, a transaction manager needs TLS, and it gets its certificates only from Vault.
 
     The Host of a node rejects plain HTTP. The tls Job creates its Secret, and it needs Vault.
     """
-    platform = network.platform
-    if not isinstance(platform, Besu | Quorum) or platform.transaction_manager == "none":
+    if read_settings(network).transaction_manager == "none":
         return
     if GATEWAYS[network.gateway.type].protocols:
         text = "Tessera needs a gateway that opens a second TLS connection to it; set gateway.type to ambassador"
@@ -101,13 +96,11 @@ def transaction_manager(network: Network) -> Iterator[PresetProblem]:
 
 def check_version(network: Network) -> Iterator[PresetProblem]:
     """The chart must be able to start the nodes. Any tag is allowed, but one that resembles a version may be mistyped."""
-    if isinstance(network.platform, Besu | Quorum):
-        title = "Besu" if isinstance(network.platform, Besu) else "GoQuorum"
-        yield from report_obstacle(network, title, node_versions.find_obstacle_of(network))
-        tag = network.platform.version
-        if re.search(r"[0-9]\.|\.[0-9]", tag) and not re.fullmatch(r"[0-9]+\.[0-9]+\.[0-9]+(-.+)?", tag):
-            message = f"{tag} is not the version of a release of {title}, which consists of three numbers"
-            yield warning("version-unlikely", ("platform", "version"), message)
+    title, tag = "Besu" if isinstance(network.platform, Besu) else "GoQuorum", read_settings(network).version
+    yield from report_obstacle(network, title, node_versions.find_obstacle_of(network))
+    if re.search(r"[0-9]\.|\.[0-9]", tag) and not re.fullmatch(r"[0-9]+\.[0-9]+\.[0-9]+(-.+)?", tag):
+        message = f"{tag} is not the version of a release of {title}, which consists of three numbers"
+        yield warning("version-unlikely", ("platform", "version"), message)
 
 
 def check_certificate_names(network: Network) -> Iterator[PresetProblem]:
@@ -115,7 +108,7 @@ def check_certificate_names(network: Network) -> Iterator[PresetProblem]:
 
     [besu-tlscert-gen and quorum-tlscert-gen, templates/job.yaml]
     """
-    if not isinstance(network.platform, Besu | Quorum) or network.vault is None or network.gateway.type == "none":
+    if network.vault is None or network.gateway.type == "none":
         return
 
     def managers(organization: Organization) -> list[str]:
@@ -129,7 +122,7 @@ RULES = (
     check_validators,
     check_later_validators,
     check_nodes,
-    transaction_manager,
+    check_transaction_manager,
     check_version,
     check_certificate_names,
 )

@@ -141,44 +141,35 @@ def plan_vote(
     )
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ValidatorPlanner:
-    """What Besu and GoQuorum plan differently."""
+def plan_votes(
+    network: Network, past: PermanentFacts, locate_address: Callable[[str, str], tuple[ObjectRef, str]]
+) -> list[Step]:
+    """The votes that make the founder's validators those of the preset, one after the other.
 
-    plan_steps: Callable[[Network, PortMap], Sequence[Step]]
-    #: (namespace, node) -> the object and key with the node's address
-    locate_address: Callable[[str, str], tuple[ObjectRef, str]]
-    #: (network, founder, node) -> the step that makes the keys of a later validator; None if its chart makes them
-    plan_keys: Callable[[Network, Organization, str], Step] | None = None
-
-
-def plan_with_votes(planner: ValidatorPlanner, network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
-    """All steps of a network with that past, except the gateways'. `ports`: p2p port by (cluster, namespace,
-    release)."""
+    `locate_address` takes a namespace and a node, and returns the object and key with the node's address.
+    """
     first = founder(network)
     founding_count, wanted_count = validators_of(past.founding), validators_of(network)
-    names = validator_names(network, max(founding_count, wanted_count, most_validators(past)))
-    steps = _add_keys(planner, network, names[founding_count:], plan_with_first_genesis(planner, network, past, ports))
-    previous: tuple[str, ...] = ()
+    names = name_validators(network, max(founding_count, wanted_count, most_validators(past)))
+    votes: list[Step] = []
     for index in range(min(founding_count, wanted_count), len(names)):
         joins = index < wanted_count
-        candidate = Candidate(names[index], joins, planner.locate_address(namespace_of(network, first), names[index]))
+        candidate = Candidate(names[index], joins, locate_address(namespace_of(network, first), names[index]))
         voters = names[: min(index, wanted_count)]
-        last = names[index] if joins else voters[-1]
-        steps.append(plan_vote(network, first, candidate, voters, (identify_release(network, first, last), *previous)))
-        previous = (steps[-1].id,)
-    return steps
+        last = identify_release(network, first, names[index] if joins else voters[-1])
+        votes.append(plan_vote(network, first, candidate, voters, (last, votes[-1].id) if votes else (last,)))
+    return votes
 
 
 def plan_with_first_genesis(
-    planner: ValidatorPlanner, network: Network, past: PermanentFacts, ports: PortMap
+    plan_steps: Callable[[Network, PortMap], Sequence[Step]], network: Network, past: PermanentFacts, ports: PortMap
 ) -> list[Step]:
-    """The same steps without votes. The genesis release keeps the validators with which it was installed."""
+    """The result of `plan_steps`, in which the genesis release keeps the validators with which it was installed."""
     first = founder(network)
     genesis = identify_release(network, first, releases(network, first)[0].name)
     founded = with_validators(network, validators_of(past.founding))
-    original = next(step for step in planner.plan_steps(founded, {**p2p_ports(founded), **ports}) if step.id == genesis)
-    return [original if step.id == genesis else step for step in planner.plan_steps(network, ports)]
+    original = next(step for step in plan_steps(founded, {**p2p_ports(founded), **ports}) if step.id == genesis)
+    return [original if step.id == genesis else step for step in plan_steps(network, ports)]
 
 
 def with_validators(network: Network, count: int) -> Network:
@@ -189,26 +180,7 @@ def with_validators(network: Network, count: int) -> Network:
     return network.model_copy(update={"organizations": (changed_founder, *network.organizations[1:])})
 
 
-def _add_keys(planner: ValidatorPlanner, network: Network, later: Sequence[str], steps: Sequence[Step]) -> list[Step]:
-    """The steps with those that create the keys of the founder's `later` validators, if their chart does not."""
-    first = founder(network)
-    namespace = namespace_of(network, first)
-    planned: list[Step] = []
-    for step in steps:
-        if (
-            planner.plan_keys
-            and isinstance(step, ReleaseStep)
-            and step.namespace == namespace
-            and step.release in later
-        ):
-            keys = planner.plan_keys(network, first, step.release)
-            planned += [keys, replace(step, needs=(*step.needs, keys.id))]
-        else:
-            planned.append(step)
-    return planned
-
-
-def validator_names(network: Network, count: int) -> list[str]:
+def name_validators(network: Network, count: int) -> list[str]:
     """The names of the founder's validators, by index."""
     largest = with_validators(network, count)
     return [r.name for r in releases(largest, founder(largest)) if r.role == "validator"]

@@ -7,7 +7,7 @@ import json
 from bevel_tui.platforms.common.checks import Checks
 from bevel_tui.platforms.common.exposure import find_secret_readers
 from bevel_tui.platforms.indy import pool_agreement
-from bevel_tui.platforms.indy.node_addresses import CLIENTS
+from bevel_tui.platforms.indy.names import CLIENTS
 from bevel_tui.platforms.indy.probes import pool_member, zmq_greeting
 from bevel_tui.platforms.indy.transaction import prove
 from bevel_tui.reachability.ledger_questions import ProtocolProbe

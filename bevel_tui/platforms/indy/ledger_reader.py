@@ -11,7 +11,7 @@ from bevel_tui.platforms.common.access.ledger_access import LedgerAccess, NodeAc
 from bevel_tui.platforms.indy.checks import public_key
 from bevel_tui.platforms.indy.ledger_transactions import LEDGERS, list_validators, read_entry, read_size
 from bevel_tui.platforms.indy.members import STEWARDS
-from bevel_tui.platforms.indy.node_addresses import CLIENTS
+from bevel_tui.platforms.indy.names import CLIENTS
 from bevel_tui.platforms.indy.probes import send_request
 from bevel_tui.reachability.joined_streams import join_streams
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult

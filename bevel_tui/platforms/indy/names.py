@@ -10,6 +10,9 @@ from bevel_tui.platforms.common.shared_names import STATEFUL_SET, with_preserved
 from bevel_tui.platforms.indy.settings import IndyRoles
 from bevel_tui.records.network import Network, Organization
 
+#: `Endpoint.probe` for the client ports
+CLIENTS = "indy-client"
+
 
 def indy_roles(organization: Organization) -> IndyRoles:
     """The organization's Indy identities, with the model's defaults for missing values."""

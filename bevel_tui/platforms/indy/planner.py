@@ -7,8 +7,8 @@ to the other organizations, and all stewards form the pool. Finally, trustees re
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
 from functools import cached_property
 from typing import Any
 
@@ -20,32 +20,24 @@ from bevel_tui.platforms.common.container_changes import (
     upgrade_containers,
 )
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import (
-    Ports,
-    founder,
-    identify_release,
-    is_joining,
-    name_account,
-    namespace_of,
-    place_handoff,
-    place_release,
-)
+from bevel_tui.platforms.common.organizations import founder, is_joining, place_handoff
 from bevel_tui.platforms.common.pod_policy import apply_pod_policy
-from bevel_tui.platforms.common.step_ids import handoff_id
+from bevel_tui.platforms.common.step_ids import address_step_id, handoff_id
 from bevel_tui.platforms.indy import expected_objects
 from bevel_tui.platforms.indy.expected_objects import GENESIS, KEYS_OF_ONE_RUN, REGISTERED_ONCE
-from bevel_tui.platforms.indy.expected_pods import BEHAVIOURS, VERSION
-from bevel_tui.platforms.indy.names import indy_roles, releases, trustee_of
-from bevel_tui.platforms.indy.node_addresses import StewardAddresses
+from bevel_tui.platforms.indy.expected_pods import BEHAVIOURS
+from bevel_tui.platforms.indy.names import CLIENTS, indy_roles, releases, trustee_of
 from bevel_tui.platforms.indy.patches import table
-from bevel_tui.platforms.names_and_ports import p2p_ports
-from bevel_tui.records.network import Network, Organization
+from bevel_tui.platforms.network_planner import NetworkPlanner
+from bevel_tui.records.network import Organization
 from bevel_tui.records.patches import select_patches
 from bevel_tui.records.steps import (
+    ClusterFact,
     EarlierForm,
+    Endpoint,
     HandoffStep,
-    ObjectRef,
     Produced,
+    Recorded,
     ReleaseStep,
     Step,
 )
@@ -61,6 +53,8 @@ _KEY_CONTAINERS = {
 }
 
 IMAGES = "ghcr.io/hyperledger"
+#: ports of a node inside its cluster, as in the charts' samples for Ambassador
+_INNER_PORTS = {"node": 9711, "client": 9712}
 
 #: public keys of an identity: chart file -> (suffix of the Secret's name, member of its JSON value)
 IDENTITY_FILES = {"did": ("identity-public", "did"), "verkey": ("node-public-verif-keys", "verification-key")}
@@ -83,31 +77,15 @@ PRIVATE_SECRETS = (
 )
 
 
-def steps(network: Network, ports: Ports | None = None) -> tuple[Step, ...]:
-    """All steps of an Indy network except the gateways'. `ports`: first p2p port by (cluster, namespace, release)."""
-    return grown_steps(network, network, ports)
+class _IndyPlanner(NetworkPlanner):
+    """Stewards of organizations that came after the genesis join with transactions."""
 
+    name = "indy"
+    behaviours = BEHAVIOURS
+    manifests = staticmethod(expected_objects.manifests)
 
-def grown_steps(network: Network, founding: Network, ports: Ports | None = None) -> tuple[Step, ...]:
-    """All steps for a pool whose genesis was created for `founding`. Stewards of later organizations join with
-    transactions."""
-    founders = frozenset(organization.name for organization in founding.organizations)
-    planner = _IndyPlanner(network, p2p_ports(network) if ports is None else ports, founders)
-    return tuple(step for organization in network.organizations for step in planner.organization(organization))
-
-
-@dataclass(frozen=True)
-class _IndyPlanner:
-    """Plans one network. `founders` are the organizations in the genesis."""
-
-    network: Network
-    ports: Ports
-    founders: frozenset[str]
-
-    def organization(self, organization: Organization) -> Iterator[Step]:
+    def plan_organization(self, organization: Organization) -> Iterator[Step]:
         network = self.network
-        yield release_steps.namespace_step(network, organization)
-        yield from release_steps.secret_steps(network, organization)
         for release in self.named[organization.name]:
             match release.role:
                 case "keys":
@@ -133,10 +111,6 @@ class _IndyPlanner:
         """The releases of every organization, by its name."""
         return {o.name: releases(self.network, o) for o in self.network.organizations}
 
-    @cached_property
-    def places(self) -> StewardAddresses:
-        return StewardAddresses(self.network, self.ports)
-
     def stewards(self, organization: Organization) -> tuple[str, ...]:
         """The identities of an organization's stewards, which are also the names of their releases."""
         return tuple(r.name for r in self.named[organization.name] if r.role == "steward")
@@ -151,7 +125,7 @@ class _IndyPlanner:
 
     def in_genesis(self, organization: Organization) -> bool:
         """Whether the genesis contains an organization's identities."""
-        return organization.name in self.founders
+        return any(member.name == organization.name for member in self.founding.organizations)
 
     @cached_property
     def first_stewards(self) -> tuple[str, ...]:
@@ -163,9 +137,6 @@ class _IndyPlanner:
         """The steps of all stewards."""
         return tuple(self.id(o, name) for o in self.network.organizations for name in self.stewards(o))
 
-    def id(self, organization: Organization, release: str) -> str:
-        return identify_release(self.network, organization, release)
-
     def of_role(self, organization: Organization, role: str) -> str:
         """The step of an organization's only release of a role."""
         return self.id(organization, next(r.name for r in self.named[organization.name] if r.role == role))
@@ -175,17 +146,10 @@ class _IndyPlanner:
     ) -> ReleaseStep:
         traits = {table.FOUNDER: organization.name == founder(self.network).name}
         patches = select_patches(table.BY_CHART.get(release.chart, ()), traits)
-        step = ReleaseStep(
-            **place_release(self.network, organization, release.name),
-            chart=release.chart,
-            chart_version=VERSION,
-            values=shared_chart_values.with_images(
-                self.network, values, *(("bevel-vault-mgmt",) if release.role == "keys" else ())
-            ),
-            patches=(*patches, *release_steps.common_patches(self.network)),
-            **more,
-        )
-        finished = release_steps.finish_step(step, manifests(step), BEHAVIOURS[step.chart])
+        patches += release_steps.common_patches(self.network)
+        sub_charts = ("bevel-vault-mgmt",) if release.role == "keys" else ()
+        values = shared_chart_values.with_images(self.network, values, *sub_charts)
+        finished = self.finish_step(self.start_step(organization, release, values=values, patches=patches, **more))
         if _LATER_PATCHES.intersection(finished.patches):
             # a Job that has run already needs no upgrade for a patch of its script
             earlier_patches = tuple(patch for patch in finished.patches if patch not in _LATER_PATCHES)
@@ -193,13 +157,6 @@ class _IndyPlanner:
         if release.role == "keys" and self.network.has_current_defaults:
             return upgrade_containers(finished, _KEY_CONTAINERS, table.WITH_CONTAINERS[release.chart])
         return finished
-
-    def global_values(
-        self, organization: Organization, proxy: Mapping[str, object] | None = None, *, first: bool = False
-    ) -> dict[str, object]:
-        return shared_chart_values.global_values(
-            self.network, organization, platform="indy", account=name_account(self.network), proxy=proxy, first=first
-        )
 
     # ------------------------------------------------------------ keys
 
@@ -217,7 +174,6 @@ class _IndyPlanner:
             "stewards": list(stewards),
         }
         everyone = [identity for identity in (trustee, endorser, *stewards) if identity]
-        namespace = namespace_of(self.network, organization)
         return self.release(
             organization,
             release,
@@ -228,8 +184,14 @@ class _IndyPlanner:
                 "settings": {"removeKeysOnDelete": False, "identities": identities},
             },
             needs=release_steps.first_needs(self.network, organization),
-            produces=tuple(product for identity in everyone for product in _key_products(namespace, identity)),
+            produces=tuple(product for identity in everyone for product in self.key_products(organization, identity)),
         )
+
+    def key_products(self, organization: Organization, identity: str) -> Iterator[Produced]:
+        """The Secrets of an identity, each either public or private. They are kept as long as the ledger."""
+        for suffix in (*PUBLIC_SECRETS, *PRIVATE_SECRETS):
+            private = ("value",) if suffix in PRIVATE_SECRETS else ()
+            yield Produced(self.locate(organization, "Secret", f"{identity}-{suffix}"), ("value",), private, keep=True)
 
     # ------------------------------------------------------------ genesis
 
@@ -250,14 +212,13 @@ class _IndyPlanner:
         release: str,
     ) -> Iterator[HandoffStep]:
         """One handoff for each chart file. It copies one member of a Secret that contains only public keys."""
-        namespace = namespace_of(self.network, source)
         for file, (secret, member) in files.items():
             yield HandoffStep(
                 id=handoff_id(f"{identity}-{file}", source.name, release if release != "genesis" else target.name),
                 **place_handoff(self.network, source, target),
                 needs=(self.of_role(source, "keys"),),
                 estimate=0.1,
-                source=ObjectRef("v1", "Secret", f"{identity}-{secret}", namespace),
+                source=self.locate(source, "Secret", f"{identity}-{secret}"),
                 key="value",
                 member=member,
                 target_step=self.id(target, release),
@@ -268,14 +229,13 @@ class _IndyPlanner:
     def genesis_handoffs(self, target: Organization, release: NamedRelease) -> tuple[HandoffStep, ...]:
         """Copy the founder's genesis to another organization. They are frozen, because a genesis never changes."""
         source = founder(self.network)
-        namespace = namespace_of(self.network, source)
         return tuple(
             HandoffStep(
                 id=handoff_id(key.replace("_", "-"), source.name, target.name),
                 **place_handoff(self.network, source, target),
                 needs=(self.of_role(source, "genesis"),),
                 estimate=0.1,
-                source=ObjectRef("v1", "ConfigMap", name, namespace),
+                source=self.locate(source, "ConfigMap", name),
                 key=key,
                 target_step=self.id(target, release.name),
                 target_file=f"files/{key}.json",
@@ -289,7 +249,6 @@ class _IndyPlanner:
     ) -> ReleaseStep:
         network = self.network
         primary = organization.name == founder(network).name
-        namespace = namespace_of(network, organization)
         settings: dict[str, object] = {
             # kept with the keys; a later genesis Job accepts it (GENESIS_ONCE)
             "removeGenesisOnDelete": False,
@@ -299,9 +258,9 @@ class _IndyPlanner:
         if primary:
             founders = [owner for owner in network.organizations if self.in_genesis(owner)]
             settings["trustees"] = [self.trustee(owner) for owner in founders if indy_roles(owner).trustee]
-            needs += self.places.address_needs(founders)
+            needs += self.address_needs(founders)
             for name, key in GENESIS.items():
-                products.append(Produced(ObjectRef("v1", "ConfigMap", name, namespace), (key,), keep=True))
+                products.append(Produced(self.locate(organization, "ConfigMap", name), (key,), keep=True))
         return self.release(
             organization,
             release,
@@ -318,9 +277,9 @@ class _IndyPlanner:
             "stewards": [
                 {
                     "name": name,
-                    "publicIp": self.places.public_ip(steward),
-                    "nodePort": self.places.outer_ports(steward, name)[0],
-                    "clientPort": self.places.outer_ports(steward, name)[1],
+                    "publicIp": self.public_ip(steward),
+                    "nodePort": self.find_port(steward, name),
+                    "clientPort": self.find_port(steward, name) + 1,
                 }
                 for steward in self.vouched.get(organization.name, ())
                 if self.in_genesis(steward)
@@ -332,29 +291,22 @@ class _IndyPlanner:
 
     def steward(self, organization: Organization, release: NamedRelease) -> ReleaseStep:
         network, founder = self.network, self.in_genesis(organization)
-        cluster = network.cluster(organization.cluster)
         everything = self.global_values(organization, proxy={"provider": network.gateway.type})
-        inner = self.places.inner_ports(organization, release.name)
-        outer = self.places.outer_ports(organization, release.name)
         sides = {
-            side: {"publicIp": self.places.public_ip(organization), "port": port, "externalPort": external}
-            for side, port, external in zip(("node", "client"), inner, outer, strict=True)
+            side: {"publicIp": self.public_ip(organization), "port": inner, "externalPort": outer}
+            for side, inner, outer in self.list_ports(organization, release.name)
         }
+        image = {"repository": f"{IMAGES}/bevel-indy-node", "tag": network.platform.read_version()}
         step = self.release(
             organization,
             release,
             {
                 # the node reads its keys from Secrets in both vault modes
                 "global": {key: value for key, value in everything.items() if key != "vault"},
-                "storage": {"keys": "512Mi", "data": "4Gi", **shared_chart_values.storage_values(cluster)},
-                "image": {
-                    "indyNode": {
-                        "repository": f"{IMAGES}/bevel-indy-node",
-                        "tag": self.network.platform.read_version(),
-                    },
-                },
+                "storage": self.storage_values(organization, keys="512Mi", data="4Gi"),
+                "image": {"indyNode": image},
                 "settings": {
-                    "serviceType": "NodePort" if network.gateway.type == "none" else "ClusterIP",
+                    "serviceType": "ClusterIP" if self.exposed else "NodePort",
                     **({} if founder else {"addOrg": True}),
                     **sides,
                 },
@@ -364,7 +316,7 @@ class _IndyPlanner:
                 *release_steps.gateway_needs(network, organization.cluster),
                 *(() if founder else self.joining_needs(organization, release)),
             ),
-            endpoints=self.places.endpoints(organization, release, recorded=founder),
+            endpoints=tuple(self.endpoints(organization, release.name)),
         )
         return apply_pod_policy(step, token_for=("format-certs",)) if organization.is_closed else step
 
@@ -372,7 +324,53 @@ class _IndyPlanner:
         """A steward outside the genesis adds its node itself, so it must be registered, and its address must be
         known."""
         registered = self.id(trustee_of(self.network, organization), f"{release.name}-id")
-        return (registered, *self.places.address_needs([organization]))
+        return (registered, *self.address_needs([organization]))
+
+    # ------------------------------------------------------------ addresses: no host names, and two ports for each steward
+
+    def public_ip(self, organization: Organization) -> str | ClusterFact:
+        """The IP address of an organization's stewards: from the preset, or else a fact that its cluster provides."""
+        fact = ClusterFact("gateway-address" if self.exposed else "node-address", cluster=organization.cluster)
+        return self.network.cluster(organization.cluster).public_ip or fact
+
+    def address_needs(self, organizations: Iterable[Organization]) -> tuple[str, ...]:
+        """The steps that find the addresses of the gateways in front of these organizations' stewards."""
+        if not self.exposed:
+            return ()
+        clusters = (self.network.cluster(o.cluster) for o in organizations if indy_roles(o).stewards)
+        return tuple(dict.fromkeys(address_step_id(c.name) for c in clusters if c.public_ip is None))
+
+    def list_ports(self, organization: Organization, steward: str) -> Iterator[tuple[str, int, int]]:
+        """For other nodes and for clients: the side, the Service's port, and the port at the gateway or at the cluster's nodes.
+
+        Without a gateway, both ports are equal (README, values/noproxy-and-novault).
+        """
+        for outer, (side, inner) in enumerate(_INNER_PORTS.items(), self.find_port(organization, steward)):
+            yield side, inner if self.exposed else outer, outer
+
+    def endpoints(self, organization: Organization, steward: str) -> Iterator[Endpoint]:
+        """The two raw TCP endpoints of a steward. One that the genesis does not name has its key only in its own Secret."""
+        genesis, is_recorded = (
+            (self.locate(organization, "ConfigMap", "ptg"), GENESIS["ptg"]),
+            self.in_genesis(organization),
+        )
+        key = (
+            genesis
+            if is_recorded
+            else (self.locate(organization, "Secret", f"{steward}-node-public-verif-keys"), "value")
+        )
+        ip = self.public_ip(organization)
+        host = ip if isinstance(ip, str) else f"<{'gateway' if self.exposed else 'a node'} of {organization.cluster}>"
+        for side, inner, outer in self.list_ports(organization, steward):
+            recorded = Recorded(*genesis, steward, "txn.data.data.alias", f"txn.data.data.{side}_ip")
+            yield replace(
+                self.describe_endpoint(organization, steward, side, (steward, inner), (host, outer)),
+                probe=CLIENTS if side == "client" else "zmq",
+                trust=key if side == "client" else None,
+                address=None if isinstance(ip, str) else ip,
+                recorded=recorded if is_recorded else None,
+                node_port=not self.exposed,
+            )
 
     # ------------------------------------------------------------ endorsers and later stewards
 
@@ -400,12 +398,7 @@ class _IndyPlanner:
         )
 
 
-def _key_products(namespace: str, identity: str) -> Iterator[Produced]:
-    """The Secrets of an identity, each either public or private. They are kept as long as the ledger."""
-    for suffix in PUBLIC_SECRETS:
-        yield Produced(ObjectRef("v1", "Secret", f"{identity}-{suffix}", namespace), ("value",), keep=True)
-    for suffix in PRIVATE_SECRETS:
-        yield Produced(ObjectRef("v1", "Secret", f"{identity}-{suffix}", namespace), ("value",), ("value",), keep=True)
+steps = _IndyPlanner.plan
 
 
 def _list_files(handoffs: tuple[HandoffStep, ...]) -> tuple[str, ...]:

@@ -8,7 +8,6 @@ from collections.abc import Iterator
 from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.common import organizations
 from bevel_tui.platforms.indy import names as indy
-from bevel_tui.platforms.indy.settings import Indy
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import PresetProblem, error, warning
 
@@ -26,7 +25,7 @@ FORBIDDEN = re.compile(r"\b(?:SELECT|INSERT|UPDATE|DELETE|DROP|UNION|CREATE|ALTE
 def check_trustees(network: Network) -> Iterator[PresetProblem]:
     """The first organization needs a trustee for the genesis. The preset's model allows only one for each
     organization."""
-    if isinstance(network.platform, Indy) and not indy.indy_roles(organizations.founder(network)).trustee:
+    if not indy.indy_roles(organizations.founder(network)).trustee:
         yield error(
             "trustee-missing",
             ("organizations", 0, "indy", "trustee"),
@@ -38,8 +37,6 @@ def check_trustees(network: Network) -> Iterator[PresetProblem]:
 def check_stewards(network: Network) -> Iterator[PresetProblem]:
     """All organizations together need at least four stewards, which is Bevel's minimum. Each organization needs an
     identity."""
-    if not isinstance(network.platform, Indy):
-        return
     count = sum(indy.indy_roles(o).stewards for o in network.organizations)
     if count < LEAST_STEWARDS:
         yield error(
@@ -59,8 +56,6 @@ def check_stewards(network: Network) -> Iterator[PresetProblem]:
 
 def check_names(network: Network) -> Iterator[PresetProblem]:
     """Names must not contain words of SQL. The key generator refuses them, so the keys Job would always fail."""
-    if not isinstance(network.platform, Indy):
-        return
     for i, organization in enumerate(network.organizations):
         match = FORBIDDEN.search(f"{organization.name}-steward")
         if match:

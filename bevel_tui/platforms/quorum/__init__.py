@@ -5,10 +5,8 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 
-from bevel_tui.platforms.common.platform import Platform
-from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum, QuorumRoles
-from bevel_tui.platforms.ethereum.services import list_services
+from bevel_tui.platforms.ethereum.shared_record import MODULES, NODE_VOLUMES, ONLY_IN_NODE_VOLUMES, describe_platform
 
 #: in KiB [quorum: params/config.go, IsValid]
 _CODE_SIZE = range(24, 129)
@@ -25,55 +23,33 @@ def _refuse_genesis(data: Mapping[str, str]) -> str | None:
     return f"its maximum code size is {wrong[0]}, but GoQuorum accepts only values from 24 to 128" if wrong else None
 
 
-PLATFORM = Platform(
+PLATFORM = describe_platform(
     name="quorum",
     title="GoQuorum",
     purpose="Ethereum with private transactions",
     sentence="Ethereum with private transactions, which only chosen members can read.",
     needs="at least four validators in the founding organization, one member node per organization",
-    tried_on="real nodes and gateways",
     maintenance="archived in June 2026, like Tessera",
     settings=Quorum,
     roles=QuorumRoles,
     roles_field="quorum",
     roles_description="The organization's nodes in a GoQuorum network.",
     namespace_suffix="quo",
-    list_services=list_services,
     proposed_nodes=lambda index, count: {"validators": 0 if index else 4, "members": 1},
     requests={"quorum-node": {"tessera": (50, 10**9), "": (100, 10**9)}},
-    only_in_volumes={"quorum-node": {"tessera": "private payloads that no other participant has"}},
+    only_in_volumes={"quorum-node": ONLY_IN_NODE_VOLUMES},
     genesis_refusal=_refuse_genesis,
-    volumes={
-        "quorum-node": (
-            VolumeSize("storage.size", "ledger"),
-            VolumeSize("tessera.storage.size", "fixed", "transaction-manager"),
-            VolumeSize("tessera.storage.dbSize", "database", "transaction-manager"),
-        ),
-    },
+    volumes={"quorum-node": NODE_VOLUMES},
     modules={
-        "names": "bevel_tui.platforms.quorum.names",
+        **MODULES,
         "adoption": "bevel_tui.platforms.quorum.adoption",
         "rules": "bevel_tui.platforms.quorum.rules",
         "change_rules": "bevel_tui.platforms.ethereum.change_rules",
         "keys": "bevel_tui.platforms.quorum.keys",
-        "connection": "bevel_tui.platforms.ethereum.connection",
         "planner": "bevel_tui.platforms.quorum.planner",
         "history": "bevel_tui.platforms.ethereum.history",
-        "members": "bevel_tui.platforms.ethereum.members",
-        "member_reader": "bevel_tui.platforms.ethereum.member_reader",
         "changes": "bevel_tui.platforms.quorum.network_changes",
-        "early_starts": "bevel_tui.platforms.ethereum.early_starts",
-        "certificates": "bevel_tui.platforms.ethereum.certificates",
-        "checks": "bevel_tui.platforms.ethereum.checks",
-        "contracts": "bevel_tui.platforms.ethereum.contracts.commands",
-        "ledger_reader": "bevel_tui.platforms.ethereum.ledger.ledger_reader",
-        "bevel_yaml": "bevel_tui.platforms.ethereum.bevel_yaml",
     },
     rewritten_config_maps=("quorum-peers",),  # [quorum-node/templates/node-hooks-pre-install.yaml]
-    steady_blocks=True,
-    shell_question=("eth_blockNumber", "[]"),
-    narrows_rpc=True,
-    protocols=frozenset({"tcp", "http", "https", "ws", "wss"}),
-    keeps_ports=True,
     ports_per_chart={"quorum-node": 1},
 )

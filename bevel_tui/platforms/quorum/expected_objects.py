@@ -17,15 +17,13 @@ from bevel_tui.platforms.ethereum.expected.expected_objects import (
     enode_address,
     tessera_name,
 )
-from bevel_tui.platforms.ethereum.expected.expected_pods import VERSION, charts
+from bevel_tui.platforms.ethereum.expected.expected_pods import charts
 from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import tessera, tls
 from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING
 from bevel_tui.platforms.ethereum.rpc_interfaces import LOCKED_ACCOUNT
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour, ChartFile
 from bevel_tui.records.steps import ReleaseStep
-
-__all__ = ["BEHAVIOURS", "VERSION"]
 
 BEHAVIOURS: dict[str, ChartBehaviour] = charts("quorum", container=r"quorum-node-.+-quorum", node_program="quorum-node")
 

@@ -2,28 +2,37 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from bevel_tui.platforms.common.naming import PortMap
-from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.organizations import founder, identify_release, namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.step_ids import secret_id
-from bevel_tui.platforms.ethereum.validator_votes import ValidatorPlanner, plan_with_votes
+from bevel_tui.platforms.ethereum.history import validators_of
+from bevel_tui.platforms.ethereum.passwords import plan_keys
+from bevel_tui.platforms.ethereum.validator_votes import name_validators, plan_votes, plan_with_first_genesis
 from bevel_tui.platforms.quorum import planner
 from bevel_tui.platforms.quorum.expected_objects import keys_name
-from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.network import Network
 from bevel_tui.records.steps import ObjectRef, Step
 
 
 def steps(network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
     """All steps of a network with that past, except the gateways'."""
-    validators = ValidatorPlanner(plan_steps=planner.steps, locate_address=_locate_address, plan_keys=_plan_keys)
-    return plan_with_votes(validators, network, past, ports)
+    first, founding_count = founder(network), validators_of(past.founding)
+    namespace = namespace_of(network, first)
+    later_nodes = name_validators(network, validators_of(network))[founding_count:]
+    nodes_by_step = {identify_release(network, first, node): node for node in later_nodes}
+    planned: list[Step] = []
+    for step in plan_with_first_genesis(planner.steps, network, past, ports):
+        if node := nodes_by_step.get(step.id):
+            keys = plan_keys(network, first, node, keys_name(node, namespace))
+            keys = replace(keys, id=secret_id(first.cluster, namespace, keys.name))
+            planned += [keys, replace(step, needs=(*step.needs, keys.id))]
+        else:
+            planned.append(step)
+    return planned + plan_votes(network, past, _locate_address)
 
 
 def _locate_address(namespace: str, node: str) -> tuple[ObjectRef, str]:
     return ObjectRef("v1", "Secret", keys_name(node, namespace), namespace), "address"
-
-
-def _plan_keys(network: Network, organization: Organization, node: str) -> Step:
-    namespace = namespace_of(network, organization)
-    step_id = secret_id(organization.cluster, namespace, keys_name(node, namespace))
-    return planner.keys_step(network, organization, node, step_id)

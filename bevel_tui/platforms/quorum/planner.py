@@ -7,32 +7,20 @@ from __future__ import annotations
 
 from typing import cast
 
-from bevel_tui.platforms.common import release_steps
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import Ports, is_joining, namespace_of
-from bevel_tui.platforms.common.step_ids import keys_id, namespace_id
+from bevel_tui.platforms.common.organizations import is_joining, namespace_of
 from bevel_tui.platforms.ethereum import monitoring, passwords
 from bevel_tui.platforms.ethereum.expected.expected_objects import QUORUM_KEYS
-from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING
 from bevel_tui.platforms.ethereum.planner import EthereumPlanner
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.rpc_interfaces import QUORUM_PUBLIC_APIS
-from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.platforms.quorum import expected_objects
-from bevel_tui.platforms.quorum.expected_objects import (
-    BEHAVIOURS,
-    GENESIS_FUNCTION,
-    VERSION,
-    keys_name,
-)
-from bevel_tui.platforms.quorum.keys import KIND
+from bevel_tui.platforms.quorum.expected_objects import BEHAVIOURS, GENESIS_FUNCTION, keys_name
 from bevel_tui.platforms.quorum.patches.table import GENESIS_ROWS, NODE_ROWS
-from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.network import Organization
 from bevel_tui.records.objects import Object
-from bevel_tui.records.steps import KeysStep, ObjectRef, Produced, ReleaseStep, Step
-
-__all__ = ["DROP_WS_MAPPING", "behaviours", "manifests", "steps"]
+from bevel_tui.records.steps import Produced, ReleaseStep, Step
 
 behaviours = {**BEHAVIOURS, monitoring.QUORUM.chart: monitoring_chart.BEHAVIOUR}
 
@@ -45,23 +33,6 @@ TLS_NAME = "tls"
 PRIVATE_NODE_KEYS = ("nodekey", "accountPrivateKey", "accountPassword", "accountKeystore")
 
 
-def keys_step(network: Network, organization: Organization, node: str, step_id: str) -> KeysStep:
-    """Create the keys of a node outside the genesis, because its hook would create empty ones."""
-    namespace = namespace_of(network, organization)
-    return KeysStep(
-        id=step_id,
-        cluster=organization.cluster,
-        namespace=namespace,
-        organization=organization.name,
-        managed=organization.managed,
-        needs=(namespace_id(organization.cluster, namespace),),
-        estimate=0.1,
-        name=keys_name(node, namespace),
-        keys=KIND,
-        password=release_steps.unquoted_reference(read_settings(network).account_password),
-    )
-
-
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """The reduced manifests for a release step. Raises KeyError for a chart of another platform."""
     if step.chart in monitoring.PROGRAMS:
@@ -69,39 +40,23 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     return expected_objects.manifests(step)
 
 
-def steps(network: Network, ports: Ports | None = None) -> tuple[Step, ...]:
-    """All steps of a GoQuorum network except the gateways'. `ports`: p2p port by (cluster, namespace, release)."""
-    return _QuorumPlanner.plan(network, ports)
-
-
 class _QuorumPlanner(EthereumPlanner):
     name = "quorum"
     title = "GoQuorum"
     node_rows = NODE_ROWS
     genesis_rows = GENESIS_ROWS
-    version = VERSION
     behaviours = BEHAVIOURS
-
-    @property
-    def quorum(self) -> Quorum:
-        return cast("Quorum", self.network.platform)
-
-    def manifests(self, step: ReleaseStep) -> tuple[Object, ...]:
-        return manifests(step)
-
-    def account(self) -> str:
-        return "vault-auth"
+    manifests = staticmethod(expected_objects.manifests)
+    account = "vault-auth"
 
     def raw_genesis(self) -> dict[str, object]:
         return {**super().raw_genesis(), "contractSizeLimit": CONTRACT_SIZE}
 
-    def genesis_products(self, namespace: str, validators: int) -> tuple[Produced, ...]:
+    def genesis_products(self, organization: Organization, validators: int) -> tuple[Produced, ...]:
         """The genesis and the validators' keys, which are kept as long as the chain data."""
-        genesis = ObjectRef("v1", "ConfigMap", "quorum-genesis", namespace)
-        keys = (
-            ObjectRef("v1", "Secret", keys_name(f"validator-{index}", namespace), namespace)
-            for index in range(validators)
-        )
+        namespace = namespace_of(self.network, organization)
+        genesis = self.locate(organization, "ConfigMap", "quorum-genesis")
+        keys = (self.locate(organization, "Secret", keys_name(f"validator-{i}", namespace)) for i in range(validators))
         return (
             Produced(genesis, ("genesis.json",), keep=True),
             *(Produced(ref, QUORUM_KEYS, PRIVATE_NODE_KEYS, keep=True) for ref in keys),
@@ -114,12 +69,11 @@ class _QuorumPlanner(EthereumPlanner):
         """
         if release.role != "member":
             return ()
-        namespace = namespace_of(self.network, organization)
-        step_id = keys_id(organization.cluster, namespace, release.name)
-        return (keys_step(self.network, organization, release.name, step_id),)
+        secret = keys_name(release.name, namespace_of(self.network, organization))
+        return (passwords.plan_keys(self.network, organization, release.name, secret),)
 
     def own_values(self, organization: Organization, release: NamedRelease) -> dict[str, object]:
-        quorum = self.quorum
+        quorum = cast("Quorum", self.network.platform)
         password = passwords.choose_value(self.network, organization)
         apis = ",".join(QUORUM_PUBLIC_APIS)
         values: dict[str, object] = {
@@ -141,10 +95,12 @@ class _QuorumPlanner(EthereumPlanner):
     def earlier_genesis_patches(self) -> tuple[tuple[str, ...], ...]:
         return ((),) if self.network.vault is not None else ((GENESIS_FUNCTION,), ())
 
-    def node_products(self, organization: Organization, release: NamedRelease) -> tuple[Produced, ...]:
+    def node_products(self, organization: Organization, node: str) -> tuple[Produced, ...]:
         """The list of peers, which the hook of the founder's first node creates. Other organizations get it with
         their genesis release."""
         if is_joining(self.network, organization):
             return ()
-        peers = ObjectRef("v1", "ConfigMap", "quorum-peers", namespace_of(self.network, organization))
-        return (Produced(peers, ("static-nodes.json",), keep=True),)
+        return (Produced(self.locate(organization, "ConfigMap", "quorum-peers"), ("static-nodes.json",), keep=True),)
+
+
+steps = _QuorumPlanner.plan

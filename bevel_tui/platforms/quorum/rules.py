@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from bevel_tui.platforms.common import organizations
 from bevel_tui.platforms.ethereum import names, rules
-from bevel_tui.platforms.ethereum.quorum_settings import Quorum
+from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import PresetProblem, error, warning
 
@@ -21,7 +21,7 @@ def check_consensus(network: Network) -> Iterator[PresetProblem]:
     starts with the peers that are known at that time, but raft needs the same list of first members at all nodes.
     [quorum-node/templates/node-statefulset.yaml, node-hooks-pre-install.yaml]
     """
-    if isinstance(network.platform, Quorum) and network.platform.consensus == "raft":
+    if read_settings(network).consensus == "raft":
         yield error(
             "raft-charts",
             ("platform", "consensus"),
@@ -30,15 +30,15 @@ def check_consensus(network: Network) -> Iterator[PresetProblem]:
         )
 
 
-def tessera_members(network: Network) -> Iterator[PresetProblem]:
+def check_tessera_members(network: Network) -> Iterator[PresetProblem]:
     """The removal of a Tessera deletes every URL that contains its release name.
 
     The list of node peers is not affected, because GoQuorum's hooks add and delete whole entries.
     """
-    if not isinstance(network.platform, Quorum) or network.platform.transaction_manager == "none":
+    if read_settings(network).transaction_manager == "none":
         return
     for i, organization in enumerate(network.organizations):
-        if names.quorum_roles(organization).members > MOST_WITH_TESSERA:
+        if names.ethereum_roles(network, organization).members > MOST_WITH_TESSERA:
             yield error(
                 "members-many",
                 ("organizations", i, "quorum", "members"),
@@ -50,7 +50,7 @@ def tessera_members(network: Network) -> Iterator[PresetProblem]:
 
 def check_version(network: Network) -> Iterator[PresetProblem]:
     """With the tag `latest`, the nodes of a network can run different versions."""
-    if isinstance(network.platform, Quorum) and network.platform.version == "latest":
+    if read_settings(network).version == "latest":
         yield warning(
             "quorum-version",
             ("platform", "version"),
@@ -59,10 +59,10 @@ def check_version(network: Network) -> Iterator[PresetProblem]:
         )
 
 
-def vault_leftovers(network: Network) -> Iterator[PresetProblem]:
+def check_vault_leftovers(network: Network) -> Iterator[PresetProblem]:
     """Warn about old keys in Vault. A new network with the same name would restore them with empty fields, and its
     genesis does not contain them."""
-    if isinstance(network.platform, Quorum) and network.vault is not None:
+    if network.vault is not None:
         place = f"{network.vault.secret_engine}/{network.name}-{organizations.founder(network).name}"
         yield warning(
             "vault-leftovers",
@@ -72,4 +72,4 @@ def vault_leftovers(network: Network) -> Iterator[PresetProblem]:
         )
 
 
-RULES = (*rules.RULES, check_consensus, tessera_members, check_version, vault_leftovers)
+RULES = (*rules.RULES, check_consensus, check_tessera_members, check_version, check_vault_leftovers)

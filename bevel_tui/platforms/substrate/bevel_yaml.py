@@ -12,7 +12,6 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
 )
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_reasons import HANDED_OVER, PORTS
 from bevel_tui.platforms.substrate import names
-from bevel_tui.platforms.substrate.settings import Substrate
 
 #: the node that Bevel's charts support
 IMAGE = "dscp-node"
@@ -80,9 +79,7 @@ def _read_organization(reading: YamlReading, part: ImportedPlatform, organizatio
 
 def write_network(writing: YamlWriting) -> dict[str, object]:
     """Write `version` and `config`."""
-    platform = writing.network.platform
-    if not isinstance(platform, Substrate):
-        raise TypeError(platform.type)
+    platform = names.read_settings(writing.network)
     version = platform.version
     if version not in VERSIONS:
         writing.lose(("platform", "version"), f"Bevel's schema only supports {', '.join(VERSIONS)}")

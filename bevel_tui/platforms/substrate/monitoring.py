@@ -31,11 +31,10 @@ NODE_FLAGS = (
 )
 
 
-def build_step(network: Network, organization: Organization, planned: Sequence[ReleaseStep]) -> ReleaseStep | None:
+def build_step(network: Network, organization: Organization, nodes: Sequence[ReleaseStep]) -> ReleaseStep | None:
     """The release with an organization's monitoring. None if the preset has none."""
     if network.monitoring is None:
         return None
-    nodes = [step for step in planned if step.chart == NODE_CHART]
     rendered = {step.id: expected_objects.manifests(step) for step in nodes}
     targets = monitoring_chart.find_targets(network, organization, nodes, PORTS, rendered)
     ledger = _count_nodes(network, organization.cluster)

@@ -6,11 +6,12 @@ Every node has two releases: its keys, which are created before the genesis, and
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import cast
 
 from bevel_tui.platforms.common.naming import NamedHost, NamedRelease, PortMap
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
 from bevel_tui.platforms.common.shared_names import LABEL, STATEFUL_SET, with_preserved_names
-from bevel_tui.platforms.substrate.settings import SubstrateRoles
+from bevel_tui.platforms.substrate.settings import Substrate, SubstrateRoles
 from bevel_tui.records.network import Network, Organization
 
 KEYS_CHART, GENESIS_CHART, NODE_CHART, IPFS_CHART = (
@@ -22,6 +23,11 @@ KEYS_CHART, GENESIS_CHART, NODE_CHART, IPFS_CHART = (
 #: the alias of the subchart bevel-storageclass
 STORAGE_ALIAS = "substrate-storage"
 P2P_PORT, SWARM_PORT, RPC_PORT = 30333, 4001, 9933
+
+
+def read_settings(network: Network) -> Substrate:
+    """The `platform` of a Substrate network."""
+    return cast("Substrate", network.platform)
 
 
 def roles(organization: Organization) -> SubstrateRoles:
@@ -99,9 +105,9 @@ def keys_of(organization: Organization, node: NamedRelease) -> str:
     return (validator_keys if node.role == "validator" else member_keys)(organization)[node.index]
 
 
-def boot_keys(network: Network) -> str:
-    """The key release of the node to which all others connect first: the founder's first validator."""
-    return validator_keys(founder(network))[0]
+def boot_node(network: Network) -> NamedRelease:
+    """The node to which all others connect first: the founder's first validator."""
+    return next(release for release in releases(network, founder(network)) if release.role == "validator")
 
 
 def boot_ipfs(network: Network) -> tuple[Organization, NamedRelease] | None:
@@ -145,6 +151,12 @@ def hosts(network: Network, organization: Organization, release: NamedRelease, p
 def host_label(release: NamedRelease) -> str:
     """The first label of a release's host. [substrate-node/templates/statefulset.yaml, EXTERNAL_ADDRESS]"""
     return f"{node_name(release.name)}-0" if release.chart == NODE_CHART else f"{release.name}-swarm"
+
+
+def p2p_service(release: NamedRelease) -> tuple[str, int]:
+    """The Service and the port at which a node or an IPFS node takes its peers."""
+    label = host_label(release)
+    return (f"{label}-rc-p2p", P2P_PORT) if release.chart == NODE_CHART else (label, SWARM_PORT)
 
 
 def object_names(network: Network, release: NamedRelease) -> Iterator[tuple[str, str, int]]:

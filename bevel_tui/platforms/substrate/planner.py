@@ -8,32 +8,70 @@ Bevel lets the genesis Job read all organizations' Secrets with a cluster-wide S
 sudo phrase into every namespace. This planner avoids both. The public fields of other organizations' keys are copied
 into Secrets with the same names in the founder's namespace, where the namespace's own ServiceAccount can read them.
 Only the key `genesis` of the result is copied to other namespaces.
+
+All IPFS nodes connect to the network's first one. Its peer id is created when it starts and is only in its log, so
+a handoff writes it into a ConfigMap, from which it is copied to other organizations.
 """
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from typing import Any
+
 from bevel_tui.platforms.common import release_steps, shared_chart_values
+from bevel_tui.platforms.common.container_changes import (
+    BEVEL_ALPINE,
+    TOOLS_IMAGE,
+    WITH_TOOLS,
+    ContainerChange,
+    upgrade_containers,
+)
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import Ports, founder, identify_release, namespace_of
-from bevel_tui.platforms.common.step_ids import handoff_id, release_id
-from bevel_tui.platforms.names_and_ports import p2p_ports
+from bevel_tui.platforms.common.organizations import (
+    domain_of,
+    founder,
+    is_joining,
+    namespace_of,
+    place_handoff,
+)
+from bevel_tui.platforms.common.pod_policy import apply_pod_policy
+from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id
+from bevel_tui.platforms.network_planner import NetworkPlanner
 from bevel_tui.platforms.substrate import expected_objects, monitoring, names
-from bevel_tui.platforms.substrate.expected_objects import GENESIS, IMAGE, KEYS_KEY, SUDO_KEY, keys_secret
+from bevel_tui.platforms.substrate.expected_objects import (
+    GENESIS,
+    IMAGE,
+    INIT,
+    KEYS_KEY,
+    MOUNTED_KEYS,
+    SUDO_KEY,
+    keys_secret,
+)
 from bevel_tui.platforms.substrate.expected_pods import BEHAVIOURS
-from bevel_tui.platforms.substrate.ipfs import IpfsNodes
-from bevel_tui.platforms.substrate.release_builder import ACCOUNT, PEER_ID, ReleaseBuilder
+from bevel_tui.platforms.substrate.patches import table
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.objects import Object
-from bevel_tui.records.steps import HandoffStep, ObjectRef, ObjectValue, Produced, ReleaseStep, Step
+from bevel_tui.records.objects import JsonView, Object
+from bevel_tui.records.patches import select_patches
+from bevel_tui.records.steps import (
+    ContainerLog,
+    Endpoint,
+    HandoffStep,
+    ObjectValue,
+    Produced,
+    ReleaseStep,
+    Step,
+)
 
 behaviours = {**BEHAVIOURS, monitoring.CHART: monitoring_chart.BEHAVIOUR}
 
 #: the fields of a node's keys that the genesis Job reads; all other fields in the Secret are private
 PUBLIC = ("data.node_id", "data.aura_addr", "data.grandpa_addr")
 PUBLIC_MEMBER = (*PUBLIC, "data.account_addr")
-#: the ConfigMap with the peer id of the first node
-BOOT_NODE = "substrate-boot-node"
+#: the ConfigMaps with the peer id of the first node, and of the first IPFS node
+BOOT_NODE, BOOT_IPFS = "substrate-boot-node", "ipfs-boot-node"
+#: a libp2p peer id (base58 of a multihash) for an Ed25519 key, or for an RSA key of an older IPFS
+PEER_ID = r"(?:12D3KooW[1-9A-HJ-NP-Za-km-z]{44}|Qm[1-9A-HJ-NP-Za-km-z]{44})"
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
@@ -41,62 +79,62 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     return monitoring.build_manifests(step) if step.chart == monitoring.CHART else expected_objects.manifests(step)
 
 
-def steps(network: Network, ports: Ports | None = None) -> tuple[Step, ...]:
-    """All steps of a Substrate network except the gateways'. `ports`: p2p port by (cluster, namespace, release)."""
-    planner = _SubstratePlanner(network, p2p_ports(network) if ports is None else ports)
-    planned: list[Step] = []
-    for organization in network.organizations:
-        own_steps = planner.organization(organization)
-        own_releases = [step for step in own_steps if isinstance(step, ReleaseStep)]
-        watching = monitoring.build_step(network, organization, own_releases)
-        planned += own_steps if watching is None else [*own_steps, watching]
-    return tuple(planned)
+class _SubstratePlanner(NetworkPlanner):
+    name = "substrate"
+    behaviours = BEHAVIOURS
+    manifests = staticmethod(expected_objects.manifests)
+    account = "vault-auth"
 
-
-class _SubstratePlanner(ReleaseBuilder):
-    __slots__ = ()
-
-    def organization(self, organization: Organization) -> list[Step]:
-        network, first = self.network, founder(self.network)
-        by_role: dict[str, list[NamedRelease]] = {}
-        for release in names.releases(network, organization):
-            by_role.setdefault(release.role, []).append(release)
-        keys = self.keys(organization, by_role.get("keys", []))
-        planned: list[Step] = [
-            release_steps.namespace_step(network, organization),
-            *release_steps.secret_steps(network, organization),
-            *keys,
-        ]
-        if organization.name == first.name:
-            genesis = self.genesis(organization, by_role["genesis"][0], keys)
-            ready: tuple[str, ...] = (genesis.id,)
-            planned.append(genesis)
-        else:
-            planned += self.public_keys(organization, keys)
+    def plan_organization(self, organization: Organization) -> list[Step]:
+        keys = self.keys(organization)
+        planned: list[Step] = [*keys]
+        if is_joining(self.network, organization):
             handed = (self.genesis_handoff(organization), self.boot_node_handoff(organization))
-            ready = (*(step.id for step in handed), self.boot_node)
-            planned += handed
-        nodes = [self.node(organization, r, ready) for r in [*by_role.get("validator", ()), *by_role.get("member", ())]]
-        planned += nodes
-        return [*planned, *IpfsNodes(network, self.ports).of(organization, by_role.get("ipfs", []))]
+            planned += [*self.public_keys(organization, keys), *handed]
+            ready = tuple(step.id for step in handed)
+        else:
+            planned.append(self.genesis(organization, keys))
+            ready = (planned[-1].id,)
+        nodes = [self.node(organization, node, ready) for node in self.named(organization, "validator", "member")]
+        planned += [*nodes, *self.ipfs_steps(organization)]
+        watching = monitoring.build_step(self.network, organization, nodes)
+        return planned if watching is None else [*planned, watching]
+
+    def named(self, organization: Organization, *roles: str) -> list[NamedRelease]:
+        """The organization's releases with these roles."""
+        return [release for release in names.releases(self.network, organization) if release.role in roles]
+
+    def release(
+        self, organization: Organization, release: NamedRelease, values: dict[str, object], **fields: Any
+    ) -> ReleaseStep:
+        network = self.network
+        traits = {table.CLOSED: organization.is_closed, table.PLACED: bool(release_steps.common_patches(network))}
+        patches = select_patches(table.BY_CHART[release.chart], traits)
+        step = self.start_step(organization, release, values=values, patches=patches, **fields)
+        if organization.is_closed and step.endpoints:
+            logs_in_to_vault = release.role == "ipfs" and network.vault is not None
+            step = apply_pod_policy(step, token_for=(INIT,) if logs_in_to_vault else ())
+        step = self.finish_step(step)
+        return _supply_programs(network, step) if network.has_current_defaults else step
+
+    def handoff(self, step_id: str, giver: Organization, taker: Organization, need: str, **fields: Any) -> HandoffStep:
+        """A handoff into an object of the taker's namespace, after the step `need`."""
+        needs = (need, namespace_id(taker.cluster, namespace_of(self.network, taker)))
+        return HandoffStep(id=step_id, **place_handoff(self.network, giver, taker), needs=needs, estimate=0.2, **fields)
 
     # ------------------------------------------------------------ keys and genesis
 
-    def keys(self, organization: Organization, releases: list[NamedRelease]) -> list[ReleaseStep]:
+    def keys(self, organization: Organization) -> list[ReleaseStep]:
         """The key releases. With its `tags`, the first one prepares the namespace for all others."""
-        network = self.network
-        namespace = namespace_of(network, organization)
-        validators = names.validator_keys(organization)
+        network, validators = self.network, names.validator_keys(organization)
         planned: list[ReleaseStep] = []
-        for release in releases:
+        for release in self.named(organization, "keys"):
             first = not planned
             values: dict[str, object] = {
-                "global": shared_chart_values.global_values(
-                    network, organization, platform="substrate", account=ACCOUNT, first=first
-                ),
+                "global": self.global_values(organization, first=first),
                 # the chart's default image has no tag, so the latest version would create the keys
                 "node": {
-                    "image": f"{IMAGE}:{self.platform.version}",
+                    "image": f"{IMAGE}:{names.read_settings(network).version}",
                     "isValidator": release.name in validators,
                     "isMember": release.name not in validators,
                 },
@@ -106,39 +144,29 @@ class _SubstratePlanner(ReleaseBuilder):
             }
             if first and shared_chart_values.image_values(network):
                 values["bevel-vault-mgmt"] = {"image": shared_chart_values.image_values(network)}
-            secret = ObjectRef("v1", "Secret", keys_secret(release.name), namespace)
-            planned.append(
-                self.release(
-                    organization,
-                    release,
-                    release_steps.first_needs(network, organization) if first else (planned[0].id,),
-                    values,
-                    produces=(Produced(secret, (KEYS_KEY,), (KEYS_KEY,), keep=True),),
-                )
-            )
+            secret = self.locate(organization, "Secret", keys_secret(release.name))
+            product = Produced(secret, (KEYS_KEY,), (KEYS_KEY,), keep=True)
+            needs = release_steps.first_needs(network, organization) if first else (planned[0].id,)
+            planned.append(self.release(organization, release, values, needs=needs, produces=(product,)))
         return planned
 
-    def public_keys(self, organization: Organization, keys: list[ReleaseStep]) -> list[HandoffStep]:
+    def public_keys(self, organization: Organization, keys: list[ReleaseStep]) -> Iterator[HandoffStep]:
         """Copy the public fields of an organization's keys to the founder's namespace, for the genesis Job."""
-        first = founder(self.network)
-        validators = names.validator_keys(organization)
-        return [
-            self.handoff(
-                "public-keys",
+        first, validators = founder(self.network), names.validator_keys(organization)
+        for step in keys:
+            yield self.handoff(
+                handoff_id("public-keys", step.release, first.name),
                 organization,
                 first,
-                source_name=step.release,
-                needs=(step.id,),
+                need=step.id,
                 source=step.produces[0].ref,
                 key=KEYS_KEY,
                 keep_fields=PUBLIC if step.release in validators else PUBLIC_MEMBER,
-                target_object=ObjectRef("v1", "Secret", keys_secret(step.release), namespace_of(self.network, first)),
+                target_object=self.locate(first, "Secret", keys_secret(step.release)),
             )
-            for step in keys
-        ]
 
-    def genesis(self, organization: Organization, release: NamedRelease, keys: list[ReleaseStep]) -> ReleaseStep:
-        network = self.network
+    def genesis(self, organization: Organization, keys: list[ReleaseStep]) -> ReleaseStep:
+        network, settings = self.network, names.read_settings(self.network)
         namespace = namespace_of(network, organization)
         foreign = [
             handoff_id("public-keys", key, organization.name)
@@ -148,9 +176,9 @@ class _SubstratePlanner(ReleaseBuilder):
         values: dict[str, object] = {
             # not in Vault, because the chart builds the path from a value that does not exist, also for the sudo
             # phrase
-            "global": {**self.globals(organization), "vault": {"type": "kubernetes"}},
-            "chain": self.platform.chain,
-            "node": {"imageTag": self.platform.version},
+            "global": {**self.global_values(organization), "vault": {"type": "kubernetes"}},
+            "chain": settings.chain,
+            "node": {"imageTag": settings.version},
             # one entry for each organization, because members admit only the nodes in their own entry; all have the
             # same namespace
             "org_namespaces": [
@@ -161,111 +189,196 @@ class _SubstratePlanner(ReleaseBuilder):
         }
         # A genesis from before the closing still has the sudo phrase, so that key stays private.
         data_keys = ("genesis",) if organization.is_closed else ("genesis", SUDO_KEY)
-        product = Produced(ObjectRef("v1", "ConfigMap", GENESIS, namespace), data_keys, (SUDO_KEY,), keep=True)
-        needs = (*(step.id for step in keys), *foreign)
-        return self.release(organization, release, needs, values, produces=(product,))
+        product = Produced(self.locate(organization, "ConfigMap", GENESIS), data_keys, (SUDO_KEY,), keep=True)
+        release, needs = self.named(organization, "genesis")[0], (*(step.id for step in keys), *foreign)
+        return self.release(organization, release, values, needs=needs, produces=(product,))
 
     def genesis_handoff(self, organization: Organization) -> HandoffStep:
         """Copy the chain's specification without the sudo phrase. The copy is frozen, because the chain's data
         depends on it."""
         first = founder(self.network)
-        namespace = namespace_of(self.network, first)
-        genesis = next(r for r in names.releases(self.network, first) if r.role == "genesis")
         return self.handoff(
-            "genesis",
+            handoff_id("genesis", first.name, organization.name),
             first,
             organization,
-            needs=(release_id(first.cluster, namespace, genesis.name),),
-            source=ObjectRef("v1", "ConfigMap", GENESIS, namespace),
+            need=self.id(first, self.named(first, "genesis")[0].name),
+            source=self.locate(first, "ConfigMap", GENESIS),
             keep=("genesis",),
-            target_object=ObjectRef("v1", "ConfigMap", GENESIS, namespace_of(self.network, organization)),
+            target_object=self.locate(organization, "ConfigMap", GENESIS),
             policy="frozen",
         )
 
     # ------------------------------------------------------------ nodes
 
-    @property
-    def boot_node(self) -> str:
-        """The step of the node to which all others connect first."""
-        first = founder(self.network)
-        boot = names.node_of(first, names.boot_keys(self.network))
-        return identify_release(self.network, first, boot)
-
     def boot_node_handoff(self, organization: Organization) -> HandoffStep:
         """Copy the first node's peer id from a Secret whose other fields are private."""
         first = founder(self.network)
-        namespace = namespace_of(self.network, first)
-        keys = names.boot_keys(self.network)
+        keys = names.validator_keys(first)[0]
         return self.handoff(
-            "boot-node",
+            handoff_id("boot-node", first.name, organization.name),
             first,
             organization,
-            needs=(release_id(first.cluster, namespace, keys),),
-            source=ObjectRef("v1", "Secret", keys_secret(keys), namespace),
+            need=self.id(first, keys),
+            source=self.locate(first, "Secret", keys_secret(keys)),
             key=KEYS_KEY,
             keep_fields=("data.node_id",),
-            target_object=ObjectRef("v1", "ConfigMap", BOOT_NODE, namespace_of(self.network, organization)),
+            target_object=self.locate(organization, "ConfigMap", BOOT_NODE),
         )
 
-    def dial(self, organization: Organization) -> dict[str, object]:
-        """The address and peer id of the first node: its Service in the same cluster, or else its gateway."""
-        network, first = self.network, founder(self.network)
-        namespace = namespace_of(network, first)
-        keys = names.boot_keys(network)
-        home = organization.name == first.name
-        boot = next(r for r in names.releases(network, first) if r.name == names.node_of(first, keys))
-        if organization.cluster == first.cluster:
-            address, port = f"{names.node_name(boot.name)}-0-rc-p2p.{namespace}", names.P2P_PORT
+    def dial(self, organization: Organization, boot: NamedRelease) -> dict[str, object]:
+        """The values with which an organization's nodes find the first node."""
+        first = founder(self.network)
+        address, port = self.find_address(first, boot, organization)
+        if is_joining(self.network, organization):
+            ref = self.locate(organization, "ConfigMap", BOOT_NODE)
         else:
-            address, port = f"{names.host_label(boot)}.{self.domain(first)}", self.port(first, boot)
-        own_namespace = namespace_of(network, organization)
-        ref = (
-            ObjectRef("v1", "Secret", keys_secret(keys), own_namespace)
-            if home
-            else ObjectRef("v1", "ConfigMap", BOOT_NODE, own_namespace)
-        )
-        return {
-            "enabled": True,
-            "bootnodeAddr": address,
-            "bootnodePort": port,
-            "boot_node_id": ObjectValue(ref, KEYS_KEY, PEER_ID, field="data.node_id"),
-        }
+            ref = self.locate(organization, "Secret", keys_secret(names.keys_of(first, boot)))
+        peer_id = ObjectValue(ref, KEYS_KEY, PEER_ID, field="data.node_id")
+        return {"enabled": True, "bootnodeAddr": address, "bootnodePort": port, "boot_node_id": peer_id}
 
     def node(self, organization: Organization, release: NamedRelease, ready: tuple[str, ...]) -> ReleaseStep:
-        network = self.network
-        keys = names.keys_of(organization, release)
-        boot = keys == names.boot_keys(network)
-        namespace = namespace_of(network, organization)
+        network, settings = self.network, names.read_settings(self.network)
+        keys, boot = names.keys_of(organization, release), names.boot_node(network)
+        is_boot = release == boot and not is_joining(network, organization)
         proxy = self.proxy(organization, release, "p2p")
-        if proxy["provider"] == "ambassador":
-            proxy["external_url"] = self.domain(organization)
-        images = shared_chart_values.image_values(network)
+        if self.exposed:
+            proxy["external_url"] = domain_of(network, organization) or ""
+        images, tree = shared_chart_values.image_values(network), self.global_values(organization)
         values: dict[str, object] = {
             # the chart always reads keys from Secrets, even with Vault
-            "global": self.globals(organization, "vault", "placement"),
-            "image": {"tag": self.platform.version},
+            "global": {key: value for key, value in tree.items() if key not in ("vault", "placement")},
+            "image": {"tag": settings.version},
             **({"imagePullSecrets": [{"name": images["pullSecret"]}]} if images else {}),
             **shared_chart_values.placement_values(network),
             "proxy": proxy,
             "node": {
-                "chain": self.platform.chain,
+                "chain": settings.chain,
                 "role": "validator" if release.role == "validator" else "full",
-                "isBootnode": {"enabled": False} if boot else self.dial(organization),
+                "isBootnode": {"enabled": False} if is_boot else self.dial(organization, boot),
                 **({} if network.monitoring is None else {"flags": list(monitoring.NODE_FLAGS)}),
             },
             "node_keys_k8s": keys_secret(keys),
             "storage": {"size": "10Gi"},
             # values of the subchart, whose default is a zone of one provider
-            names.STORAGE_ALIAS: shared_chart_values.storage_values(network.cluster(organization.cluster)),
+            names.STORAGE_ALIAS: self.storage_values(organization),
         }
-        needs = (release_id(organization.cluster, namespace, keys), *ready)
-        if not boot and organization.name == founder(network).name:
-            needs = (*needs, self.boot_node)
-        api = f"{names.node_name(release.name)}-0"
-        return self.release(
-            organization,
-            release,
-            (*needs, *release_steps.gateway_needs(network, organization.cluster)),
-            values,
-            endpoints=(self.endpoint(organization, release, f"{api}-rc-p2p", names.P2P_PORT, rpc=api),),
+        needs = (self.id(organization, keys), *ready, *(() if is_boot else (self.id(founder(network), boot.name),)))
+        needs += release_steps.gateway_needs(network, organization.cluster)
+        rpc = f"{names.node_name(release.name)}-0.{namespace_of(network, organization)}:{names.RPC_PORT}"
+        endpoint = self.p2p_endpoint(organization, release, rpc)
+        return self.release(organization, release, values, needs=needs, endpoints=(endpoint,))
+
+    # ------------------------------------------------------------ IPFS nodes, which store files outside the chain
+
+    def ipfs_steps(self, organization: Organization) -> Iterator[Step]:
+        """The peer id of the network's first IPFS node is copied before the first node that needs it."""
+        releases, boot_node = self.named(organization, "ipfs"), names.boot_ipfs(self.network)
+        if not releases or boot_node is None:
+            return
+        owner, boot = boot_node
+        if organization.name != owner.name:
+            yield self.peer_id_handoff(owner, boot, organization)
+        else:
+            yield self.ipfs_node(organization, releases.pop(0), None)
+            if sum(names.roles(o).ipfs for o in self.network.organizations) > 1:
+                yield self.peer_id(owner, boot)
+        yield from (self.ipfs_node(organization, release, boot_node) for release in releases)
+
+    def peer_id(self, owner: Organization, boot: NamedRelease) -> HandoffStep:
+        """Write the first node's peer id from its log into a ConfigMap in its own namespace."""
+        return self.handoff(
+            handoff_id("ipfs-peer-id", boot.name, owner.name),
+            owner,
+            owner,
+            need=self.id(owner, boot.name),
+            source=self.locate(owner, "Pod", f"{boot.name}-0"),
+            key="peer_id",
+            log=ContainerLog(INIT, f"peer_id: ({PEER_ID})"),
+            target_object=self.locate(owner, "ConfigMap", BOOT_IPFS),
+            policy="frozen",
         )
+
+    def peer_id_handoff(self, owner: Organization, boot: NamedRelease, target: Organization) -> HandoffStep:
+        return self.handoff(
+            handoff_id("ipfs-peer-id", boot.name, target.name),
+            owner,
+            target,
+            need=handoff_id("ipfs-peer-id", boot.name, owner.name),
+            source=self.locate(owner, "ConfigMap", BOOT_IPFS),
+            keep=("peer_id",),
+            target_object=self.locate(target, "ConfigMap", BOOT_IPFS),
+        )
+
+    def ipfs_node(
+        self, organization: Organization, release: NamedRelease, dialled: tuple[Organization, NamedRelease] | None
+    ) -> ReleaseStep:
+        member = self.named(organization, "member")[0].name
+        config: dict[str, object] = {"nodeHost": f"{names.node_name(member)}-0"}
+        needs = [self.id(organization, member)]
+        if dialled is not None:
+            owner, boot = dialled
+            address, port = self.find_address(owner, boot, organization)
+            ref, form = self.locate(organization, "ConfigMap", BOOT_IPFS), f"/dns4/{address}/tcp/{port}/p2p/{{}}"
+            config["ipfsBootNodeAddress"] = ObjectValue(ref, "peer_id", PEER_ID, form=form)
+            needs.append(handoff_id("ipfs-peer-id", boot.name, organization.name))
+        images, tree = shared_chart_values.image_values(self.network), self.global_values(organization)
+        tree["vault"] = {key: value for key, value in JsonView(tree).part("vault").items() if key != "tls"}
+        values: dict[str, object] = {
+            "global": tree,
+            **({"image": {"pullSecrets": [images["pullSecret"]]}} if images else {}),
+            "proxy": self.proxy(organization, release, "port"),
+            "config": config,
+            # with any text here, the volume uses the release's own StorageClass, and otherwise the cluster's default,
+            # if there is one
+            "storage": {"storageClass": names.storage_class(release.name), "dataVolumeSize": 1},
+            names.STORAGE_ALIAS: self.storage_values(organization),
+        }
+        needs += release_steps.gateway_needs(self.network, organization.cluster)
+        endpoint = self.p2p_endpoint(organization, release)
+        return self.release(organization, release, values, needs=tuple(needs), endpoints=(endpoint,))
+
+    # ------------------------------------------------------------ addresses
+
+    def proxy(self, organization: Organization, release: NamedRelease, port_key: str) -> dict[str, object]:
+        """The `proxy` tree, which is outside `global` in these charts."""
+        if not self.exposed:
+            return {"provider": "none"}
+        return {"provider": "ambassador", port_key: self.find_port(organization, release.name)}
+
+    def find_address(self, owner: Organization, release: NamedRelease, caller: Organization) -> tuple[str, int]:
+        """Where the nodes of `caller` reach a node: at its Service in the same cluster, or else at its gateway."""
+        if owner.cluster == caller.cluster:
+            service, port = names.p2p_service(release)
+            return f"{service}.{namespace_of(self.network, owner)}", port
+        return self.find_public_address(owner, release)
+
+    def find_public_address(self, owner: Organization, release: NamedRelease) -> tuple[str, int]:
+        host = f"{names.host_label(release)}.{domain_of(self.network, owner) or ''}"
+        return host, self.find_port(owner, release.name)
+
+    def p2p_endpoint(self, organization: Organization, release: NamedRelease, rpc: str | None = None) -> Endpoint:
+        """The other ports are not exposed, because a node's RPC methods are unsafe. `rpc` is their address in the cluster."""
+        backend = names.p2p_service(release)
+        published = self.find_public_address(organization, release) if self.exposed else None
+        return self.describe_endpoint(organization, release.name, "p2p", backend, published, health=rpc)
+
+
+steps = _SubstratePlanner.plan
+
+
+def _supply_programs(network: Network, step: ReleaseStep) -> ReleaseStep:
+    """Return a finished step whose containers get their programs from `TOOLS_IMAGE`.
+
+    Bevel's scripts install them at every start, from a Debian release that is no longer supported. Only Vault's own
+    program is still downloaded.
+    """
+    patches = table.WITH_CONTAINERS[step.chart]
+    if step.chart == "dscp-ipfs-node":
+        return upgrade_containers(step, {INIT: ContainerChange(image=TOOLS_IMAGE)}, patches)
+    programs = ["jq", "curl"]
+    if MOUNTED_KEYS not in step.patches:
+        programs.append("kubectl")
+    if step.chart == "substrate-genesis" and network.vault is not None:
+        programs.append("unzip")
+    changes = {IMAGE: ContainerChange(programs=tuple(programs)), BEVEL_ALPINE: WITH_TOOLS}
+    return upgrade_containers(step, changes, patches)

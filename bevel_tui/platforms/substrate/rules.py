@@ -8,7 +8,6 @@ from bevel_tui.platforms.common import organizations
 from bevel_tui.platforms.common.versions.supported_node_versions import find_obstacle, report_obstacle
 from bevel_tui.platforms.common.versions.version_facts import read_limits
 from bevel_tui.platforms.substrate import names
-from bevel_tui.platforms.substrate.settings import Substrate
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import PresetProblem, error, warning
 
@@ -20,8 +19,6 @@ MAX_VALIDATORS = 32
 
 def check_validators(network: Network) -> Iterator[PresetProblem]:
     """The founder needs a validator, because all other nodes connect to it first. Any organization can have more."""
-    if not isinstance(network.platform, Substrate):
-        return
     path = ("organizations", 0, "substrate", "validators")
     total = sum(names.roles(o).validators for o in network.organizations)
     if names.roles(organizations.founder(network)).validators == 0:
@@ -52,8 +49,6 @@ def check_members(network: Network) -> Iterator[PresetProblem]:
 
     [substrate-genesis/templates/genesis.yaml, nodeAuthorization.nodes]
     """
-    if not isinstance(network.platform, Substrate):
-        return
     for i, organization in enumerate(network.organizations):
         node_counts = names.roles(organization)
         path = ("organizations", i, "substrate", "members")
@@ -76,17 +71,13 @@ def check_members(network: Network) -> Iterator[PresetProblem]:
 
 def check_version(network: Network) -> Iterator[PresetProblem]:
     """The chart must be able to start the nodes."""
-    if isinstance(network.platform, Substrate):
-        yield from report_obstacle(
-            network, "dscp-node", find_obstacle(read_limits("substrate"), network.platform.version)
-        )
+    obstacle = find_obstacle(read_limits("substrate"), names.read_settings(network).version)
+    yield from report_obstacle(network, "dscp-node", obstacle)
 
 
-def chart_word(network: Network) -> Iterator[PresetProblem]:
+def check_chart_word(network: Network) -> Iterator[PresetProblem]:
     """A release name that contains the chart name changes the names of the release's objects.
     [substrate-node/_helpers.tpl]"""
-    if not isinstance(network.platform, Substrate):
-        return
     for i, organization in enumerate(network.organizations):
         if names.NODE_CHART in organization.name:
             yield error(
@@ -97,13 +88,11 @@ def chart_word(network: Network) -> Iterator[PresetProblem]:
             )
 
 
-def ipfs_clusters(network: Network) -> Iterator[PresetProblem]:
+def check_ipfs_clusters(network: Network) -> Iterator[PresetProblem]:
     """IPFS nodes announce a name that works only in their own cluster, and no value changes that.
 
     [dscp-ipfs-node/templates/statefulset.yaml, Addresses.Announce]
     """
-    if not isinstance(network.platform, Substrate):
-        return
     places = [
         (i, organization)
         for i, organization in enumerate(network.organizations)
@@ -120,4 +109,4 @@ def ipfs_clusters(network: Network) -> Iterator[PresetProblem]:
             )
 
 
-RULES = (check_validators, check_members, check_version, chart_word, ipfs_clusters)
+RULES = (check_validators, check_members, check_version, check_chart_word, check_ipfs_clusters)

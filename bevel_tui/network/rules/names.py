@@ -1,4 +1,7 @@
-"""Conflicts between the final names of releases and hosts."""
+"""Rules for the final names of releases and hosts: conflicts, and the length limits of Helm, Kubernetes and DNS.
+
+The length of namespaces needs no rule: a name of 30 characters with the longest suffix has fewer than 63.
+"""
 
 from __future__ import annotations
 
@@ -9,12 +12,15 @@ from bevel_tui.network.model import Network, Organization
 from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.common import shared_names
 from bevel_tui.platforms.common.naming import NamedRelease
+from bevel_tui.platforms.common.shared_names import HELM_RELEASE, LABEL
 from bevel_tui.platforms.common.volumes import uses_cluster_class
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
 
+HOST = 253
 
-def path_of(position: int, release: NamedRelease) -> YamlPath:
+
+def _locate_name(position: int, release: NamedRelease) -> YamlPath:
     """The place in the document that determines a release's name."""
     return release.declared_at or ("organizations", position, "name")
 
@@ -31,7 +37,7 @@ def check_unique_releases(network: Network) -> Iterator[PresetProblem]:
                 remedy = "rename the channel" if "channel" in roles else "correct release_names"
                 yield error(
                     "release-duplicate",
-                    path_of(i, release),
+                    _locate_name(i, release),
                     f"two releases of {organization.name} would be named {release.name} "
                     f"(the {' and the '.join(roles)}); {remedy}",
                 )
@@ -100,7 +106,7 @@ def check_unique_hosts(network: Network) -> Iterator[PresetProblem]:
                 if first_owner != owner:
                     yield error(
                         "host-collision",
-                        path_of(i, release),
+                        _locate_name(i, release),
                         f"{first_owner} and {owner} would both have the address {host.host}:{host.port}",
                     )
 
@@ -130,4 +136,52 @@ def check_preserved_names(network: Network) -> Iterator[PresetProblem]:
                 )
 
 
-RULES = (check_unique_releases, check_storage_classes, check_storage_word, check_unique_hosts, check_preserved_names)
+def check_release_lengths(network: Network) -> Iterator[PresetProblem]:
+    """Report releases with a name that is too long: the worst one of each organization."""
+    list_objects = platform(network.platform.type).names().object_names
+    for i, organization in enumerate(network.organizations):
+        excesses = [
+            (
+                len(name) - most,
+                release,
+                f"{kind} {name} of {organization.name} would have {len(name)} characters, but the limit is {most}",
+            )
+            for release in names_and_ports.releases(network, organization)
+            for kind, name, most in (("Helm release", release.name, HELM_RELEASE), *list_objects(network, release))
+            if len(name) > most
+        ]
+        if excesses:
+            over, release, fact = max(excesses, key=lambda excess: excess[0])
+            cut = f"shorten the organization's name to {max(len(organization.name) - over, 1)} characters"
+            yield error("name-too-long", _locate_name(i, release), f"{fact}; {cut}")
+
+
+def check_host_lengths(network: Network) -> Iterator[PresetProblem]:
+    """DNS allows 63 characters per label and 253 in total. Report one host for each organization."""
+    ports = names_and_ports.p2p_ports(network)
+    for i, organization in enumerate(network.organizations):
+        releases = names_and_ports.releases(network, organization)
+        for host in (
+            h.host for release in releases for h in names_and_ports.hosts(network, organization, release, ports)
+        ):
+            label = max(host.split("."), key=len)
+            if len(host) > HOST:
+                position = [cluster.name for cluster in network.clusters].index(organization.cluster)
+                message = f"host {host} would have {len(host)} characters, but the limit is {HOST}; shorten the domain"
+                yield error("host-too-long", ("clusters", position, "domain"), message)
+                break
+            if len(label) > LABEL:
+                message = f"host {host} would contain the label {label} with {len(label)} characters, but the limit is {LABEL}"
+                yield error("host-too-long", ("organizations", i, "name"), message)
+                break
+
+
+RULES = (
+    check_unique_releases,
+    check_storage_classes,
+    check_storage_word,
+    check_unique_hosts,
+    check_preserved_names,
+    check_release_lengths,
+    check_host_lengths,
+)

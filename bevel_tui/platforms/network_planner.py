@@ -1,0 +1,126 @@
+"""The base of the planners that plan a network one organization after the other.
+
+All of them ask the same questions about an organization's place, and Bevel's charts all have the same `global` tree.
+Planners are pure: equal networks have equal steps.
+"""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from typing import Any, ClassVar
+
+from bevel_tui.platforms.common import release_steps, shared_chart_values
+from bevel_tui.platforms.common.naming import NamedRelease
+from bevel_tui.platforms.common.organizations import Ports, identify_release, name_account, namespace_of, place_release
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.platforms.names_and_ports import p2p_ports
+from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.objects import Object
+from bevel_tui.records.pod_behaviour import ChartBehaviour
+from bevel_tui.records.steps import Endpoint, ObjectRef, ReleaseStep, Step
+
+
+@dataclass(frozen=True)
+class NetworkPlanner(ABC):
+    """Plans one network. `past` is None for a new one."""
+
+    network: Network
+    ports: Ports
+    past: PermanentFacts | None
+
+    #: `platform.type`, which also selects Vault's policy
+    name: ClassVar[str]
+    behaviours: ClassVar[Mapping[str, ChartBehaviour]]
+    manifests: ClassVar[staticmethod[[ReleaseStep], tuple[Object, ...]]]
+    #: the ServiceAccount of the namespaces, if Bevel's sample files have the same name for it with and without Vault
+    account: ClassVar[str] = ""
+
+    @classmethod
+    def plan(cls, network: Network, ports: Ports | None = None, past: PermanentFacts | None = None) -> tuple[Step, ...]:
+        """All steps of a network except the gateways'. Raises TypeError for a network of another platform."""
+        if network.platform.type != cls.name:
+            raise TypeError(f"not a network of {cls.name}: {network.platform.type}")
+        planner = cls(network, p2p_ports(network) if ports is None else ports, past)
+        steps: list[Step] = []
+        for organization in network.organizations:
+            steps.append(release_steps.namespace_step(network, organization))
+            steps += release_steps.secret_steps(network, organization)
+            steps += planner.plan_organization(organization)
+        return tuple(steps)
+
+    @abstractmethod
+    def plan_organization(self, organization: Organization) -> Iterable[Step]:
+        """The steps that follow an organization's namespace and the Secrets that all charts need, in their order."""
+
+    @property
+    def founding(self) -> Network:
+        """The network that created the ledger."""
+        return self.network if self.past is None else self.past.founding
+
+    @property
+    def exposed(self) -> bool:
+        """Whether nodes are behind a gateway."""
+        return self.network.gateway.type != "none"
+
+    def id(self, organization: Organization, release: str) -> str:
+        """The id of a release's step."""
+        return identify_release(self.network, organization, release)
+
+    def find_port(self, organization: Organization, release: str) -> int:
+        """The first p2p port of a node at its gateway."""
+        return self.ports[organization.cluster, namespace_of(self.network, organization), release]
+
+    def locate(self, organization: Organization, kind: str, name: str) -> ObjectRef:
+        """An object of the core API in an organization's namespace."""
+        return ObjectRef("v1", kind, name, namespace_of(self.network, organization))
+
+    def global_values(
+        self, organization: Organization, proxy: Mapping[str, object] | None = None, *, first: bool = False
+    ) -> dict[str, object]:
+        """The `global` tree. `first`: for the first release of the namespace."""
+        account = self.account or name_account(self.network)
+        return shared_chart_values.global_values(
+            self.network, organization, platform=self.name, account=account, proxy=proxy, first=first
+        )
+
+    def storage_values(self, organization: Organization, **sizes: str) -> dict[str, object]:
+        """The values of the subchart for the StorageClass, after these sizes of volumes."""
+        return {**sizes, **shared_chart_values.storage_values(self.network.cluster(organization.cluster))}
+
+    def start_step(self, organization: Organization, release: NamedRelease, **fields: Any) -> ReleaseStep:
+        """The step of a release with these further fields. Pass the result to `finish_step`."""
+        place, version = place_release(self.network, organization, release.name), self.behaviours[release.chart].version
+        return ReleaseStep(**place, chart=release.chart, chart_version=version, **fields)
+
+    def finish_step(self, step: ReleaseStep) -> ReleaseStep:
+        """The step with its expected objects and its estimate."""
+        return release_steps.finish_step(step, self.manifests(step), self.behaviours[step.chart])
+
+    def describe_endpoint(
+        self,
+        organization: Organization,
+        release: str,
+        what: str,
+        backend: tuple[str, int],
+        published: tuple[str, int] | None = None,
+        **fields: Any,
+    ) -> Endpoint:
+        """An endpoint for raw TCP, unless `fields` have another protocol and probe.
+
+        `backend` is a Service and its port. `published` is the host and port outside the cluster, if there is one.
+        """
+        service, inner_port = f"{backend[0]}.{namespace_of(self.network, organization)}", backend[1]
+        host, port = published or (f"{service}.svc.cluster.local", inner_port)
+        return Endpoint(
+            id=f"{self.id(organization, release)}/{what}",
+            cluster=organization.cluster,
+            organization=organization.name,
+            release=release,
+            host=host,
+            port=port,
+            service=f"{service}:{inner_port}",
+            exposed=published is not None,
+            **{"protocol": "tcp", "probe": "tcp", **fields},
+        )
