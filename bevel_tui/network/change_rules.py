@@ -20,15 +20,13 @@ from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import GENESIS, Effect, Kind, format_value
 
-Observe = Callable[[Network], object]
-
 
 @dataclass(frozen=True, slots=True)
 class GenesisField:
     """A field that the genesis contains. `of` reads it from a Network; None: the platform does not have the field."""
 
     path: str
-    of: Observe
+    of: Callable[[Network], object]
     reason: str
     kind: Kind = "found"
 
@@ -101,10 +99,11 @@ def _find_moves(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """
     old_organizations = {**past.joined, **{org.name: org for org in past.applied.organizations}}
     for index, organization in enumerate(wanted.organizations):
-        old_organization = old_organizations.get(organization.name)
-        if old_organization is None:
+        if organization.name not in old_organizations:
             continue
-        for path, old_value, new_value in _compare_places(past.applied, old_organization, wanted, organization, index):
+        for path, old_value, new_value in _compare_places(
+            past.applied, old_organizations[organization.name], wanted, index
+        ):
             if old_value != new_value:
                 yield _judge_move(past, organization.name, (path, old_value, new_value))
 
@@ -129,27 +128,13 @@ def _judge_move(past: PermanentFacts, name: str, change: tuple[str, str, str]) -
     return Effect(*change, "move", name, reason)
 
 
-def _compare_places(
-    old_network: Network,
-    old_organization: Organization,
-    new_network: Network,
-    new_organization: Organization,
-    index: int,
-) -> Iterator[tuple[str, str, str]]:
-    yield f"organizations[{index}].cluster", old_organization.cluster, new_organization.cluster
-    yield (
-        f"organizations[{index}].namespace",
-        namespace_of(old_network, old_organization),
-        namespace_of(new_network, new_organization),
-    )
-    if old_organization.cluster == new_organization.cluster and any(
-        cluster.name == old_organization.cluster for cluster in old_network.clusters
-    ):
-        position = next((i for i, c in enumerate(new_network.clusters) if c.name == new_organization.cluster), 0)
-        yield (
-            f"clusters[{position}].domain",
-            domain_of(old_network, old_organization) or "none",
-            domain_of(new_network, new_organization) or "none",
-        )
-        if not is_gateway_move(old_network, new_network):
-            yield "gateway.type", old_network.gateway.type, new_network.gateway.type
+def _compare_places(former: Network, old: Organization, wanted: Network, index: int) -> Iterator[tuple[str, str, str]]:
+    """The path, the former and the wanted value of each setting that places the organization at `index` of `wanted`."""
+    new = wanted.organizations[index]
+    yield f"organizations[{index}].cluster", old.cluster, new.cluster
+    yield f"organizations[{index}].namespace", namespace_of(former, old), namespace_of(wanted, new)
+    if old.cluster == new.cluster and any(cluster.name == old.cluster for cluster in former.clusters):
+        position = next((i for i, cluster in enumerate(wanted.clusters) if cluster.name == new.cluster), 0)
+        yield f"clusters[{position}].domain", domain_of(former, old) or "none", domain_of(wanted, new) or "none"
+        if not is_gateway_move(former, wanted):
+            yield "gateway.type", former.gateway.type, wanted.gateway.type

@@ -14,8 +14,8 @@ from typing import Literal
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.permanent_facts import TakenPorts, predict_facts
-from bevel_tui.platforms.common.naming import PortMap
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
+from bevel_tui.platforms.names_and_ports import parse_ports
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ObjectRef
@@ -149,10 +149,6 @@ def of_data(data: Mapping[str, str], applied: Network | None = None) -> Past:
     from bevel_tui.network.load import parse_stored
 
     founding = parse_stored(data["founding.yaml"], source="founding.yaml")
-    ports: PortMap = {}
-    for name, port in json.loads(data.get("ports.json") or "{}").items():
-        cluster, namespace, release = str(name).split("/")
-        ports[cluster, namespace, release] = int(port)
     organizations = json.loads(data.get("organizations.json") or "{}")
     history = platform(founding.platform.type).history()
     completed = parse_stored(data[COMPLETED_KEY], source=COMPLETED_KEY) if COMPLETED_KEY in data else None
@@ -160,7 +156,7 @@ def of_data(data: Mapping[str, str], applied: Network | None = None) -> Past:
         resolve_defaults(applied or founding, founding, founding),
         founding,
         {name: Organization.model_validate(organization) for name, organization in organizations.items()},
-        ports,
+        parse_ports(data.get("ports.json", "")),
         history.of_data(data, founding) if history else None,
         created=frozenset(map(str, json.loads(data.get(CREATED_KEY, "[]")))),
         has_created=CREATED_KEY in data,

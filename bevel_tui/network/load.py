@@ -233,8 +233,8 @@ def _judge_intended_values(tree: Tree, errors: Sequence[ErrorDetails]) -> Sequen
     for error in errors:
         intended = validation_messages.find_intended_value(error, tree.texts)
         path = validation_messages.path_of(error["loc"])
-        if intended is not None and _get_value(retyped, path) is not None:
-            _get_value(retyped, path[:-1])[path[-1]] = intended
+        if intended is not None and find_value(retyped, path) is not None:
+            find_value(retyped, path[:-1])[path[-1]] = intended
             locations.add(error["loc"])
     if not locations:
         return errors
@@ -259,7 +259,7 @@ def _replace_invalid_values(data: object, refused: list[PresetProblem]) -> objec
         if problem.code == "missing":  # the path is the parent's
             path = (*path, problem.field)
         pattern = tuple("*" if isinstance(part, int) else part for part in path)
-        parent = _get_value(patched, path[:-1])
+        parent = find_value(patched, path[:-1])
         if not isinstance(parent, dict) or not path:
             return None
         name = str(path[-1])
@@ -275,7 +275,8 @@ def _replace_invalid_values(data: object, refused: list[PresetProblem]) -> objec
     return _freeze_value(patched)
 
 
-def _get_value(data: Any, path: YamlPath) -> Any:
+def find_value(data: Any, path: YamlPath) -> Any:
+    """The value at a path of plain data, or None."""
     for part in path:
         try:
             data = data[part]

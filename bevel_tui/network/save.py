@@ -57,13 +57,9 @@ def to_tree(network: Network) -> dict[str, Any]:
 def dump(network: Network, *, schema: str | None = None) -> str:
     """The text of a preset. `schema` is the path or URL of an existing schema for the first line, which editors read."""
     tree = to_tree(network)
-    body = yaml.dump(
-        {name: tree[name] for name in _list_fields(network) if name in tree},
-        Dumper=_PresetDumper,
-        sort_keys=False,
-        allow_unicode=True,
-        width=1 << 16,
-    )
+    keys = [field.alias or name for name, field in type(network).model_fields.items()]
+    ordered = {key: tree[key] for key in keys if key in tree}
+    body = yaml.dump(ordered, Dumper=_PresetDumper, sort_keys=False, allow_unicode=True, width=1 << 16)
     return f"{HEADER if schema is None else f'# yaml-language-server: $schema={schema}'}\n{body}"
 
 
@@ -73,10 +69,6 @@ def dump_record(network: Network) -> str:
     if resolved.has_current_defaults:
         return dump(resolved)
     return dump(resolved).replace(f"\ndefaults: {BEVEL_DEFAULTS}\n", "\n", 1)
-
-
-def _list_fields(network: Network) -> list[str]:
-    return [field.alias or name for name, field in type(network).model_fields.items()]
 
 
 def dump_with_comments(network: Network) -> str:

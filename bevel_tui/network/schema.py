@@ -5,6 +5,7 @@ The reader's error messages use it, too, to list allowed values.
 
 from __future__ import annotations
 
+import copy
 import json
 from functools import cache
 from typing import Any
@@ -19,8 +20,7 @@ ID = "urn:bevel-tui:preset:v1"
 
 def schema() -> dict[str, Any]:
     """JSON Schema (draft 2020-12) of a preset, as a new copy."""
-    document: dict[str, Any] = json.loads(_render_json())
-    return document
+    return copy.deepcopy(dict(_load_schema()))
 
 
 def render() -> str:
@@ -29,16 +29,10 @@ def render() -> str:
 
 
 @cache
-def _render_json() -> str:
+def _load_schema() -> JsonView:
     body = Network.model_json_schema(by_alias=True, mode="validation")
     _tidy_schema(body)
-    body["title"] = "bevel-tui preset"
-    return json.dumps({"$schema": DIALECT, "$id": ID, **body})
-
-
-@cache
-def _load_schema() -> JsonView:
-    return JsonView(schema())
+    return JsonView({"$schema": DIALECT, "$id": ID, **body, "title": "bevel-tui preset"})
 
 
 def _tidy_schema(node: object) -> None:

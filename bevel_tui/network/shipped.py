@@ -10,42 +10,28 @@ from importlib import resources
 from importlib.resources.abc import Traversable
 from pathlib import Path
 
-SUFFIXES = (".yaml", ".yml")
 #: the comment of a line that earlier versions did not ship
 _MARK = "# for new networks"
 
 
-def _find_folders() -> list[Traversable | Path]:
-    package = resources.files("bevel_tui")
-    folders: list[Traversable | Path] = [package.joinpath("presets")]
+def _list_files() -> dict[str, Traversable]:
+    """The files by the names of their presets. Those in the package count before those of a checkout."""
     checkout = Path(__file__).resolve().parents[2]
-    if (checkout / "pyproject.toml").is_file():
-        folders.append(checkout / "presets")
-    return [folder for folder in folders if folder.is_dir()]
+    folders: list[Traversable] = [checkout / "presets"] if (checkout / "pyproject.toml").is_file() else []
+    folders.append(resources.files("bevel_tui").joinpath("presets"))
+    entries = (entry for folder in folders if folder.is_dir() for entry in folder.iterdir())
+    return {entry.name.removesuffix(".yaml"): entry for entry in entries if entry.name.endswith(".yaml")}
 
 
 def names() -> tuple[str, ...]:
     """Names of the shipped presets, without `.yaml`, sorted."""
-    preset_names = {
-        entry.name.removesuffix(".yaml")
-        for folder in _find_folders()
-        for entry in folder.iterdir()
-        if entry.name.endswith(".yaml")
-    }
-    return tuple(sorted(preset_names))
+    return tuple(sorted(_list_files()))
 
 
 def read(name: str) -> bytes | None:
     """The content of a shipped preset. `name` can have the suffix. None if there is no such preset."""
-    for suffix in SUFFIXES:
-        name = name.removesuffix(suffix)
-    if name not in names():
-        return None
-    for folder in _find_folders():
-        entry = folder.joinpath(f"{name}.yaml")
-        if entry.is_file():
-            return entry.read_bytes()
-    return None
+    entry = _list_files().get(name.removesuffix(".yaml").removesuffix(".yml"))
+    return None if entry is None else entry.read_bytes()
 
 
 def remove_new_settings(text: str) -> str:

@@ -14,6 +14,7 @@ from pydantic import ValidationError
 from pydantic_core import ErrorDetails
 
 from bevel_tui.network import schema
+from bevel_tui.platforms.common.versions.image_tags import TAG_PATTERN
 from bevel_tui.records import pods
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, printable
 from bevel_tui.records.text.spelling_suggestions import find_nearest, format_value, suggest_word
@@ -69,7 +70,7 @@ PATTERNS: dict[str, str] = {
     r"^oci://": "must be a URL that begins with oci://",
     r"^sha256:[0-9a-f]{64}$": "must be sha256: followed by 64 hexadecimal digits",
     r"^[A-Za-z]+=[^,=]+(,[A-Za-z]+=[^,=]+)*$": "must be an X.509 subject such as O=Supplychain,L=London,C=GB",
-    r"^[0-9A-Za-z_][0-9A-Za-z_.-]{0,127}$": "must be an image tag such as 23.10.2",
+    TAG_PATTERN: "must be an image tag such as 23.10.2",
     r"^((25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])$": (
         "must be an IPv4 address such as 192.0.2.1"
     ),
@@ -94,9 +95,7 @@ PATTERNS: dict[str, str] = {
 }
 
 
-def translate_errors(
-    errors: Iterable[ErrorDetails], texts: Mapping[YamlPath, str] | None = None
-) -> list[PresetProblem]:
+def translate_errors(errors: Iterable[ErrorDetails], texts: Mapping[YamlPath, str]) -> list[PresetProblem]:
     """Pydantic's `ValidationError.errors()` as problems, in the same order, without consequences of other errors.
 
     `texts` are numbers as the document writes them, by path.
@@ -105,7 +104,7 @@ def translate_errors(
     for detail in errors:
         if _is_consequence(detail):
             continue
-        problem = _translate_error(detail, texts or {})
+        problem = _translate_error(detail, texts)
         if detail["loc"][-1:] != (_ALTERNATIVE,) or not problems or problems[-1].path != problem.path:
             problems.append(problem)
         elif problem != problems[-1]:
@@ -243,11 +242,7 @@ def _find_section_of(key: str, parent: YamlPath, sections: Iterable[str]) -> str
 
 def _explain_tag(path: YamlPath, detail: ErrorDetails, texts: Mapping[YamlPath, str]) -> PresetProblem:
     field = TAGGED.get(path, "type")
-    allowed_types = [
-        c.strip().strip("'") for c in str(detail.get("ctx", {}).get("expected_tags", "")).split(",") if c.strip()
-    ]
-    if not allowed_types:
-        allowed_types = [n["properties"][field]["const"] for n in schema.at(path)]
+    allowed_types = [branch.text("properties", field, "const") for branch in schema.at(path)]
     stated_type = detail["input"].get(field) if isinstance(detail["input"], dict) else None
     if stated_type is None:
         return error("missing", path, f"`{field}` is missing: specify one of {', '.join(allowed_types)}", field)
@@ -341,6 +336,6 @@ def _format_number(value: float) -> str:
 
 def describe_rejection(rejection: ValidationError) -> str:
     """The first problem of a model that failed its validation, with the path of the setting."""
-    problem = translate_errors(rejection.errors(include_url=False))[0]
+    problem = translate_errors(rejection.errors(include_url=False), {})[0]
     setting = ".".join(map(str, problem.path))
     return f"{setting} {problem.message}" if setting else problem.message

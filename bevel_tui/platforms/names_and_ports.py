@@ -6,6 +6,7 @@ same ones. All functions are pure.
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
 
 from bevel_tui.platforms.common.naming import NamedHost, NamedRelease, PortMap
@@ -39,20 +40,27 @@ def p2p_ports(network: Network) -> PortMap:
     ports: PortMap = {}
     counts = naming_of(network).ports_per_chart
     for organization, release in sorted(nodes(network), key=lambda item: item[1].role == "ipfs"):
-        count = counts.get(release.chart, 0)
-        if count:
-            node = (organization.cluster, namespace_of(network, organization), release.name)
-            if node in preserved_ports:
-                ports[node] = preserved_ports[node]
-                continue
-            port = next_ports.get(organization.cluster, low)
-            reserved_ports = {
-                number for (cluster, _, _), number in preserved_ports.items() if cluster == organization.cluster
-            }
-            while reserved_ports.intersection(range(port, port + count)):
-                port += 1
-            ports[node] = port
-            next_ports[organization.cluster] = port + count
+        if not (count := counts.get(release.chart, 0)):
+            continue
+        node = (organization.cluster, namespace_of(network, organization), release.name)
+        if node in preserved_ports:
+            ports[node] = preserved_ports[node]
+            continue
+        port = next_ports.get(organization.cluster, low)
+        reserved_ports = {number for other, number in preserved_ports.items() if other[0] == organization.cluster}
+        while reserved_ports.intersection(range(port, port + count)):
+            port += 1
+        ports[node] = port
+        next_ports[organization.cluster] = port + count
+    return ports
+
+
+def parse_ports(text: str) -> PortMap:
+    """The ports in a record: JSON with the keys ``cluster/namespace/release``. Raises ValueError for other texts."""
+    ports: PortMap = {}
+    for name, port in json.loads(text or "{}").items():
+        cluster, namespace, release = str(name).split("/")
+        ports[cluster, namespace, release] = int(port)
     return ports
 
 
@@ -61,8 +69,7 @@ def p2p_needed(network: Network) -> dict[str, int]:
     needed: dict[str, int] = {}
     counts = naming_of(network).ports_per_chart
     for organization, release in nodes(network):
-        count = counts.get(release.chart, 0)
-        if count:
+        if count := counts.get(release.chart, 0):
             needed[organization.cluster] = needed.get(organization.cluster, 0) + count
     return needed
 

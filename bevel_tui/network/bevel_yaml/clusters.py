@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import ipaddress
 import re
-from collections.abc import Iterable
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -227,7 +226,8 @@ def read_clusters(reading: YamlReading, part: ImportedPlatform) -> tuple[list[di
         file = _read_kubeconfig(reading, organization.get("k8s"), context)
         cluster_id = organization.get("k8s").text("cluster_id")
         if (file, context) not in clusters_by_context:
-            name = _name_cluster(cluster_id, context, [cluster["name"] for cluster in clusters_by_context.values()])
+            wanted_name = cluster_id if _NAME.fullmatch(cluster_id) else simplify_name(context) or "cluster"
+            name = free_name(wanted_name, [cluster["name"] for cluster in clusters_by_context.values()])
             clusters_by_context[file, context] = _build_cluster(reading, organization, name, file, context)
         cluster = clusters_by_context[file, context]
         homes[organization.text("name")] = cluster["name"]
@@ -299,10 +299,6 @@ def _build_cluster(
         "provider": _read_provider(reading, organization),
     }
     return {"name": name, "context": context, **{key: value for key, value in optional.items() if value}}
-
-
-def _name_cluster(cluster_id: str, context: str, taken: Iterable[str]) -> str:
-    return free_name(cluster_id if _NAME.fullmatch(cluster_id) else simplify_name(context) or "cluster", taken)
 
 
 def _read_provider(reading: YamlReading, organization: YamlValue) -> str | None:

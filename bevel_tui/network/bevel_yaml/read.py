@@ -15,7 +15,7 @@ from typing import Any
 from bevel_tui.network.bevel_yaml import clusters as shared
 from bevel_tui.network.bevel_yaml import contradictions, ignored_keys, older_forms, refusal_texts
 from bevel_tui.network.free_names import simplify_name
-from bevel_tui.network.load import read_tree, validate_data
+from bevel_tui.network.load import find_value, read_tree, validate_data
 from bevel_tui.network.model import API_VERSION, Network
 from bevel_tui.network.validation_messages import describe_rejection
 from bevel_tui.platforms.common.naming import NamedRelease
@@ -26,6 +26,7 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     YamlReading,
     YamlValue,
     default_subject,
+    walk_values,
 )
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_notes import HEADINGS, Note, NoteKind, merge_notes
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_reasons import CHART
@@ -96,8 +97,7 @@ def read_network_yaml(text: str, *, source: str = "network.yaml", options: Optio
     `details`. No result, note or error contains a secret of the file.
     """
     source_name = printable(source, 200)
-    tree = read_tree(text, source_name)
-    tree, form_notes = older_forms.normalize(tree)
+    tree, form_notes = older_forms.normalize(read_tree(text, source_name))
     reading = YamlReading(YamlDocument(tree, split_lines(text), form_notes), options or Options(), describe_rejection)
     for problem in tree.problems:
         reading.source.notes.append(
@@ -169,29 +169,19 @@ def _read_platform(network: YamlValue) -> str | None:
 def _check_statuses(reading: YamlReading) -> None:
     """Check the status of organizations. Bevel's playbooks created ``existing`` ones, under other names. ``deleted``
     ones are left out."""
-    nodes_by_status: dict[str, list[YamlValue]] = {"existing": [], "delete": []}
-    _collect_statuses(reading.network, nodes_by_status)
-    for node in nodes_by_status["delete"]:
-        node.note("refused", "to remove an organization, remove it from the preset and deploy again (docs/day-two.md)")
-    if not reading.options.as_new:
-        for node in nodes_by_status["existing"]:
+    statuses = [node for node in walk_values(reading.network) if node.path[-1] in _STATUS_KEYS]
+    for node in statuses:
+        if node.data == "delete":
+            node.note(
+                "refused", "to remove an organization, remove it from the preset and deploy again (docs/day-two.md)"
+            )
+    for node in statuses:
+        if node.data == "existing" and not reading.options.as_new:
             node.note(
                 "refused",
                 "this file changes a running network: use --existing to describe the running network, or --as-new to "
                 "treat everything in the file as new",
             )
-
-
-def _collect_statuses(node: YamlValue, nodes_by_status: dict[str, list[YamlValue]]) -> None:
-    if isinstance(node.data, dict):
-        for key, value in node.data.items():
-            child = YamlValue(node.source, (*node.path, key), value)
-            if key in _STATUS_KEYS and isinstance(value, str) and value in nodes_by_status:
-                nodes_by_status[value].append(child)
-            _collect_statuses(child, nodes_by_status)
-    elif isinstance(node.data, tuple):
-        for i, value in enumerate(node.data):
-            _collect_statuses(YamlValue(node.source, (*node.path, i), value), nodes_by_status)
 
 
 # ---------------------------------------------------------------- the preset
@@ -272,20 +262,15 @@ def _validate_document(
     reading: YamlReading, built: dict[str, Any], origins: dict[YamlPath, YamlValue]
 ) -> Network | None:
     """The Network, or notes on all violated rules with their lines in the file."""
-    network, problems = validate_data(_with_contexts(built))
+    # a missing context has a note already, and with a placeholder the rules can check the rest
+    clusters = [{**cluster, "context": cluster["context"] or "?"} for cluster in built["clusters"]]
+    network, problems = validate_data({**built, "clusters": clusters})
     has_contexts = all(cluster["context"] for cluster in built["clusters"])
     for problem in refusal_texts.without_consequences(problems):
         is_about_contexts = not has_contexts and problem.code in refusal_texts.ABOUT_CLUSTERS
         if problem.severity == "error" and not is_about_contexts and _UNNAMED not in problem.message:
             _note_refusal(reading, origins, problem, built)
     return None if network is None else canonical(network)
-
-
-def _with_contexts(built: dict[str, Any]) -> dict[str, Any]:
-    """The document with placeholders for missing contexts, which have a note already, so that the rules can check the
-    rest."""
-    clusters = [{**cluster, "context": cluster["context"] or "?"} for cluster in built["clusters"]]
-    return {**built, "clusters": clusters}
 
 
 def canonical(network: Network) -> Network:
@@ -346,13 +331,6 @@ def _has_ports(network: Network, release: NamedRelease) -> bool:
     return network.gateway.type == "ambassador" or (record.nodes_by_address and release.chart in record.ports_per_chart)
 
 
-def _find_value(reading: YamlReading, path: YamlPath) -> object:
-    value = reading.source.tree.data
-    for part in path:
-        value = value[part]
-    return value
-
-
 def _note_unread_keys(reading: YamlReading) -> None:
     """Note the keys that no reader used: ignored or unknown ones."""
     for path in list(reading.source.unread()):
@@ -361,7 +339,9 @@ def _note_unread_keys(reading: YamlReading) -> None:
         if reason:
             # one note for each key, even if it occurs several times
             name = str(path[-1]) if not isinstance(path[-1], int) else format_path(path)
-            kind: NoteKind = "changed" if ignored_keys.is_missed(path, _find_value(reading, path)) else "left-out"
+            kind: NoteKind = (
+                "changed" if ignored_keys.is_missed(path, find_value(reading.source.tree.data, path)) else "left-out"
+            )
             if kind == "changed" and reason == CHART:
                 reason = "Bevel's playbooks read this key, but a preset has no such setting"
             reading.source.notes.append(Note(kind, name, reason, (line,)))

@@ -12,14 +12,14 @@ from bevel_tui.records.preset_problem import PresetProblem, error, warning
 
 def check_unique_clusters(network: Network) -> Iterator[PresetProblem]:
     """Two entries must not share a name or a context: they would be one cluster with two inventories and gateways."""
-    by_name: dict[str, int] = {}
+    earlier_names: set[str] = set()
     by_key: dict[tuple[str, str], str] = {}
     for i, cluster in enumerate(network.clusters):
-        if cluster.name in by_name:
+        if cluster.name in earlier_names:
             yield error(
                 "cluster-duplicate", ("clusters", i, "name"), f"two clusters are named {cluster.name}; rename one"
             )
-        by_name.setdefault(cluster.name, i)
+        earlier_names.add(cluster.name)
         key = shared_names.cluster_key(cluster)
         if key in by_key:
             yield error(
@@ -47,16 +47,13 @@ def check_storage(network: Network) -> Iterator[PresetProblem]:
     """Storage parameters need a provisioner. Without both, the settings of the cluster's default StorageClass apply."""
     for i, cluster in enumerate(network.clusters):
         if cluster.storage.parameters and not cluster.storage.provisioner:
-            yield error(
-                "storage-parameters",
-                ("clusters", i, "storage", "parameters"),
-                "parameters need a `provisioner`; "
-                + (
-                    "with `class`, those of that StorageClass apply"
-                    if cluster.storage.class_name
-                    else "without one, those of the cluster's default StorageClass apply"
-                ),
+            source = (
+                "with `class`, those of that"
+                if cluster.storage.class_name
+                else "without one, those of the cluster's default"
             )
+            text = f"parameters need a `provisioner`; {source} StorageClass apply"
+            yield error("storage-parameters", ("clusters", i, "storage", "parameters"), text)
 
 
 def check_addresses(network: Network) -> Iterator[PresetProblem]:

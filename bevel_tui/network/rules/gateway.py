@@ -63,36 +63,29 @@ def check_single_cluster(network: Network) -> Iterator[PresetProblem]:
 def check_domains(network: Network) -> Iterator[PresetProblem]:
     """With a gateway, each cluster needs its own domain. Networks whose nodes connect by IP address have no names."""
     served = platform(network.platform.type)
-    if served.nodes_by_address:
-        for i, cluster in enumerate(network.clusters):
-            if cluster.domain is not None:
-                yield warning(
-                    "domain-unused",
-                    ("clusters", i, "domain"),
-                    f"{served.name} nodes use IP addresses, so they do not need a domain or DNS records",
-                )
-        return
     clusters_by_domain: dict[str, str] = {}
     for i, cluster in enumerate(network.clusters):
-        if network.gateway.type != "none" and cluster.domain is None:
-            yield error(
-                "domain-missing",
-                ("clusters", i, "domain"),
-                f"cluster {cluster.name} needs a domain for the host names behind gateway {network.gateway.type}",
-            )
+        path = ("clusters", i, "domain")
         if cluster.domain is None:
+            if network.gateway.type != "none" and not served.nodes_by_address:
+                text = f"cluster {cluster.name} needs a domain for the host names behind gateway {network.gateway.type}"
+                yield error("domain-missing", path, text)
+            continue
+        if served.nodes_by_address:
+            text = f"{served.name} nodes use IP addresses, so they do not need a domain or DNS records"
+            yield warning("domain-unused", path, text)
             continue
         if cluster.provider == "aws" and address_names.is_placeholder(cluster.domain):
             yield warning(
                 "domain-auto-aws",
-                ("clusters", i, "domain"),
+                path,
                 "AWS load balancers have only a host name, which cannot be embedded in a domain; specify a fixed address for the load "
                 "balancer (Elastic IP), such as 203-0-113-10.sslip.io, or use your own domain",
             )
         if cluster.domain in clusters_by_domain:
             yield error(
                 "domain-duplicate",
-                ("clusters", i, "domain"),
+                path,
                 f"clusters {clusters_by_domain[cluster.domain]} and {cluster.name} have the same domain {cluster.domain}; "
                 "each cluster needs its own, because a name can resolve to only one gateway",
             )

@@ -26,7 +26,7 @@ from bevel_tui.platforms.ethereum.expected.expected_objects import (
     tessera_name,
 )
 from bevel_tui.platforms.ethereum.expected.expected_pods import charts
-from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import tessera, tls
+from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import render_subcharts
 from bevel_tui.platforms.ethereum.patch_names import (
     CHAIN_RULES,
     DIRECT_PEERS,
@@ -44,7 +44,6 @@ from bevel_tui.records.steps import ReleaseStep
 BEHAVIOURS: dict[str, ChartBehaviour] = charts(
     "besu",
     container=r".+-besu",
-    node_program="besu-node",
     further=(
         init_container(r"besu-genesis-init|besu-node-.+-pre-install-hook", COPY_CONTAINER, 0.1, kind="Job"),
         server_container(r"besu-node-{release}", allowlist.CONTAINER, 0.1),
@@ -128,11 +127,7 @@ def _make_node(chart: Chart) -> list[MutableObject]:
             "allow_upgrade": ["websocket"],
         }
         objects += ethereum.rpc_mappings(chart, f"{name}-ws", ws)
-    if privacy:
-        objects += tessera(chart, BESU)
-    if chart.on("tls.enabled"):
-        objects += tls(chart, BESU)
-    return objects
+    return [*objects, *render_subcharts(chart, BESU)]
 
 
 #: the chart's default, which does not contain Clique's interface

@@ -36,7 +36,7 @@ from bevel_tui.platforms.common.organizations import (
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id
 from bevel_tui.platforms.ethereum.consensus_limits import idle_period
-from bevel_tui.platforms.ethereum.names import besu_roles, releases
+from bevel_tui.platforms.ethereum.names import besu_roles, list_validators, releases
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, HTTP_PORT
 from bevel_tui.platforms.ethereum.validator_votes import METHODS
 from bevel_tui.records.network import Network, Organization
@@ -115,9 +115,8 @@ class _AdmissionRound:
 
     def _list_former(self, organization: Organization) -> list[NamedRelease]:
         """The validators that an organization has had beyond its present number. They run until they are voted out."""
-        roles = besu_roles(organization)
-        most = roles.model_copy(update={"validators": self.most_validators.get(organization.name, 0), "members": 0})
-        return self._list_nodes(organization.model_copy(update={"besu": most}))[roles.validators :]
+        most = list_validators(self.network, organization, self.most_validators.get(organization.name, 0))
+        return list(most[besu_roles(organization).validators :])
 
     def _name_host(self, organization: Organization, node: NamedRelease) -> str:
         """The host in a node's enode. [besu-node/templates/_helpers.tpl]"""

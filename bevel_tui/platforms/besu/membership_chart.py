@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.common.container_changes import TEMPORARY_FOLDER, TOOLS_IMAGE
+from bevel_tui.platforms.common.ledger_manifests import build_job
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour, ChartFile, describe_pods, job_container
 from bevel_tui.records.steps import ReleaseStep
@@ -55,6 +56,5 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     labels = manifest_builders.labels(
         chart.release, chart.namespace, name=CHART, component=f"{action}-job", part_of=chart.release
     )
-    template = manifest_builders.pod(labels, chart.account, [container], pull_secret=chart.pull_secret)
-    job = manifest_builders.job(chart.release, chart.namespace, template, backoff=3)
+    job = build_job(chart, chart.release, labels, container, pull_secret=chart.pull_secret)
     return shared_charts.with_placement([job], chart)

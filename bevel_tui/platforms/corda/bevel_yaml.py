@@ -20,6 +20,7 @@ from bevel_tui.platforms.corda.settings import Corda
 
 #: types of organizations with the network's services
 FOUNDERS = ("network-service", "cenm")
+_SERVICES = ("doorman", "nms", "zone", "auth", "gateway", "idman", "networkmap", "signer")
 
 
 def read(reading: YamlReading) -> ImportedPlatform:
@@ -302,20 +303,13 @@ BEVEL_YAML = BevelYaml(
         ("crlissuer_subject",): CHART,
         ("truststore",): HANDED_OVER,
         ("truststore_pass",): HANDED_OVER,
-        ("doorman",): "the first organization runs this service",
-        ("nms",): "the first organization runs this service",
+        **{(service,): "the first organization runs this service" for service in _SERVICES},
         ("db_subject",): CHART,
         ("p2padmin",): PORTS,
         ("rpcadmin",): PORTS,
         ("dbtcp",): PORTS,
         ("dbweb",): PORTS,
         ("serviceName",): "is derived from the organization's subject",
-        ("zone",): "the first organization runs this service",
-        ("auth",): "the first organization runs this service",
-        ("gateway",): "the first organization runs this service",
-        ("idman",): "the first organization runs this service",
-        ("networkmap",): "the first organization runs this service",
-        ("signer",): "the first organization runs this service",
         ("subordinate_ca_subject",): CHART,
         ("firewall",): "no firewall component is deployed",
         ("firewall_version",): "no firewall component is deployed",

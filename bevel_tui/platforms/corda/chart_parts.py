@@ -78,32 +78,21 @@ def make_helper(
     return manifest_builders.container(name, shared_charts.ALPINE, script=script, env=env, mounts=mounts)
 
 
-def hook_job(
+def _make_hook(
     chart: Chart,
-    what: str,
+    phase: HookPhase,
     container: MutableObject,
-    *,
-    backoff: int,
+    volumes: Sequence[MutableObject] = (),
     app: str | None = None,
-    volumes: tuple[MutableObject, ...] = (),
 ) -> MutableObject:
-    """A pre-install or pre-delete Job."""
     name = fullname(chart)
-    phase: HookPhase = "pre-install" if what == "certgen" else "pre-delete"
+    component, backoff = ("certgen", 1) if phase == "pre-install" else ("cleanup", 3)
     labels = manifest_builders.labels(
-        chart.release, chart.namespace, name=f"{phase}-hook", component=what, part_of=name, app=app
+        chart.release, chart.namespace, name=f"{phase}-hook", component=component, part_of=name, app=app
     )
     secret = chart.pull_secret if HOOK_PULL_SECRET in chart.step.patches else None
-    return build_job(
-        chart,
-        f"{name}-{phase}-hook",
-        labels,
-        container,
-        backoff=backoff,
-        hook=phase,
-        volumes=volumes,
-        pull_secret=secret,
-    )
+    job = f"{name}-{phase}-hook"
+    return build_job(chart, job, labels, container, backoff=backoff, hook=phase, volumes=volumes, pull_secret=secret)
 
 
 def key_job(
@@ -126,7 +115,7 @@ def key_job(
     container = manifest_builders.container(
         name, image, script=[*vault, *script], env=list_vault_variables(chart), mounts=mounts
     )
-    return hook_job(chart, "certgen", container, backoff=1, app=app, volumes=tuple(volumes))
+    return _make_hook(chart, "pre-install", container, volumes, app)
 
 
 def cleanup_job(chart: Chart, secret: str, flag: str) -> MutableObject:
@@ -135,7 +124,7 @@ def cleanup_job(chart: Chart, secret: str, flag: str) -> MutableObject:
     container = manifest_builders.container(
         f"{fullname(chart)}-cleanup", HOOKS_IMAGE, script=[*script, 'echo "Completed"']
     )
-    return hook_job(chart, "cleanup", container, backoff=3)
+    return _make_hook(chart, "pre-delete", container)
 
 
 def stateful_set(

@@ -53,36 +53,27 @@ def init(chart: Chart) -> list[MutableObject]:
 
 def network_service(chart: Chart) -> list[MutableObject]:
     """The doorman and the network map with their database."""
-    release, namespace = chart.release, chart.namespace
     return [
         shared_charts.storage_class(chart),
-        chart_parts.cleanup_job(chart, f"{release}-certs", "settings.removeKeysOnDelete"),
+        chart_parts.cleanup_job(chart, f"{chart.release}-certs", "settings.removeKeysOnDelete"),
         _make_certificate_job(chart),
-        *(_make_service(chart, *entry) for entry in _SERVICES),
+        _make_service(chart, "mongodb", "database", ("mongo-db", DB_PORT)),
+        _make_service(chart, "doorman", "doorman", ("doorman", 8080)),
+        _make_service(chart, "nms", "nms", ("nms", 8080)),
         _make_database(chart),
         _make_doorman(chart),
         _make_network_map(chart),
-        *_make_routes(chart, release, namespace),
+        *_make_routes(chart),
         *chart_parts.tls(chart),
     ]
 
 
-#: Service suffix, label of its pods, component, name of its port, port
-_SERVICES = (
-    ("mongodb", "mongodb", "database", "mongo-db", DB_PORT),
-    ("doorman", "doorman", "doorman", "doorman", 8080),
-    ("nms", "nms", "nms", "nms", 8080),
-)
-
-
-def _make_service(chart: Chart, suffix: str, name: str, component: str, port_name: str, port: int) -> MutableObject:
+def _make_service(chart: Chart, name: str, component: str, port: tuple[str, int]) -> MutableObject:
     fullname = chart_parts.fullname(chart)
     selector = manifest_builders.labels(
         chart.release, chart.namespace, name=f"{name}-statefulset", component=component, part_of=fullname
     )
-    return manifest_builders.service(
-        f"{chart.release}-{suffix}", chart.namespace, selector=selector, ports=[(port_name, port)]
-    )
+    return manifest_builders.service(f"{chart.release}-{name}", chart.namespace, selector=selector, ports=[port])
 
 
 def _make_certificate_job(chart: Chart) -> MutableObject:
@@ -132,7 +123,7 @@ def _make_database(chart: Chart) -> MutableObject:
         "mongodb",
         "mongo:3.6.6",
         script=["mongod --sslMode requireSSL --auth"] if tls else (),
-        env=manifest_builders.env(login),
+        env=login,
         mounts={"data-mongodb": "/data/db", **({"network-certs": "/certs"} if tls else {})},
         ports={"mongo": DB_PORT},
     )
@@ -166,17 +157,17 @@ def _make_java_service(chart: Chart, name: str, program: str, script: list[str])
         mounts[f"{name}-certs"] = "/secret"
     image = f"ghcr.io/hyperledger/bevel-{program}-linuxkit:latest"
     container = manifest_builders.container(
-        name, image, script=script, env=manifest_builders.env(environment), mounts=mounts, ports={name: 8080}
+        name, image, script=script, env=environment, mounts=mounts, ports={name: 8080}
     )
     claims = {"data": chart.text("storage.size", "1Gi")}
     return _make_stateful_set(chart, name, name, container, claims, chart_parts.fullname(chart))
 
 
-def _make_routes(chart: Chart, release: str, namespace: str) -> list[MutableObject]:
+def _make_routes(chart: Chart) -> list[MutableObject]:
     if chart.proxy != "ambassador":
         return []
     routes = []
-    tls = chart_parts.has_tls(chart)
+    release, namespace, tls = chart.release, chart.namespace, chart_parts.has_tls(chart)
     for service_name, secret, mapping_name in (
         ("doorman", chart_parts.DOORMAN_TLS, f"{release}-mapping"),
         ("nms", chart_parts.NMS_TLS, f"{release}-nms-mapping"),

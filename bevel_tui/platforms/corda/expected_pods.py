@@ -31,11 +31,11 @@ TLS = (
 )
 
 
-def hooks(chart: str, program: str, container: str = "corda-certgen") -> tuple[Behaviour, ...]:
+def _describe_hooks(chart: str, program: str) -> tuple[Behaviour, ...]:
     """The two hooks of a chart: create keys before the installation, clean up before the removal."""
     name = rf"{chart}-(?P<release>.+)"
     return (
-        job_container(rf"{name}-pre-install-hook", container, 1.2, program),
+        job_container(rf"{name}-pre-install-hook", "corda-certgen", 1.2, program),
         job_container(rf"{name}-pre-delete-hook", rf"{chart}-.+-cleanup", 0.3, "corda-cleanup"),
     )
 
@@ -48,7 +48,7 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
     "corda-init": describe_pods(INIT_VERSION, *VAULT_MGMT),
     "corda-network-service": describe_pods(
         SERVICE_VERSION,
-        *hooks("corda-network-service", "corda-network-keys"),
+        *_describe_hooks("corda-network-service", "corda-network-keys"),
         server_container(
             r"corda-network-service-{release}-db",
             r"mongodb",
@@ -74,7 +74,7 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
     ),
     "corda-node": describe_pods(
         NODE_VERSION,
-        *hooks("corda-node", "corda-node-keys"),
+        *_describe_hooks("corda-node", "corda-node-keys"),
         server_container(r"corda-node-{release}-db", r"database", 0.5, ServedPort(1521, "tcp"), ServedPort(81, "http")),
         _init_behaviour("db-healthcheck", "corda-db-healthcheck", 0.1),
         _init_behaviour("init-nodeconf", "vault-login", 0.2),

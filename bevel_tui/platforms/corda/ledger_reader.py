@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 import time
-from collections.abc import AsyncGenerator, Mapping
-from contextlib import aclosing
+from collections.abc import AsyncGenerator
 
-from bevel_tui.platforms.common.access.ledger_access import LedgerAccess, NodeAccess, PodUnavailable
+from bevel_tui.platforms.common.access.ledger_access import LedgerAccess, PodUnavailable
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.corda.names import legal_name, list_notary_names, list_parties
 from bevel_tui.platforms.corda.network_map_documents import (
@@ -15,8 +14,7 @@ from bevel_tui.platforms.corda.network_map_documents import (
     read_hashes,
     read_publication_time,
 )
-from bevel_tui.reachability.joined_streams import join_streams
-from bevel_tui.reachability.protocols.http import http
+from bevel_tui.platforms.corda.probes import NetworkMap
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
 from bevel_tui.records.network import Network, Organization
@@ -49,18 +47,18 @@ async def read(
 
 async def read_network_map(network: Network, access: LedgerAccess) -> list[NodeHeight]:
     """The nodes of the preset as the network map lists them. Raises PodUnavailable if no map can be read."""
-    maps = [node for node in await access.nodes("network-map") if node.target is not None]
+    maps = [NetworkMap(n.target, n.trust, n.endpoint.over_tls) for n in await access.nodes("network-map") if n.target]
     if not maps:
         raise PodUnavailable("no network map is reachable from this machine")
     try:
-        hashes = read_hashes(await _read_document(maps[0], ""))
-        documents = await _read_documents(maps[0], hashes, "node-info")
-        parameters = b"".join((await _read_documents(maps[0], hashes, "network-parameters")).values())
+        hashes = read_hashes(await maps[0].read())
+        documents = await maps[0].read_all("node-info", hashes)
+        parameters = b"".join(await maps[0].read_all("network-parameters", hashes))
     except ProbeError as error:
         raise PodUnavailable(f"the network map is not responding: {error.words}") from None
     nodes = list_parties(network)
     names = [legal_name(organization, release) for organization, release in nodes]
-    listed = find_documents(names, list(documents.values()))
+    listed = find_documents(names, documents)
     heights = []
     for (organization, release), name in zip(nodes, names, strict=True):
         if not documents:
@@ -87,21 +85,3 @@ def _judge_notary(organization: Organization, release: NamedRelease, parameters:
     ):
         return ""
     return "the network parameters do not list this node as a notary"
-
-
-async def _read_documents(node: NodeAccess, hashes: list[str], kind: str) -> Mapping[str, bytes]:
-    """The documents of a kind by their hash."""
-
-    async def read_one(digest: str) -> AsyncGenerator[tuple[str, bytes]]:
-        yield digest, await _read_document(node, f"/{kind}/{digest}")
-
-    async with aclosing(join_streams([read_one(digest) for digest in hashes])) as documents:
-        return {digest: document async for digest, document in documents if document}
-
-
-async def _read_document(node: NodeAccess, path: str) -> bytes:
-    """A document of the map. Empty if it does not have it. Raises ProbeError."""
-    if node.target is None:
-        return b""
-    answer = await http(node.target, node.trust, node.endpoint.over_tls, {}, path=f"/network-map{path}")
-    return answer.body if answer.status == 200 else b""

@@ -39,7 +39,7 @@ def make_job(chart: Chart) -> list[MutableObject]:
         CONTAINER,
         shared_charts.ALPINE,
         script=read_script(__file__, "register_notary.sh").splitlines(),
-        env=manifest_builders.env(environment),
+        env=environment,
         mounts={volume["name"]: f"/{volume['name']}" for volume in volumes},
     )
     labels = manifest_builders.labels(chart.release, chart.namespace, name=CONTAINER, component="job", part_of=CHART)

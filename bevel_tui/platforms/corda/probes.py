@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Sequence
+from dataclasses import dataclass, field
 
 from bevel_tui.platforms.corda.network_map_documents import find_documents, is_named_in, read_hashes
 from bevel_tui.reachability.protocols.http import http, must_be_served, quote_response
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.steps import Endpoint
+from bevel_tui.tasks import gather_or_stop
 
 
 async def network_map(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
@@ -47,6 +48,25 @@ async def probe_administration(endpoint: Endpoint, target: Target, trust: Trust 
     return ProbeResult("the gateway does not publish its administration", evidence, phases)
 
 
+@dataclass(frozen=True, slots=True)
+class NetworkMap:
+    """The public documents of a network map. Its methods raise ProbeError."""
+
+    target: Target
+    trust: Trust | None
+    over_tls: bool
+    phases: dict[str, float] = field(default_factory=dict)
+
+    async def read(self, path: str = "") -> bytes:
+        """The map itself, or a document below it. Empty if the map does not have it."""
+        response = await http(self.target, self.trust, self.over_tls, self.phases, path=f"/network-map{path}")
+        return response.body if response.status == 200 else b""
+
+    async def read_all(self, kind: str, hashes: Sequence[str]) -> list[bytes]:
+        """The documents of a kind that have one of these hashes."""
+        return list(filter(None, await gather_or_stop(*(self.read(f"/{kind}/{digest}") for digest in hashes))))
+
+
 async def check_listed_nodes(
     target: Target, trust: Trust | None, *, over_tls: bool, nodes: Sequence[str], notaries: Sequence[str]
 ) -> ProbeResult:
@@ -54,14 +74,9 @@ async def check_listed_nodes(
 
     If none of the names is in any document, the format is unknown, and no node is reported as missing.
     """
-    phases: dict[str, float] = {}
-
-    async def read(path: str) -> bytes:
-        response = await http(target, trust, over_tls, phases, path=f"/network-map{path}")
-        return response.body if response.status == 200 else b""
-
-    hashes = read_hashes(await read(""))
-    infos = [info for info in await asyncio.gather(*(read(f"/node-info/{digest}") for digest in hashes)) if info]
+    documents = NetworkMap(target, trust, over_tls)
+    hashes, phases = read_hashes(await documents.read()), documents.phases
+    infos = await documents.read_all("node-info", hashes)
     listed = find_documents(nodes, infos)
     missing = [name for name in nodes if name not in listed]
     evidence = (*target.route, f"/network-map: {len(infos)} nodes; expected: {len(nodes)}")
@@ -70,7 +85,7 @@ async def check_listed_nodes(
     if missing:
         message = f"the network map is missing {'; '.join(missing)}"
         raise ProbeError("unlisted", message, evidence=evidence, phases=phases)
-    parameters = b"".join(await asyncio.gather(*(read(f"/network-parameters/{digest}") for digest in hashes)))
+    parameters = b"".join(await documents.read_all("network-parameters", hashes))
     if parameters and notaries and not any(is_named_in(notary, parameters) for notary in notaries):
         message = f"the network parameters list none of these notaries: {'; '.join(notaries)}"
         raise ProbeError("unlisted", message, evidence=evidence, phases=phases)

@@ -6,6 +6,7 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
+from bevel_tui.platforms.common.versions.image_tags import ImageTag
 from bevel_tui.records.fields import Model, SecretRef
 from bevel_tui.records.network import PlatformSettings
 
@@ -26,9 +27,7 @@ class Corda(PlatformSettings):
     """R3 Corda open source."""
 
     type: Literal["corda"]
-    version: Annotated[str, Field(pattern=r"^[0-9A-Za-z_][0-9A-Za-z_.-]{0,127}$")] = Field(
-        "4.9", description="Tag of Bevel's Corda image."
-    )
+    version: ImageTag = Field("4.9", description="Tag of Bevel's Corda image.")
     validating: bool = Field(
         True,
         description="Whether notaries validate transactions. A validating notary can read the contents of the transactions.",
@@ -47,12 +46,8 @@ class CordaEnterprise(PlatformSettings):
     """R3 Corda Enterprise. Its images require a licence from R3."""
 
     type: Literal["corda-enterprise"]
-    version: Annotated[str, Field(pattern=r"^[0-9A-Za-z_][0-9A-Za-z_.-]{0,127}$")] = Field(
-        "4.10.3-zulu-openjdk8-alpine", description="Image tag for the node."
-    )
-    cenm_version: Annotated[str, Field(pattern=r"^[0-9A-Za-z_][0-9A-Za-z_.-]{0,127}$")] = Field(
-        "1.5.9-zulu-openjdk8u382", description="Image tag for the network manager (CENM)."
-    )
+    version: ImageTag = Field("4.10.3-zulu-openjdk8-alpine", description="Image tag for the node.")
+    cenm_version: ImageTag = Field("1.5.9-zulu-openjdk8u382", description="Image tag for the network manager (CENM).")
     images: Annotated[str, Field(pattern=r"^[a-z0-9][a-z0-9._/:-]*[a-z0-9]$", max_length=200)] = Field(
         "corda", description="Registry and path of R3's images."
     )

@@ -22,6 +22,7 @@ from bevel_tui.platforms.common.adoption_records import (
 )
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum.consensus_limits import quorum
+from bevel_tui.platforms.ethereum.signing import decode_validators
 from bevel_tui.records.objects import JsonView
 
 #: keys in a genesis' `config` -> the consensus in a preset
@@ -148,27 +149,13 @@ class EthereumPlatform:
 def validators_in(genesis: Mapping[str, object]) -> int:
     """The number of validators in the `extraData` of a genesis; 0 if it names none.
 
-    It is an RLP list of 32 bytes and the addresses, of 21 bytes each. IBFT has the 32 bytes before the list. Clique has no
-    list, and 65 bytes at the end.
+    Clique has their addresses between 32 bytes and a seal of 65.
     """
     config = JsonView(genesis).part("config")
     try:
         data = bytes.fromhex(str(genesis.get("extraData", "")).removeprefix("0x"))
         if "clique" in config:
             return max(0, (len(data) - 32 - 65) // 20)
-        is_ibft = "ibft" in config or "istanbul" in config
-        start, _ = _rlp_list(data[32:] if is_ibft else data)
-        _, length = _rlp_list(data[32 + start :] if is_ibft else data[start + 33 :])
-    except (ValueError, IndexError):
+        return len(decode_validators(data, is_istanbul="ibft" in config or "istanbul" in config))
+    except (ValueError, IndexError, RecursionError):
         return 0
-    return length // 21
-
-
-def _rlp_list(data: bytes) -> tuple[int, int]:
-    """The position of the first item of an RLP list, and the length of all items in bytes. Raises ValueError, IndexError."""
-    if data[0] < 0xC0:
-        raise ValueError("no list")
-    if data[0] < 0xF8:
-        return 1, data[0] - 0xC0
-    start = data[0] - 0xF7 + 1
-    return start, int.from_bytes(data[1:start], "big")

@@ -6,6 +6,7 @@ from typing import Annotated, Literal, get_args
 
 from pydantic import Field
 
+from bevel_tui.platforms.common.versions.image_tags import ImageTag
 from bevel_tui.records.fields import Model, SecretRef
 from bevel_tui.records.network import Network, PlatformSettings
 
@@ -29,7 +30,7 @@ class Besu(PlatformSettings):
     """Hyperledger Besu."""
 
     type: Literal["besu"]
-    version: Annotated[str, Field(pattern=r"^[0-9A-Za-z_][0-9A-Za-z_.-]{0,127}$")] = Field(
+    version: ImageTag = Field(
         "23.10.2",
         description="Image tag for hyperledger/besu, from 23.10.0. If omitted, a running network keeps its version, and a new one gets the "
         "newest that has its consensus and transaction manager.",

@@ -17,7 +17,7 @@ from bevel_tui.platforms.ethereum.ledger.abi import parse_hex
 from bevel_tui.platforms.ethereum.ledger.ledger_requests import request_batch
 from bevel_tui.platforms.ethereum.members import VALIDATORS
 from bevel_tui.platforms.ethereum.settings import read_settings
-from bevel_tui.platforms.ethereum.signing import decode
+from bevel_tui.platforms.ethereum.signing import decode_validators
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.network import Network
 from bevel_tui.tasks import run_tasks
@@ -62,17 +62,8 @@ async def _ask_node(network: Network, access: ContractAccess, node: NodeAccess) 
                 (signers,) = await request_batch(reached, [("clique_getSigners", ["latest"])], required=True)
                 addresses = [signer.lower() for signer in signers]
             else:
-                addresses = list_validators(header["extraData"], consensus)
+                validators = decode_validators(parse_hex(header["extraData"]), is_istanbul=consensus == "ibft")
+                addresses = [f"0x{address.hex()}" for address in validators]
         return int(header["number"], 16) if addresses else 0, addresses
     except (ProbeError, LedgerUnreadable, LookupError, TypeError, ValueError, AttributeError):
         return 0, []
-
-
-def list_validators(extra_data: str, consensus: str) -> list[str]:
-    """The addresses in a header. Empty if a contract manages the validators. Raises ValueError or IndexError for other data.
-
-    QBFT and IBFT 2.0 have an RLP list of 32 bytes, the validators and more. GoQuorum's IBFT has the 32 bytes before the list.
-    """
-    data = parse_hex(extra_data)
-    validators = decode(data[32:])[0] if consensus == "ibft" else decode(data)[1]
-    return [f"0x{address.hex()}" for address in validators]

@@ -13,9 +13,8 @@ from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum.consensus_limits import quorum
 from bevel_tui.platforms.ethereum.history import count_voting
-from bevel_tui.platforms.ethereum.names import ethereum_roles
+from bevel_tui.platforms.ethereum.names import list_validators
 from bevel_tui.platforms.ethereum.settings import read_settings
-from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.records.network import Network, Organization
 
 #: the name of the list, and the value for ``--allow-destructive`` that overrules the recorded validators
@@ -66,10 +65,8 @@ def list_voters(past: PermanentFacts, staying: set[str]) -> Iterator[Member]:
     known = {**past.joined, **{one.name: one for one in (*past.deployed.organizations, *network.organizations)}}
     for name, count in count_voting(past).items():
         organization = known.get(name) or founder(network).model_copy(update={"name": name})
-        roles = ethereum_roles(network, organization).model_copy(update={"validators": count})
-        for release in releases(network, organization.model_copy(update={network.platform.type: roles})):
-            if release.role == "validator":
-                yield Member(name, release.name, runs_until_removed=name in staying)
+        for release in list_validators(network, organization, count):
+            yield Member(name, release.name, runs_until_removed=name in staying)
 
 
 def find_key(

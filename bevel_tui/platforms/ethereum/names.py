@@ -51,6 +51,17 @@ def releases(network: Network, organization: Organization) -> tuple[NamedRelease
     return with_preserved_names(organization, planned)
 
 
+def with_validators(network: Network, organization: Organization, count: int) -> Organization:
+    """The organization with this number of validators."""
+    roles = ethereum_roles(network, organization).model_copy(update={"validators": count})
+    return organization.model_copy(update={network.platform.type: roles})
+
+
+def list_validators(network: Network, organization: Organization, count: int) -> tuple[NamedRelease, ...]:
+    """The first `count` validators that an organization has, has had, or would have."""
+    return releases(network, with_validators(network, organization, count))[1 : count + 1]
+
+
 def choose_rpc_access(network: Network, organization: Organization) -> Literal["public", "token", "none"]:
     """Who can use an organization's JSON-RPC from outside its cluster. Adopted organizations keep their routes."""
     if network.gateway.type == "none":

@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bevel_tui.platforms.common import release_steps
-from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.organizations import namespace_of, place_step
 from bevel_tui.platforms.common.pod_policy import PasswordVariable
 from bevel_tui.platforms.common.step_ids import keys_id, namespace_id
 from bevel_tui.platforms.ethereum.settings import read_settings
@@ -52,14 +52,11 @@ def plan_keys(network: Network, organization: Organization, node: str, secret: s
     namespace = namespace_of(network, organization)
     return KeysStep(
         id=keys_id(organization.cluster, namespace, node),
-        cluster=organization.cluster,
-        namespace=namespace,
-        organization=organization.name,
-        managed=organization.managed,
+        **place_step(network, organization),
         needs=(namespace_id(organization.cluster, namespace),),
         estimate=0.1,
         name=secret,
-        keys=f"{network.platform.type}-node",
+        keys=f"{network.platform.type}-node",  # `KIND` of the platform's module `keys`
         password=_find_given(network),
     )
 

@@ -6,7 +6,8 @@ This machine signs it. A pod sends it in one cluster, and a pod in each cluster 
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
+from functools import partial
 
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand, PodRunner, nothing_sent, report_pod_problem
@@ -67,35 +68,30 @@ async def prove(network: Network, pods: PodRunner, patience: float) -> CheckResu
     answers = {home: await run_pod(home)}
     if problem := answers[home].problem:
         return report_pod_problem(network, home, problem)
-    result = CheckResult(id=TRANSACTION, cluster=home, target=sender, status="ok", summary="", vantage=home)
+    report = partial(CheckResult, id=TRANSACTION, cluster=home, target=sender, vantage=home)
     if refusal := _find_value(answers[home], "refused"):
         summary = f"a transaction was not accepted by {sender}: {refusal[:200]}"
-        return _mark_failed(result, summary, "ledger-refused-transaction", REFUSED_REMEDY)
+        return report(status="failed", summary=summary, code="ledger-refused-transaction", remedy=REFUSED_REMEDY)
     answers |= {cluster: await run_pod(cluster) for cluster in readers if cluster != home}
     evidence = [f"transaction {transaction}"]
     for cluster, answer in answers.items():
         outcome = answer.refused or f"block {_find_value(answer, 'block')}"
         evidence.append(f"{cluster}: {readers[cluster][1]}: {outcome}")
-    return _judge_answers(
-        result.model_copy(update={"evidence": tuple(evidence)}), answers, time.perf_counter() - started
-    )
+    return _judge_answers(partial(report, evidence=tuple(evidence)), home, answers, time.perf_counter() - started)
 
 
-def _judge_answers(result: CheckResult, answers: Mapping[str, PodAnswer], took: float) -> CheckResult:
-    """The result with its summary. A cluster that has refused the pod does not count."""
-    home = result.cluster
+def _judge_answers(
+    report: Callable[..., CheckResult], home: str, answers: Mapping[str, PodAnswer], took: float
+) -> CheckResult:
+    """A cluster that has refused the pod does not count."""
     blocks = {cluster: _find_value(answer, "block") for cluster, answer in answers.items() if not answer.refused}
     if missing := [cluster for cluster, block in blocks.items() if block is None]:
         summary = f"a transaction sent in {home} could not be read in {', '.join(missing)} within {took:.0f} s"
-        return _mark_failed(result, summary, "ledger-lost-transaction", LOST_REMEDY)
+        return report(status="failed", summary=summary, code="ledger-lost-transaction", remedy=LOST_REMEDY)
     summary = f"a transaction sent in {home} was read in {', '.join(blocks)} after {took:.1f} s (block {blocks[home]})"
-    return result.model_copy(update={"summary": summary})
+    return report(status="ok", summary=summary)
 
 
 def _find_value(answer: PodAnswer, word: str) -> str | None:
     """The rest of the script's line that begins with `word`."""
     return next((line.partition(" ")[2] for line in answer.lines if line.startswith(f"{word} ")), None)
-
-
-def _mark_failed(result: CheckResult, summary: str, code: str, remedy: str) -> CheckResult:
-    return result.model_copy(update={"status": "failed", "summary": summary, "code": code, "remedy": remedy})

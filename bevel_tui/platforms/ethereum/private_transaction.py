@@ -14,6 +14,7 @@ import time
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 
 from bevel_tui.platforms.common.checks import ReachedNode
 from bevel_tui.platforms.ethereum.names import name_node
@@ -27,6 +28,7 @@ from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import Endpoint
+from bevel_tui.tasks import gather_or_stop
 
 #: enough gas for a call with a short payload
 GAS = 100_000
@@ -180,59 +182,53 @@ async def prove_between(
 ) -> CheckResult:
     """Send a private transaction, and wait up to `patience` seconds until sender and recipient read it. Then try to
     read it at the third node."""
+    report = partial(CheckResult, id=PRIVATE_TRANSACTION, cluster=sender.interface.cluster, target=sender.interface.url)
     payload = secrets.token_bytes(32)
     subject = f"a private transaction from {sender.organization} to {recipient.organization}"
     started = time.perf_counter()
     try:
         sent = await methods.send(sender, recipient, payload)
     except ProbeError as error:
-        return _make_result(
-            sender,
-            f"{subject} was not accepted: {_explain_refusal(sender, recipient, error.words)}",
-            "ledger-refused-private",
-            error.evidence,
-            "Check whether the transaction managers are responding and are connected to each other (ledger-managers). Then read the log of the "
-            "sender's manager.",
+        return report(
+            status="failed",
+            summary=f"{subject} was not accepted: {_explain_refusal(sender, recipient, error.words)}",
+            code="ledger-refused-private",
+            evidence=error.evidence,
+            remedy="Check whether the transaction managers are responding and are connected to each other (ledger-managers). "
+            "Then read the log of the sender's manager.",
         )
-    deadline = started + patience
-    parties = (sender, recipient)
-    blocks = await asyncio.gather(
-        *(_await_payload(methods, party.interface, sent, payload, deadline) for party in parties)
-    )
+    deadline, parties = started + patience, (sender, recipient)
+    blocks = await gather_or_stop(*(_await_payload(methods, p.interface, sent, payload, deadline) for p in parties))
     took = time.perf_counter() - started
+    outcomes = list(zip(parties, blocks, strict=True))
     evidence = [f"transaction {sent.transaction}"]
-    evidence += [f"{p.organization}: {p.interface.url}: block {b}" for p, b in zip(parties, blocks, strict=True)]
-    missing = [party.organization for party, block in zip(parties, blocks, strict=True) if block is None]
-    if missing:
-        return _make_result(
-            sender,
-            f"{subject} was not read within {took:.0f} s by {' and '.join(missing)}",
-            "ledger-lost-private",
-            evidence,
-            "Check whether blocks are being created (ledger-grows), and read the transaction manager logs.",
+    evidence += [f"{party.organization}: {party.interface.url}: block {block}" for party, block in outcomes]
+    if missing := [party.organization for party, block in outcomes if block is None]:
+        return report(
+            status="failed",
+            summary=f"{subject} was not read within {took:.0f} s by {' and '.join(missing)}",
+            code="ledger-lost-private",
+            evidence=tuple(evidence),
+            remedy="Check whether blocks are being created (ledger-grows), and read the transaction manager logs.",
         )
     summary = (
         f"a private transaction from {sender.organization} was read by {recipient.organization} after {took:.1f} s"
     )
     if third is None:
-        return _make_result(sender, summary, None, evidence)
+        return report(status="ok", summary=summary, evidence=tuple(evidence))
     await block_of(third.interface, sent.transaction, deadline)
     with contextlib.suppress(ProbeError):  # some versions answer with an error instead of an empty payload
         if await methods.read(third.interface, sent) == payload:
-            return _make_result(
-                sender,
-                f"{subject} can be read by {third.organization}",
-                "ledger-leaked-private",
-                [*evidence, f"{third.organization}: {third.interface.url}: the payload"],
-                f"Check whether {third.organization} has its own transaction manager, and whether alwaysSendTo is set "
+            return report(
+                status="failed",
+                summary=f"{subject} can be read by {third.organization}",
+                code="ledger-leaked-private",
+                evidence=(*evidence, f"{third.organization}: {third.interface.url}: the payload"),
+                remedy=f"Check whether {third.organization} has its own transaction manager, and whether alwaysSendTo is set "
                 f"in any manager's configuration. Do not send confidential data until this is resolved.",
             )
-    return _make_result(
-        sender,
-        f"{summary}, and {third.organization} cannot read it",
-        None,
-        [*evidence, f"{third.organization}: {third.interface.url}: no payload"],
-    )
+    evidence.append(f"{third.organization}: {third.interface.url}: no payload")
+    return report(status="ok", summary=f"{summary}, and {third.organization} cannot read it", evidence=tuple(evidence))
 
 
 def _explain_refusal(sender: PrivacyMember, recipient: PrivacyMember, message: str) -> str:
@@ -262,18 +258,3 @@ async def _await_payload(
             return None
         await asyncio.sleep(PAUSE)
     return None
-
-
-def _make_result(
-    sender: PrivacyMember, summary: str, code: str | None, evidence: Sequence[str], remedy: str | None = None
-) -> CheckResult:
-    return CheckResult(
-        id=PRIVATE_TRANSACTION,
-        cluster=sender.interface.cluster,
-        target=sender.interface.url,
-        status="ok" if code is None else "failed",
-        summary=summary,
-        code=code,
-        evidence=tuple(evidence),
-        remedy=remedy,
-    )

@@ -6,6 +6,7 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
+from bevel_tui.platforms.common.versions.image_tags import ImageTag
 from bevel_tui.records.fields import Model, SecretRef
 from bevel_tui.records.network import PlatformSettings
 
@@ -14,7 +15,7 @@ class Quorum(PlatformSettings):
     """GoQuorum."""
 
     type: Literal["quorum"]
-    version: Annotated[str, Field(pattern=r"^[0-9A-Za-z_][0-9A-Za-z_.-]{0,127}$")] = Field(
+    version: ImageTag = Field(
         "24.4.1",
         description="Image tag for quorumengineering/quorum. The charts default to the `latest` tag, which changes over time.",
     )

@@ -29,6 +29,17 @@ def decode(data: bytes) -> Any:
         raise ValueError(str(error)) from None
 
 
+def decode_validators(extra_data: bytes, *, is_istanbul: bool) -> list[bytes]:
+    """The addresses in a header. Empty if a contract manages the validators. Raises ValueError or IndexError for other data.
+
+    QBFT and IBFT 2.0 have an RLP list of 32 bytes, the validators and more. GoQuorum's IBFT has the 32 bytes before the list.
+    """
+    validators = decode(extra_data[32:])[0] if is_istanbul else decode(extra_data)[1]
+    if not isinstance(validators, list):
+        raise ValueError("the header has no list of validators")
+    return validators
+
+
 class Account:
     """A new account with a balance of 0. Only this object has its key."""
 

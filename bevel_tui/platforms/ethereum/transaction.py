@@ -11,11 +11,13 @@ import contextlib
 import json
 import time
 from collections.abc import Sequence
+from functools import partial
 
 from bevel_tui.platforms.ethereum.probes import call
 from bevel_tui.reachability.ledger_questions import TRANSACTION, NodeInterface
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.tasks import gather_or_stop
 
 #: gas of a plain transfer (Ethereum yellow paper, G_transaction)
 GAS = 21000
@@ -43,39 +45,33 @@ def sign_new_transaction(chain_id: int) -> str:
 
 async def prove(sender: NodeInterface, readers: Sequence[NodeInterface], patience: float) -> CheckResult:
     """Send a transaction to `sender`, and wait up to `patience` seconds until every reader has it in a block."""
+    report = partial(CheckResult, id=TRANSACTION, cluster=sender.cluster, target=sender.url)
     started = time.perf_counter()
     try:
         chain_id = int(str(await call_node(sender, "eth_chainId")), 16)
         transaction = str(await call_node(sender, "eth_sendRawTransaction", sign_new_transaction(chain_id)))
     except ProbeError as error:
-        return _make_result(
-            sender,
-            f"a transaction was not accepted by {sender.url}: {error.words}",
-            "ledger-refused-transaction",
-            error.evidence,
-            REFUSED_REMEDY,
-        )
-    blocks = await asyncio.gather(*(block_of(reader, transaction, started + patience) for reader in readers))
+        summary = f"a transaction was not accepted by {sender.url}: {error.words}"
+        code = "ledger-refused-transaction"
+        return report(status="failed", summary=summary, code=code, evidence=error.evidence, remedy=REFUSED_REMEDY)
+    blocks = await gather_or_stop(*(block_of(reader, transaction, started + patience) for reader in readers))
     took = time.perf_counter() - started
-    missing = [reader for reader, block in zip(readers, blocks, strict=True) if block is None]
-    evidence = (f"transaction {transaction}", *(f"{r.cluster}: {r.url}: block {b}" for r, b in zip(readers, blocks, strict=True)))  # fmt: skip
-    if missing:
-        names = ", ".join(f"{reader.url} ({reader.cluster})" for reader in missing)
-        return _make_result(
-            sender,
-            f"a transaction sent in {sender.cluster} could not be read from {names} within {took:.0f} s",
-            "ledger-lost-transaction",
-            evidence,
-            LOST_REMEDY,
-            json.dumps({"jsonrpc": "2.0", "id": 1, "method": "eth_getTransactionReceipt", "params": [transaction]}),
+    outcomes = list(zip(readers, blocks, strict=True))
+    evidence = (f"transaction {transaction}", *(f"{r.cluster}: {r.url}: block {block}" for r, block in outcomes))
+    if missing := ", ".join(f"{reader.url} ({reader.cluster})" for reader, block in outcomes if block is None):
+        body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "eth_getTransactionReceipt", "params": [transaction]})
+        command = f"curl -s -H 'Content-Type: application/json' -d '{body}' {sender.url}"
+        return report(
+            status="failed",
+            summary=f"a transaction sent in {sender.cluster} could not be read from {missing} within {took:.0f} s",
+            code="ledger-lost-transaction",
+            evidence=evidence,
+            remedy=LOST_REMEDY,
+            command=command if sender.trust is None else None,
         )
-    cluster_names = ", ".join(dict.fromkeys(reader.cluster for reader in readers))
-    return _make_result(
-        sender,
-        f"a transaction sent in {sender.cluster} was read in {cluster_names} after {took:.1f} s (block {blocks[0]})",
-        None,
-        evidence,
-    )
+    clusters = ", ".join(dict.fromkeys(reader.cluster for reader in readers))
+    summary = f"a transaction sent in {sender.cluster} was read in {clusters} after {took:.1f} s (block {blocks[0]})"
+    return report(status="ok", summary=summary, evidence=evidence)
 
 
 async def call_node(node: NodeInterface, method: str, *params: object) -> object:
@@ -93,29 +89,3 @@ async def block_of(node: NodeInterface, transaction: str, deadline: float) -> in
         if time.perf_counter() + PAUSE > deadline:
             return None
         await asyncio.sleep(PAUSE)
-
-
-def _make_result(
-    sender: NodeInterface,
-    summary: str,
-    code: str | None,
-    evidence: tuple[str, ...],
-    remedy: str | None = None,
-    body: str | None = None,
-) -> CheckResult:
-    command = (
-        f"curl -s -H 'Content-Type: application/json' -d '{body}' {sender.url}"
-        if body and sender.trust is None
-        else None
-    )
-    return CheckResult(
-        id=TRANSACTION,
-        cluster=sender.cluster,
-        target=sender.url,
-        status="ok" if code is None else "failed",
-        summary=summary,
-        code=code,
-        evidence=evidence,
-        remedy=remedy,
-        command=command,
-    )

@@ -12,7 +12,7 @@ or with validators in other organizations, use `besu.membership` instead.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from bevel_tui.platforms.common import manifest_builders, release_steps, shared_chart_values, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
@@ -23,7 +23,7 @@ from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum.expected.expected_pods import VERSION
 from bevel_tui.platforms.ethereum.history import most_validators, validators_of
-from bevel_tui.platforms.ethereum.names import ethereum_roles
+from bevel_tui.platforms.ethereum.names import list_validators, with_validators
 from bevel_tui.platforms.ethereum.patches import table
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
@@ -76,9 +76,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
         app=chart.release,
     )
     script = [f'"method":"{method}","params":[candidate,{auth}]']
-    container = manifest_builders.container(
-        "propose-validator", HOOKS_IMAGE, script=script, env=manifest_builders.env(environ)
-    )
+    container = manifest_builders.container("propose-validator", HOOKS_IMAGE, script=script, env=environ)
     template = manifest_builders.pod(labels, "default", [container])
     job = manifest_builders.job(chart.text("nameOverride", step.chart), chart.namespace, template, backoff=3)
     return shared_charts.with_placement([job], chart)
@@ -131,14 +129,9 @@ def plan_vote(
         patches=select_patches(table.VOTE_ROWS, {table.BESU: kind == "besu", table.PLACED: bool(placement)}),
         lane=f"{organization.cluster}/{namespace}/{kind}-votes",
     )
-    rendered = manifests(step)
-    return replace(
-        step,
-        expects=release_steps.expected_objects(rendered),
-        estimate=release_steps.estimate_seconds(rendered, behaviours[chart]),
-        # a vote from before the closing is not repeated
-        earlier=(EarlierForm(build_values(HTTP_PORT), step.patches),) if organization.is_closed else (),
-    )
+    # a vote from before the closing is not repeated
+    earlier = (EarlierForm(build_values(HTTP_PORT), step.patches),) if organization.is_closed else ()
+    return release_steps.finish_step(step, manifests(step), behaviours[chart], earlier=earlier)
 
 
 def plan_votes(
@@ -150,7 +143,8 @@ def plan_votes(
     """
     first = founder(network)
     founding_count, wanted_count = validators_of(past.founding), validators_of(network)
-    names = name_validators(network, max(founding_count, wanted_count, most_validators(past)))
+    largest_count = max(founding_count, wanted_count, most_validators(past))
+    names = [validator.name for validator in list_validators(network, first, largest_count)]
     votes: list[Step] = []
     for index in range(min(founding_count, wanted_count), len(names)):
         joins = index < wanted_count
@@ -167,20 +161,7 @@ def plan_with_first_genesis(
     """The result of `plan_steps`, in which the genesis release keeps the validators with which it was installed."""
     first = founder(network)
     genesis = identify_release(network, first, releases(network, first)[0].name)
-    founded = with_validators(network, validators_of(past.founding))
+    as_founded = with_validators(network, first, validators_of(past.founding))
+    founded = network.model_copy(update={"organizations": (as_founded, *network.organizations[1:])})
     original = next(step for step in plan_steps(founded, {**p2p_ports(founded), **ports}) if step.id == genesis)
     return [original if step.id == genesis else step for step in plan_steps(network, ports)]
-
-
-def with_validators(network: Network, count: int) -> Network:
-    """The network with `count` validators in its founding organization."""
-    first = founder(network)
-    roles = ethereum_roles(network, first).model_copy(update={"validators": count})
-    changed_founder = first.model_copy(update={network.platform.type: roles})
-    return network.model_copy(update={"organizations": (changed_founder, *network.organizations[1:])})
-
-
-def name_validators(network: Network, count: int) -> list[str]:
-    """The names of the founder's validators, by index."""
-    largest = with_validators(network, count)
-    return [r.name for r in releases(largest, founder(largest)) if r.role == "validator"]

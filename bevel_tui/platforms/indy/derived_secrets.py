@@ -9,6 +9,7 @@ import hashlib
 import json
 import re
 from collections.abc import Mapping
+from itertools import product
 
 from bevel_tui.platforms.common.base58 import encode
 from bevel_tui.platforms.indy.curve_keys import curve_public, z85, z85_decode
@@ -20,22 +21,15 @@ _SEED_SOURCES = ("identity-private", "node-private-sig-keys", "client-private-si
 
 def derive_secret(name: str, secrets: Mapping[str, Mapping[str, bytes]]) -> dict[str, str] | None:
     """The data of a deleted Secret; None if it does not follow from the `secrets` of its namespace."""
-    for source in secrets:
-        identity, found_suffix = _split_name(source)
-        if not found_suffix or not name.startswith(f"{identity}-"):
+    for source, suffix in product(secrets, _SEED_SOURCES):
+        identity = source.removesuffix(f"-{suffix}")
+        if identity == source or not name.startswith(f"{identity}-"):
             continue
         seed = _read_seed(secrets[source].get("value", b""))
         values = _values_of(identity, seed) if seed is not None else {}
         if name.removeprefix(f"{identity}-") in values:
             return {"value": json.dumps(values[name.removeprefix(f"{identity}-")], separators=(",", ":"))}
     return None
-
-
-def _split_name(name: str) -> tuple[str, str]:
-    """The identity and the suffix of a Secret that has the seed; two empty strings for other Secrets."""
-    return next(
-        ((name.removesuffix(f"-{suffix}"), suffix) for suffix in _SEED_SOURCES if name.endswith(f"-{suffix}")), ("", "")
-    )
 
 
 def _read_seed(text: bytes) -> bytes | None:

@@ -187,17 +187,17 @@ def _make_node(chart: Chart) -> list[MutableObject]:
     selector = {"app": release, **build_selector(chart, full_name("indy-node", release))}
     network = chart.text("settings.network", "bevel")
     home = f"/var/lib/indy/genesis/{network}"
+    genesis_mounts = {key.replace("_", "-"): f"{home}/{key}#{key}" for key in GENESIS.values()}
     image = chart.text("image.indyNode.repository", "ghcr.io/hyperledger/bevel-indy-node")
     node = manifest_builders.container(
         "indy-node",
         f"{image}:{chart.text('image.indyNode.tag', '1.12.6')}",
-        env=manifest_builders.env({"INDY_NODE_NAME": release, "INDY_NETWORK_NAME": network}),
+        env={"INDY_NODE_NAME": release, "INDY_NETWORK_NAME": network},
         mounts={
             "ebs-indy-node-data": "/var/lib/indy/data",
             "ebs-indy-node-keys": "/var/lib/indy/keys",
             f"{release}-config": "/etc/indy/indy_config.py#indy_config.py",
-            "domain-transactions-genesis": f"{home}/{GENESIS['dtg']}#{GENESIS['dtg']}",
-            "pool-transactions-genesis": f"{home}/{GENESIS['ptg']}#{GENESIS['ptg']}",
+            **genesis_mounts,
         },
         ports={name.removeprefix("indy-node-"): inner for name, (inner, _) in ports.items()},
     )
@@ -205,10 +205,10 @@ def _make_node(chart: Chart) -> list[MutableObject]:
         "format-certs",
         chart.text("image.initContainer", ALPINE_EXT),
         script=[f"kubectl get secret -n {namespace} ${{NODE_ID}}-node-public-bls-keys"],
-        env=manifest_builders.env({"KEY_PATH": f"/keys/{network}/keys/{release}", "NODE_ID": release}),
+        env={"KEY_PATH": f"/keys/{network}/keys/{release}", "NODE_ID": release},
         mounts={"ebs-indy-node-keys": "/keys"},
     )
-    init = [keys, *([_add_org(chart, network, home)] if chart.on("settings.addOrg") else [])]
+    init = [keys, *([_add_org(chart, home, genesis_mounts)] if chart.on("settings.addOrg") else [])]
     volumes = [
         manifest_builders.from_config_map(f"{release}-config", f"{release}-config"),
         manifest_builders.from_config_map("domain-transactions-genesis", "dtg"),
@@ -234,7 +234,7 @@ def _make_node(chart: Chart) -> list[MutableObject]:
     ]
 
 
-def _add_org(chart: Chart, network: str, home: str) -> MutableObject:
+def _add_org(chart: Chart, home: str, genesis_mounts: Mapping[str, str]) -> MutableObject:
     """The init container with which a steward adds its node to a running pool."""
     settings = {
         f"INDY_{side.upper()}_{name}": chart.text(f"settings.{side}.{key}")
@@ -243,7 +243,7 @@ def _add_org(chart: Chart, network: str, home: str) -> MutableObject:
     }
     environment = {
         "POOL_GENESIS_PATH": f"{home}/{GENESIS['ptg']}",
-        "INDY_NETWORK_NAME": network,
+        "INDY_NETWORK_NAME": chart.text("settings.network", "bevel"),
         "INDY_NODE_NAME": chart.release,
         **settings,
     }
@@ -251,12 +251,8 @@ def _add_org(chart: Chart, network: str, home: str) -> MutableObject:
         "add-org",
         chart.text("image.cli", LEDGER_TXN),
         script=["ledger node target=${STEWARD_VERKEY} services=VALIDATOR"],
-        env=manifest_builders.env(environment),
-        mounts={
-            "ebs-indy-node-keys": "/var/lib/indy/keys",
-            "domain-transactions-genesis": f"{home}/{GENESIS['dtg']}#{GENESIS['dtg']}",
-            "pool-transactions-genesis": f"{home}/{GENESIS['ptg']}#{GENESIS['ptg']}",
-        },
+        env=environment,
+        mounts={"ebs-indy-node-keys": "/var/lib/indy/keys", **genesis_mounts},
     )
 
 
@@ -302,11 +298,11 @@ def _make_registration(chart: Chart) -> list[MutableObject]:
         "admin-public": "/data/admin/public",
         "admin-private": "/data/admin/private",
     }
-    image, variables = chart.text("image.cli", LEDGER_TXN), manifest_builders.env(environment)
+    image = chart.text("image.cli", LEDGER_TXN)
     template = manifest_builders.pod(
         _pod_labels(chart, "indy-register-identity-job", "register-identity-job"),
         "",
-        [manifest_builders.container("register-endorser", image, script=script, env=variables, mounts=mounts)],
+        [manifest_builders.container("register-endorser", image, script=script, env=environment, mounts=mounts)],
         volumes=[
             manifest_builders.from_config_map(f"{release}-ptg", "ptg"),
             manifest_builders.from_config_map("identity-keys", f"{release}-keys"),

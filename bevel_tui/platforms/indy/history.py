@@ -13,7 +13,7 @@ from bevel_tui.platforms.common.naming import PortMap
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.common.shared_names import given_ports
 from bevel_tui.platforms.common.step_ids import release_id
-from bevel_tui.platforms.names_and_ports import p2p_ports, p2p_range
+from bevel_tui.platforms.names_and_ports import p2p_ports, p2p_range, parse_ports
 from bevel_tui.records.network import Network
 
 #: entry of the ConfigMap; earlier versions do not write it
@@ -72,8 +72,4 @@ def to_data(ledger: PortMap) -> dict[str, str]:
 
 def of_data(data: Mapping[str, str], founding: Network) -> PortMap:
     """Read the history from these entries. Raises ValueError for invalid data."""
-    ports: PortMap = {}
-    for name, port in json.loads(data.get(_KEY) or "{}").items():
-        cluster, namespace, release = str(name).split("/")
-        ports[cluster, namespace, release] = int(port)
-    return ports
+    return parse_ports(data.get(_KEY, ""))

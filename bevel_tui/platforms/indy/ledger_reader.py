@@ -12,9 +12,9 @@ from bevel_tui.platforms.indy.checks import public_key
 from bevel_tui.platforms.indy.ledger_transactions import LEDGERS, list_validators, read_entry, read_size
 from bevel_tui.platforms.indy.members import STEWARDS
 from bevel_tui.platforms.indy.names import CLIENTS
-from bevel_tui.platforms.indy.probes import send_request
+from bevel_tui.platforms.indy.probes import request_transaction
 from bevel_tui.reachability.joined_streams import join_streams
-from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult
+from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
 from bevel_tui.records.network import Network
 
@@ -22,7 +22,6 @@ from bevel_tui.records.network import Network
 _NEXT, _SIZES = 1.0, 5
 #: the newest transactions of each ledger among which an id is searched
 _SEARCHED = 100
-_GET_TXN = "3"
 
 
 @dataclass(slots=True)
@@ -55,8 +54,7 @@ async def _ask_node(node: NodeAccess, ledger: str, number: int) -> dict[str, obj
     key = None if node.trust is None else public_key(node.trust.pem, node.endpoint.release)
     if node.target is None or key is None:
         raise ProbeError("answer", "its address or its public key cannot be read")
-    question = {"type": _GET_TXN, "data": number, "ledgerId": LEDGERS[ledger]}
-    return await send_request(node.target, key, question, ProbeResult("", (), {}))
+    return await request_transaction(node.target, key, ledger, number, {})
 
 
 async def follow(

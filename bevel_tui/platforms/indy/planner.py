@@ -97,12 +97,14 @@ class _IndyPlanner(NetworkPlanner):
                 case "steward":
                     yield self.steward(organization, release)
                 case _:
+                    pool = self.steward_ids(network.organizations)
                     name = f"{release.name.removesuffix('-endorser-id')}-endorser"
-                    yield from self.registration(organization, release, name, "ENDORSER", self.every_steward)
+                    yield from self.registration(organization, release, name, "ENDORSER", pool)
         for joining in self.vouched.get(organization.name, ()):
             for steward in () if self.in_genesis(joining) else self.stewards(joining):
                 release = NamedRelease(f"{steward}-id", "identity", "indy-register-identity")
-                yield from self.registration(organization, release, steward, "STEWARD", self.first_stewards)
+                pool = self.steward_ids(filter(self.in_genesis, network.organizations))
+                yield from self.registration(organization, release, steward, "STEWARD", pool)
 
     # ------------------------------------------------------------ names and responsibilities
 
@@ -127,15 +129,9 @@ class _IndyPlanner(NetworkPlanner):
         """Whether the genesis contains an organization's identities."""
         return any(member.name == organization.name for member in self.founding.organizations)
 
-    @cached_property
-    def first_stewards(self) -> tuple[str, ...]:
-        """The steps of the stewards in the genesis."""
-        return tuple(self.id(o, n) for o in self.network.organizations if self.in_genesis(o) for n in self.stewards(o))
-
-    @cached_property
-    def every_steward(self) -> tuple[str, ...]:
-        """The steps of all stewards."""
-        return tuple(self.id(o, name) for o in self.network.organizations for name in self.stewards(o))
+    def steward_ids(self, organizations: Iterable[Organization]) -> tuple[str, ...]:
+        """The steps of these organizations' stewards."""
+        return tuple(self.id(owner, name) for owner in organizations for name in self.stewards(owner))
 
     def of_role(self, organization: Organization, role: str) -> str:
         """The step of an organization's only release of a role."""

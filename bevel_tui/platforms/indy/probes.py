@@ -6,10 +6,10 @@ import asyncio
 import json
 import secrets
 import time
-from collections.abc import Mapping
 
 from bevel_tui.platforms.common.base58 import decode
 from bevel_tui.platforms.indy.curve_keys import curve_public, z85
+from bevel_tui.platforms.indy.ledger_transactions import LEDGERS
 from bevel_tui.platforms.indy.pool_agreement import SIZE, read_facts
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target, connected
 
@@ -36,9 +36,8 @@ async def zmq_greeting(target: Target) -> ProbeResult:
     return ProbeResult(f"an Indy node is responding at {place}", target.route, phases)
 
 
-#: the domain ledger and GET_TXN [plenum: common/constants.py], and the identifier for reading without an identity
-#: [indy-sdk: domain/did.rs]
-_DOMAIN, _GET_TXN, _ANYBODY = 1, "3", "LibindyDid111111111111"
+#: GET_TXN [plenum: common/constants.py], and the identifier for reading without an identity [indy-sdk: domain/did.rs]
+_GET_TXN, _ANYBODY = "3", "LibindyDid111111111111"
 
 
 async def pool_member(target: Target, verkey: str) -> ProbeResult:
@@ -49,8 +48,7 @@ async def pool_member(target: Target, verkey: str) -> ProbeResult:
     """
     greeted = await zmq_greeting(target)
     asked_at = time.monotonic()
-    question = {"type": _GET_TXN, "data": 1, "ledgerId": _DOMAIN}
-    answer = await send_request(target, verkey, question, greeted)
+    answer = await request_transaction(target, verkey, "domain", 1, greeted.phases)
     try:
         ledger_facts = read_facts(answer, now=time.time(), asked=asked_at)
     except (KeyError, TypeError, ValueError, AttributeError) as error:
@@ -66,13 +64,14 @@ async def pool_member(target: Target, verkey: str) -> ProbeResult:
     )
 
 
-async def send_request(
-    target: Target, verkey: str, operation: Mapping[str, object], greeted: ProbeResult
+async def request_transaction(
+    target: Target, verkey: str, ledger: str, number: int, phases: dict[str, float]
 ) -> dict[str, object]:
-    """The result of a read request, encrypted by ZeroMQ with a new key. Raises ProbeError."""
+    """A node's answer to GET_TXN, encrypted by ZeroMQ with a new key. Raises ProbeError with these `phases`."""
     import zmq
     import zmq.asyncio
 
+    operation = {"type": _GET_TXN, "data": number, "ledgerId": LEDGERS[ledger]}
     request = {"reqId": secrets.randbits(32), "identifier": _ANYBODY, "protocolVersion": 2, "operation": operation}
     address, port = target.dialer.route(target.via, target.port)
     with zmq.asyncio.Context() as context, context.socket(zmq.DEALER) as socket:
@@ -92,10 +91,10 @@ async def send_request(
                         return dict(answer["result"])
                     if answer.get("op") in {"REQNACK", "REJECT"}:
                         message = f"the Indy node on port {target.port} rejected a request: {answer.get('reason')}"
-                        raise ProbeError("answer", message, evidence=target.route, phases=greeted.phases)
+                        raise ProbeError("answer", message, evidence=target.route, phases=phases)
         except TimeoutError as error:
             message = (
                 f"the Indy node on port {target.port} sends its greeting, but does not respond to requests: it has "
                 "just started, or its key does not match the key in the genesis"
             )
-            raise ProbeError("answer", message, evidence=target.route, phases=greeted.phases) from error
+            raise ProbeError("answer", message, evidence=target.route, phases=phases) from error

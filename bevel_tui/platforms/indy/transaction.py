@@ -6,7 +6,6 @@ key is not kept. The identity stays on the ledger, like every transaction.
 
 from __future__ import annotations
 
-import asyncio
 import time
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
@@ -26,6 +25,7 @@ from bevel_tui.platforms.indy.names import indy_roles
 from bevel_tui.reachability.ledger_questions import TRANSACTION
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.text.shell import read_script
+from bevel_tui.tasks import gather_all
 
 if TYPE_CHECKING:
     from bevel_tui.records.network import Network, Organization
@@ -54,8 +54,12 @@ async def prove(network: Network, pods: PodRunner) -> CheckResult:
         cluster = min(clusters, default=network.clusters[0].name)
         return nothing_sent(network, cluster, "none of your organizations has a trustee")
     did, verkey = new_identity()
+    secrets = tuple(
+        Mount(f"admin-{side}", f"{ADMIN}/{side}", {"secret": {"secretName": f"{trustee.name}-trustee-identity-{side}"}})
+        for side in ("public", "private")
+    )
     started = time.perf_counter()
-    written = await pods.run(_make_write_command(network, trustee, did, verkey))
+    written = await pods.run(_make_command(network, trustee, WRITE, _WRITE, (did, verkey), secrets))
     if problem := written.problem:
         return report_pod_problem(network, trustee.cluster, problem)
     if not any("Nym request has been sent to Ledger." in line for line in written.lines):
@@ -67,8 +71,8 @@ async def prove(network: Network, pods: PodRunner) -> CheckResult:
             "Check whether more than two thirds of the steward nodes are running and can reach each other.",
         )
     readers = _choose_readers(ours, trustee)
-    answers = await asyncio.gather(
-        *(pods.run(_make_command(network, reader, READ, _READ, (did, verkey))) for reader in readers.values())
+    answers = await gather_all(
+        pods.run(_make_command(network, reader, READ, _READ, (did, verkey))) for reader in readers.values()
     )
     return _judge_answers(
         trustee, dict(zip(readers, answers, strict=True)), (did, verkey), time.perf_counter() - started
@@ -115,14 +119,6 @@ def new_identity() -> tuple[str, str]:
 
     public = Ed25519PrivateKey.generate().public_key().public_bytes_raw()
     return encode(public[:16]), encode(public)
-
-
-def _make_write_command(network: Network, trustee: Organization, did: str, verkey: str) -> PodCommand:
-    secrets = tuple(
-        Mount(f"admin-{side}", f"{ADMIN}/{side}", {"secret": {"secretName": f"{trustee.name}-trustee-identity-{side}"}})
-        for side in ("public", "private")
-    )
-    return _make_command(network, trustee, WRITE, _WRITE, (did, verkey), secrets)
 
 
 def _make_command(

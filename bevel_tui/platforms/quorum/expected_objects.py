@@ -18,14 +18,14 @@ from bevel_tui.platforms.ethereum.expected.expected_objects import (
     tessera_name,
 )
 from bevel_tui.platforms.ethereum.expected.expected_pods import charts
-from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import tessera, tls
+from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import render_subcharts
 from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING
 from bevel_tui.platforms.ethereum.rpc_interfaces import LOCKED_ACCOUNT
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour, ChartFile
 from bevel_tui.records.steps import ReleaseStep
 
-BEHAVIOURS: dict[str, ChartBehaviour] = charts("quorum", container=r"quorum-node-.+-quorum", node_program="quorum-node")
+BEHAVIOURS: dict[str, ChartBehaviour] = charts("quorum", container=r"quorum-node-.+-quorum")
 
 
 #: patches that change the manifests
@@ -58,7 +58,6 @@ def _make_genesis(chart: Chart) -> list[MutableObject]:
             "quorum-peers": {"static-nodes.json": ChartFile("files/static-nodes.json")},
         },
         removed=("quorum-genesis",),
-        with_env=chart.hashicorp,
     )
 
 
@@ -103,11 +102,7 @@ def _make_node(chart: Chart) -> list[MutableObject]:
             "service": f"http://{name}.{chart.namespace}:8546",
         }
         objects += ethereum.rpc_mappings(chart, f"{name}-json-ws", ws)
-    if chart.on("tessera.enabled"):
-        objects += tessera(chart, QUORUM)
-    if chart.on("tls.enabled"):
-        objects += tls(chart, QUORUM)
-    return objects
+    return [*objects, *render_subcharts(chart, QUORUM)]
 
 
 def _key_script(chart: Chart) -> list[str]:

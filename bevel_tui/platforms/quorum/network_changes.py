@@ -9,8 +9,9 @@ from bevel_tui.platforms.common.organizations import founder, identify_release, 
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.step_ids import secret_id
 from bevel_tui.platforms.ethereum.history import validators_of
+from bevel_tui.platforms.ethereum.names import list_validators
 from bevel_tui.platforms.ethereum.passwords import plan_keys
-from bevel_tui.platforms.ethereum.validator_votes import name_validators, plan_votes, plan_with_first_genesis
+from bevel_tui.platforms.ethereum.validator_votes import plan_votes, plan_with_first_genesis
 from bevel_tui.platforms.quorum import planner
 from bevel_tui.platforms.quorum.expected_objects import keys_name
 from bevel_tui.records.network import Network
@@ -21,8 +22,8 @@ def steps(network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
     """All steps of a network with that past, except the gateways'."""
     first, founding_count = founder(network), validators_of(past.founding)
     namespace = namespace_of(network, first)
-    later_nodes = name_validators(network, validators_of(network))[founding_count:]
-    nodes_by_step = {identify_release(network, first, node): node for node in later_nodes}
+    later_nodes = list_validators(network, first, validators_of(network))[founding_count:]
+    nodes_by_step = {identify_release(network, first, node.name): node.name for node in later_nodes}
     planned: list[Step] = []
     for step in plan_with_first_genesis(planner.steps, network, past, ports):
         if node := nodes_by_step.get(step.id):

@@ -21,6 +21,7 @@ NODE_IMAGE = "inteli-poc/dscp-node"
 VERSIONS = ("latest", "v4.2.2", "v4.3.1")
 #: Bevel's playbooks start bootnodes as validators to which other nodes connect [create/bootnode/tasks/main.yaml]
 VALIDATORS = ("validator", "bootnode")
+_APPLICATION = "belongs to the Inteli application, which is not in Bevel's charts"
 
 
 def read(reading: YamlReading) -> ImportedPlatform:
@@ -54,7 +55,7 @@ def _read_organization(reading: YamlReading, part: ImportedPlatform, organizatio
     name = organization.text("name")
     if organization.get("auth").text("type", "NONE") != "NONE":
         organization.get("auth").whole()
-        organization.get("auth").note("left-out", "belongs to the Inteli application, which is not in Bevel's charts")
+        organization.get("auth").note("left-out", _APPLICATION)
     counts = {"validators": 0, "members": 0, "ipfs": 0}
     for peer in organization.get("services").items("peers"):
         kind = peer.text("type", "member")
@@ -127,11 +128,7 @@ BEVEL_YAML = BevelYaml(
     images="ghcr.io",
     own_images=IMAGES,
     ignored={
-        ("persona",): "belongs to the Inteli application, which is not in Bevel's charts",
-        ("nodeHost",): "belongs to the Inteli application, which is not in Bevel's charts",
-        ("postgresql",): "belongs to the Inteli application, which is not in Bevel's charts",
-        ("id_service",): "belongs to the Inteli application, which is not in Bevel's charts",
-        ("inteli_api",): "belongs to the Inteli application, which is not in Bevel's charts",
+        **{(key,): _APPLICATION for key in ("persona", "nodeHost", "postgresql", "id_service", "inteli_api")},
         ("ipfsbootnodes",): HANDED_OVER,
         ("swarmPort",): PORTS,
         ("apiPort",): PORTS,

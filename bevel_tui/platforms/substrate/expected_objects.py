@@ -97,7 +97,7 @@ def _make_genesis(chart: Chart) -> list[MutableObject]:
         "generate-genesis",
         f"{chart.text('node.image', IMAGE)}:{chart.text('node.imageTag', 'v4.3.1')}",
         script=_genesis_script(chart),
-        env=manifest_builders.env({**(chart.vault_env if chart.hashicorp else {}), "MOUNT_PATH": "certcheck"}),
+        env={**(chart.vault_env if chart.hashicorp else {}), "MOUNT_PATH": "certcheck"},
         mounts={"certcheck": "certcheck", **mount_scripts(chart)},
     )
     volumes = [manifest_builders.empty("certcheck"), shared_charts.packages_volume(), *list_vault_volumes(chart)]
@@ -305,7 +305,7 @@ def _ipfs_set(chart: Chart) -> MutableObject:
         f"{release}-dscp-ipfs-node-ipfs-config",
         IPFS_IMAGE,
         script=["$ipfsCommand init --profile server", "$ipfsCommand bootstrap add $ipfsBootNodeAddress"],
-        env=manifest_builders.env({"IPFS_PATH": "/ipfs"}),
+        env={"IPFS_PATH": "/ipfs"},
         env_from=f"{release}-config",
         mounts=data,
     )

@@ -31,27 +31,23 @@ _TIME = re.compile(r"0x2804[0-9a-f]{2}000b([0-9a-f]{12})")
 _SHOWN = 1000
 
 
-def follow(network: Network, access: LedgerAccess, query: LedgerQuery) -> AsyncGenerator[NodeHeight | LedgerBlock]:
-    """Yield the height of every node of the readable clusters, and each block once."""
-    return _follow_clusters(network, access, query, "")
-
-
 async def read(
     network: Network, access: LedgerAccess, name: str, channel: str
 ) -> LedgerBlock | LedgerTransaction | None:
     """The block with this number or hash. Nodes do not find transactions by their hash."""
     if not re.fullmatch(r"\d+|0x[0-9a-fA-F]{64}", name):
         return None
-    async with aclosing(_follow_clusters(network, access, LedgerQuery(follow=False), name)) as entries:
+    async with aclosing(follow(network, access, LedgerQuery(follow=False), name)) as entries:
         async for entry in entries:
             if isinstance(entry, LedgerBlock):
                 return entry
     return None
 
 
-async def _follow_clusters(
-    network: Network, access: LedgerAccess, query: LedgerQuery, entry: str
+async def follow(
+    network: Network, access: LedgerAccess, query: LedgerQuery, entry: str = ""
 ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
+    """Yield the height of every node of the readable clusters, and each block once: with `entry`, only that block."""
     nodes = [
         node
         for node in await access.nodes("tcp")

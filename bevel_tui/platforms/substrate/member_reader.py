@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import json
 
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
@@ -14,6 +13,7 @@ from bevel_tui.reachability.protocols.http import http
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import Endpoint
+from bevel_tui.tasks import gather_or_stop
 
 #: the storage key of the authorities: twox128("Aura") and twox128("Authorities")
 STORAGE_KEY = "0x57f8dc2f5ab09467896f47300f0424385e0621c4869aa60c02be9adcc98a0d1d"
@@ -24,7 +24,7 @@ async def read_members(network: Network, access: ContractAccess) -> dict[str, di
     """See `MemberReader.read_members`. The node with the newest block counts."""
     endpoints = [node.endpoint for node in await access.nodes("tcp")]
     own = [endpoint for endpoint in endpoints if endpoint.health is not None and endpoint.cluster in access.clusters]
-    answers = await asyncio.gather(*(_ask_node(network, access, endpoint) for endpoint in own))
+    answers = await gather_or_stop(*(_ask_node(network, access, endpoint) for endpoint in own))
     _, keys = max((answer for answer in answers if answer is not None), default=(0, []))
     if not keys:
         raise LedgerUnreadable("no node has reported the authorities through a forwarded port (pods/portforward)")

@@ -10,7 +10,7 @@ from bevel_tui.platforms.common.membership import Membership, list_nodes, list_p
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.substrate.expected_objects import KEYS_KEY, keys_secret
-from bevel_tui.platforms.substrate.names import key_releases, node_of
+from bevel_tui.platforms.substrate.names import keys_of
 from bevel_tui.platforms.substrate.settings import count_needed_validators
 from bevel_tui.records.network import Network, Organization
 
@@ -39,6 +39,5 @@ def find_key(
     organization: Organization, release: NamedRelease, namespace: str, secrets: Mapping[str, Mapping[str, bytes]]
 ) -> str:
     """The public Aura key of a node. Its address (SS58) has a prefix, the key, and a checksum of two bytes."""
-    keys = next((name for name in key_releases(organization) if node_of(organization, name) == release.name), "")
-    address = json.loads(secrets[keys_secret(keys)][KEYS_KEY])["data"]["aura_addr"]
+    address = json.loads(secrets[keys_secret(keys_of(organization, release))][KEYS_KEY])["data"]["aura_addr"]
     return f"0x{base58.decode(address)[-34:-2].hex()}"

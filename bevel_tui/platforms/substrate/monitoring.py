@@ -13,6 +13,7 @@ from bevel_tui.platforms.common.monitoring.grafana_dashboard import CLUSTERS, Pa
 from bevel_tui.platforms.common.monitoring.monitoring_chart import MetricsPort
 from bevel_tui.platforms.substrate import expected_objects
 from bevel_tui.platforms.substrate.names import NODE_CHART, roles
+from bevel_tui.platforms.substrate.settings import count_needed_validators
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import JsonView, MutableObject, Object
 from bevel_tui.records.steps import ReleaseStep
@@ -81,8 +82,7 @@ def build_rules(values: JsonView) -> list[MutableObject]:
         peers = f"substrate_sub_libp2p_peers_count{select_network(values)}"
         rules.append(alert_rules.build_peers_rule(peers))
     if ledger["validators"] > 1:
-        # GRANDPA finalizes with more than two thirds
-        needed = 2 * ledger["validators"] // 3 + 1
+        needed = count_needed_validators(ledger["validators"])
         rules.append(alert_rules.build_quorum_rule(values, needed, ledger["validators"]))
     return rules
 

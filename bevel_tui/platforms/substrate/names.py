@@ -94,12 +94,6 @@ def member_keys(organization: Organization) -> tuple[str, ...]:
     return key_releases(organization)[roles(organization).validators :]
 
 
-def node_of(organization: Organization, keys: str) -> str:
-    """The node's release for a key release."""
-    planned = f"{_planned_keys(organization)[key_releases(organization).index(keys)]}-node"
-    return organization.release_names.get(planned, planned)
-
-
 def keys_of(organization: Organization, node: NamedRelease) -> str:
     """The key release for a node's release."""
     return (validator_keys if node.role == "validator" else member_keys)(organization)[node.index]

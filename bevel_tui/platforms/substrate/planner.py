@@ -240,9 +240,6 @@ class _SubstratePlanner(NetworkPlanner):
         network, settings = self.network, names.read_settings(self.network)
         keys, boot = names.keys_of(organization, release), names.boot_node(network)
         is_boot = release == boot and not is_joining(network, organization)
-        proxy = self.proxy(organization, release, "p2p")
-        if self.exposed:
-            proxy["external_url"] = domain_of(network, organization) or ""
         images, tree = shared_chart_values.image_values(network), self.global_values(organization)
         values: dict[str, object] = {
             # the chart always reads keys from Secrets, even with Vault
@@ -250,7 +247,7 @@ class _SubstratePlanner(NetworkPlanner):
             "image": {"tag": settings.version},
             **({"imagePullSecrets": [{"name": images["pullSecret"]}]} if images else {}),
             **shared_chart_values.placement_values(network),
-            "proxy": proxy,
+            "proxy": self.proxy(organization, release),
             "node": {
                 "chain": settings.chain,
                 "role": "validator" if release.role == "validator" else "full",
@@ -326,7 +323,7 @@ class _SubstratePlanner(NetworkPlanner):
         values: dict[str, object] = {
             "global": tree,
             **({"image": {"pullSecrets": [images["pullSecret"]]}} if images else {}),
-            "proxy": self.proxy(organization, release, "port"),
+            "proxy": self.proxy(organization, release),
             "config": config,
             # with any text here, the volume uses the release's own StorageClass, and otherwise the cluster's default,
             # if there is one
@@ -339,11 +336,14 @@ class _SubstratePlanner(NetworkPlanner):
 
     # ------------------------------------------------------------ addresses
 
-    def proxy(self, organization: Organization, release: NamedRelease, port_key: str) -> dict[str, object]:
+    def proxy(self, organization: Organization, release: NamedRelease) -> dict[str, object]:
         """The `proxy` tree, which is outside `global` in these charts."""
         if not self.exposed:
             return {"provider": "none"}
-        return {"provider": "ambassador", port_key: self.find_port(organization, release.name)}
+        port = self.find_port(organization, release.name)
+        if release.role == "ipfs":
+            return {"provider": "ambassador", "port": port}
+        return {"provider": "ambassador", "p2p": port, "external_url": domain_of(self.network, organization) or ""}
 
     def find_address(self, owner: Organization, release: NamedRelease, caller: Organization) -> tuple[str, int]:
         """Where the nodes of `caller` reach a node: at its Service in the same cluster, or else at its gateway."""

@@ -6,6 +6,7 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
+from bevel_tui.platforms.common.versions.image_tags import ImageTag
 from bevel_tui.records.fields import Model
 from bevel_tui.records.network import PlatformSettings
 
@@ -14,9 +15,7 @@ class Substrate(PlatformSettings):
     """Substrate, using the node implementation from the Inteli project. The genesis lists the nodes that are allowed to join the network."""
 
     type: Literal["substrate"]
-    version: Annotated[str, Field(pattern=r"^[0-9A-Za-z_][0-9A-Za-z_.-]{0,127}$")] = Field(
-        "v4.3.1", description="Image tag for ghcr.io/inteli-poc/dscp-node."
-    )
+    version: ImageTag = Field("v4.3.1", description="Image tag for ghcr.io/inteli-poc/dscp-node.")
     chain: Annotated[str, Field(pattern=r"^[a-z]([-a-z0-9]*[a-z0-9])?$", max_length=40)] = Field(
         "inteli", description="Name of the chain."
     )
@@ -42,5 +41,5 @@ class SubstrateRoles(Model):
 
 
 def count_needed_validators(total: int) -> int:
-    """The number of validators with which GRANDPA finalizes blocks."""
+    """The number of validators with which GRANDPA finalizes blocks: more than two thirds."""
     return 2 * total // 3 + 1

@@ -98,7 +98,6 @@ def genesis(
     handed: Mapping[str, Mapping[str, str | ChartFile]],
     removed: Sequence[str],
     volumes: Sequence[MutableObject] = (),
-    with_env: bool = True,
 ) -> list[MutableObject]:
     """The objects of the first release in a namespace. `handed` are the ConfigMaps of a secondary genesis. `removed`
     are those that the clean-up deletes with settings.removeGenesisOnDelete. `volumes` are the Job's volumes in
@@ -112,7 +111,7 @@ def genesis(
         "generate-genesis",
         HOOKS_IMAGE,
         script=script,
-        env=manifest_builders.env(chart.vault_env) if with_env else (),
+        env=chart.vault_env if variant is BESU or chart.hashicorp else (),
         mounts=mounts | _mount_vault_script(chart),
     )
     labels = {

@@ -65,13 +65,11 @@ CONSENSUS = Consensus(
 )
 
 
-def charts(
-    name: str, *, container: str, node_program: str | None = None, further: tuple[Behaviour, ...] = ()
-) -> dict[str, ChartBehaviour]:
+def charts(name: str, *, container: str, further: tuple[Behaviour, ...] = ()) -> dict[str, ChartBehaviour]:
     """The tables of the genesis and node charts of `name` (besu, quorum).
 
     The programs of Jobs are called ``<name>-genesis``, ``-node-keys``, ``-node-cleanup``, ``-genesis-cleanup``.
-    `container` is the pattern for the node's container, and `node_program` simulates its start. `further` are
+    `container` is the pattern for the node's container, whose start ``<name>-node`` simulates. `further` are
     containers that only this platform's charts have.
     """
     node = rf"{name}-node-(?P<release>.+)"
@@ -96,7 +94,7 @@ def charts(
                 ServedPort(8546, "ws"),
                 ServedPort(30303, "rlpx"),
                 ServedPort(9545, "ethereum-metrics"),
-                program=node_program,
+                program=f"{name}-node",
                 consensus=CONSENSUS,
             ),
             server_container(

@@ -41,11 +41,19 @@ TESSERA_MODE = "quorum-tessera-mode"
 #: the default port of Tessera's third-party API, which no gateway exposes [(besu|quorum)-tessera-node/values.yaml]
 THIRD_PARTY_PORT = 9080
 
+
+def render_subcharts(chart: Chart, variant: ChartVariant) -> Iterator[MutableObject]:
+    """The objects of the subcharts that a node's values enable."""
+    if chart.on("tessera.enabled"):
+        yield from _make_tessera(chart, variant)
+    if chart.on("tls.enabled"):
+        yield from _make_certificates(chart, variant)
+
+
 # ---------------------------------------------------------------- (besu|quorum)-tessera-node, alias tessera
 
 
-def tessera(chart: Chart, variant: ChartVariant) -> list[MutableObject]:
-    """The objects of the Tessera subchart."""
+def _make_tessera(chart: Chart, variant: ChartVariant) -> list[MutableObject]:
     name, namespace = tessera_name(chart.release), chart.namespace
     port = int(chart.value("tessera.tessera.port", 9000))
     ports = [("tm-manager", port), ("clientport", 9101), ("tm-tessera-third-part", THIRD_PARTY_PORT)]
@@ -95,7 +103,7 @@ def _tessera_pod(chart: Chart, variant: ChartVariant, name: str, port: int) -> M
                 "certificates-init",
                 ALPINE_EXT,
                 script=[f'tlsMode="{chart.text("tessera.tessera.tlsMode", "STRICT")}"'],
-                env=manifest_builders.env({**(chart.vault_env if script else {}), "MOUNT_PATH": "/secret"}),
+                env={**(chart.vault_env if script else {}), "MOUNT_PATH": "/secret"},
                 mounts={"certificates": "/secret", **({"scripts-volume": "/scripts"} if script else {})},
             ),
             manifest_builders.container("mysql-init", "busybox", script=["true"], mounts={"tessera-keys": "/keys"}),
@@ -164,8 +172,8 @@ def _member_names(chart: Chart) -> Iterator[str]:
         yield f"DNS.{5 + 2 * number} = tessera-{prefix}{number}.{chart.namespace}"
 
 
-def tls(chart: Chart, variant: ChartVariant) -> list[MutableObject]:
-    """The objects of the subchart for certificates. GoQuorum's charts use it only with Vault."""
+def _make_certificates(chart: Chart, variant: ChartVariant) -> list[MutableObject]:
+    """GoQuorum's charts use this subchart only with Vault."""
     release, namespace = chart.release, chart.namespace
     name = chart.text("tls.nameOverride", variant.tls_name)
     ours = variant is BESU or TLS_HOST in chart.step.patches
@@ -188,12 +196,10 @@ def tls(chart: Chart, variant: ChartVariant) -> list[MutableObject]:
         "init-check-certificates",
         image,
         script=["# is there a certificate in Vault already?"],
-        env=manifest_builders.env(chart.vault_env),
+        env=chart.vault_env,
         mounts=mounts,
     )
-    generate = manifest_builders.container(
-        "generate-certs", image, script=script, env=manifest_builders.env(environment), mounts=mounts
-    )
+    generate = manifest_builders.container("generate-certs", image, script=script, env=environment, mounts=mounts)
     delete = [f"kubectl delete secret --namespace {namespace} {name}-tls-certs"]
     cleanup = manifest_builders.container("delete-certs", image, script=delete)
     labels = {

@@ -10,6 +10,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 
 from bevel_tui.platforms.common.checks import health_address, with_health
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
@@ -153,28 +154,20 @@ def _report_unknown_managers(
 
 def _report_silent_manager(report: PodReport, endpoint: Endpoint) -> CheckResult:
     host, port = health_address(endpoint)
+    make_result = partial(
+        CheckResult, id=MANAGERS, cluster=endpoint.cluster, target=endpoint.url, vantage=report.cluster
+    )
     if report.probe_log is None or NO_PROGRAM in _read_answers(report, endpoint):
         reason = report.skipped if report.probe_log is None else "the probe image does not include curl"
-        return CheckResult(
-            id=MANAGERS,
-            cluster=endpoint.cluster,
-            target=endpoint.url,
-            status="skipped",
-            summary=f"not checked: {reason}",
-            vantage=report.cluster,
-        )
+        return make_result(status="skipped", summary=f"not checked: {reason}")
     name, _, namespace = str(endpoint.health).rpartition(":")[0].partition(".")
-    return CheckResult(
-        id=MANAGERS,
-        cluster=endpoint.cluster,
-        target=endpoint.url,
+    return make_result(
         status="warning" if report.policies else "failed",
         summary="the transaction manager is not responding: its node can neither send nor read private transactions",
         code="ledger-silent-manager",
         remedy="Check whether its pod is running, and read the logs of both containers. Its keys and transactions are on volumes, so "
         "the pod can be deleted.",
         evidence=(f"asked: http://{host}:{port}/keys", *(f"NetworkPolicy: {name}" for name in report.policies)),
-        vantage=report.cluster,
         command=f"{kubectl(report.context, namespace)} get pods,endpointslices -l app.kubernetes.io/part-of={name}",
     )
 
