@@ -1,7 +1,7 @@
 """What a network cannot survive."""
 
 from bevel_tui.network.defaults import resolve_defaults
-from bevel_tui.network.fatal_losses import Host, describe_weak_points, list_fatal_losses
+from bevel_tui.network.fatal_losses import FatalLoss, Host, describe_weak_points, list_fatal_losses
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from tests.network.documents import change, network
 from tests.network.test_stop_rule import besu, fabric
@@ -15,20 +15,24 @@ def list_losses(document, places):
         for node, place in zip(list_ledger_nodes(whole), places.split(), strict=True)
         if place != "-"
     }
-    return [str(loss).removeprefix("the loss of node ") for loss in list_fatal_losses(list_services(whole), hosts)]
+    losses = list_fatal_losses(list_services(whole), hosts)
+    return [(loss.host.name, {service.kind for service in loss.services}) for loss in losses]
 
 
 def test_only_nodes_with_too_many_pods_are_fatal():
     assert list_losses(fabric(2), "a b c  a b  bc") == []
-    assert list_losses(fabric(2), "a a c  a b  bc") == ["a in cluster east stops channel allchannel"]
-    assert list_losses(fabric(2), "a b c  a b  cc") == [
-        "c in cluster east stops chaincode assets on channel allchannel"
-    ]
+    assert list_losses(fabric(2), "a a c  a b  bc") == [("a", {"consensus"})]
+    assert list_losses(fabric(2), "a b c  a b  cc") == [("c", {"endorsement"})]
+
+
+def test_a_loss_names_its_host_and_what_stops():
+    (ledger,) = [service for service in list_services(network(besu(1))) if service.kind == "consensus"]
+    assert str(FatalLoss(Host("east", "a"), (ledger,))) == "the loss of node a in cluster east stops the ledger"
 
 
 def test_down_voters_count_as_lost_and_unseen_ones_not():
     assert list_losses(fabric(2), "a ? ?  a b  bc") == []
-    assert list_losses(fabric(2), "a ? -  a b  bc") == ["a in cluster east stops channel allchannel"]
+    assert list_losses(fabric(2), "a ? -  a b  bc") == [("a", {"consensus"})]
     assert list_losses(fabric(2), "a - -  a b  bc") == []
 
 

@@ -39,7 +39,7 @@ def test_an_organization_with_nodes_cannot_move() -> None:
     past = Past.of(network(INDY)).after(joined)
     moved = network(change(INDY, ("organizations.2", {**BROKER[1], "namespace": "elsewhere"})))
     (move,) = list_effects(past, moved)
-    assert move.kind == "never" and "a different name" in move.reason
+    assert (move.kind, move.path) == ("never", "organizations[2].namespace")
 
 
 def test_a_later_steward_is_registered_and_adds_its_own_node() -> None:

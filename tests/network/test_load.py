@@ -48,7 +48,7 @@ def test_missing_file_lists_the_shipped_presets_and_the_nearest() -> None:
     with pytest.raises(BevelError) as caught:
         load("presets/besu-two-cluster.yml")
     assert caught.value.code == Code.PRESET_MISSING
-    assert "Did you mean besu-two-clusters?" in caught.value.remedy
+    assert caught.value.remedy.count("besu-two-clusters") == 2  # as the suggestion, and in the list
     assert all(name in caught.value.remedy for name in shipped.names())
 
 
@@ -172,15 +172,14 @@ def test_one_plain_sentence_per_wrong_field(path: str, value: object, expected: 
 
 
 def test_a_mistyped_required_key_is_one_problem() -> None:
-    assert details(change(BESU, ("clusters.0.contxt", "x"), ("clusters.0.context", ...))) == (
-        "clusters[0].contxt (line 11): unknown key `contxt`; did you mean `context`?",
-    )
+    (line,) = details(change(BESU, ("clusters.0.contxt", "x"), ("clusters.0.context", ...)))
+    assert line.startswith("clusters[0].contxt (line 11):") and "`context`" in line
 
 
 def test_a_rule_says_nothing_of_a_key_that_was_mistyped() -> None:
     changes = [("gateway.type", "ambassador"), ("clusters.0.domain", ...), ("clusters.0.domian", "east.example.test")]
     (line,) = [found for found in details(change(BESU, *changes)) if "clusters[0]" in found]
-    assert "did you mean `domain`?" in line
+    assert line.startswith("clusters[0].domian (line ") and "`domain`" in line
 
 
 @pytest.mark.parametrize("value", ["hunter2", 12345, {"value": "hunter2"}, {"env": "hunter2!"}, ["hunter2"]])
@@ -306,14 +305,14 @@ def test_a_network_yaml_of_bevel_is_no_preset(tmp_path: Path) -> None:
     path.write_text("network:\n  type: besu\n  organizations: []\n")
     with pytest.raises(BevelError, match=r"is a Bevel network\.yaml") as refused:
         load(str(path))
-    assert refused.value.remedy == f"Convert it: bevel-tui import '{path}' > preset.yaml"
+    assert refused.value.remedy.endswith(f"bevel-tui import '{path}' > preset.yaml")
 
 
 def test_a_running_network_keeps_a_version_that_no_new_network_gets() -> None:
     late_clique = change(BESU, ("platform.version", "26.8.0"), ("platform.consensus", "clique"))
     preset = yaml.safe_dump(late_clique)
     document = parse_document(preset)
-    assert any("Use a version from 23.10.0 to 26.2.0" in warning for warning in document.warnings)
+    assert any("23.10.0" in warning and "26.2.0" in warning for warning in document.warnings)
     assert build(document.network).steps
     with pytest.raises(BevelError) as refusal:
         refuse_new_network(document.network)

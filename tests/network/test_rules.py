@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 from typing import Any
 
@@ -727,8 +728,11 @@ def test_host_collision() -> None:
 def test_substring_trap_says_who_loses_whom() -> None:
     two = network(change(BESU, ("organizations.2", organization("carrier-1", "west", besu={}))))
     (problem,) = problems(two)
-    assert "member-carrier-1 of carrier appears in its release name member-carrier-1-1" in problem.message
-    assert "would also remove member-carrier-1-1 of carrier-1" in problem.message
+    assert (problem.code, problem.path) == ("substring-trap", ("organizations", 1, "name"))
+    assert re.findall(r"(member-\S+) of ([\w-]+)", problem.message) == [
+        ("member-carrier-1", "carrier"),
+        ("member-carrier-1-1", "carrier-1"),
+    ]
 
 
 def test_default_nodes_are_judged_where_the_preset_says_nothing() -> None:

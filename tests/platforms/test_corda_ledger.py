@@ -70,11 +70,8 @@ async def test_a_missing_node_and_notary_are_told(served: Any) -> None:
     missing = next(name for name in reversed(NAMES) if "Notary" not in name)
     served[0].documents = [each for each in served[0].documents if Map.serialized(missing) not in each]
     served[0].parameters = b"corda\1\0\0 nobody"
-    problems = [node.problem for node in (await read(served[1])).values() if node.problem]
-    assert sorted(problems) == [
-        "the network map does not list this node",
-        "the network parameters do not list this node as a notary",
-    ]
+    with_problem = [node for node in (await read(served[1])).values() if node.problem]
+    assert sorted((node.role, node.published) for node in with_problem) == [("", None), ("notary", PUBLISHED)]
 
 
 async def test_an_unreachable_map_is_refused() -> None:

@@ -121,7 +121,7 @@ def test_keys_job_never_completes_an_identity_with_other_keys(tmp_path: Path) ->
     shutil.rmtree(job.cluster / "authority-trustee-identity-public")
     done = job.run("second")
     assert done.returncode == 1
-    assert "Error: some Secrets of identity authority-trustee are missing" in done.stderr
+    assert any(line.startswith("Error:") and "authority-trustee" in line for line in done.stderr.splitlines())
     assert job.secrets() == {"authority-trustee-identity-private": {"seed": "first"}}
 
 

@@ -104,13 +104,15 @@ def test_without_vault() -> None:
 
 
 def test_unknown_keys_contradictions_and_comments_have_lines() -> None:
-    assert notes(BESU, "unknown") == ["network.env.surprise (line 9): is not a valid key here in Bevel v1.3.0"]
-    doubts = "\n".join(notes(BESU, "doubt"))
-    assert "network.config.tm_tls (line 15): Ansible reads an unquoted off as a boolean" in doubts
-    assert "network.config.genesis (line 16): is not an absolute path" in doubts
-    assert "(line 42): port 15010 of this gateway is already used on line 27" in doubts
+    def list_places(kind: str) -> list[tuple[str, tuple[int, ...]]]:
+        return [(note.path, note.lines) for note in read_network_yaml(BESU).notes if note.kind == kind]
+
+    assert list_places("unknown") == [("network.env.surprise", (9,))]
+    assert {("network.config.tm_tls", (15,)), ("network.config.genesis", (16,))} <= set(list_places("doubt"))
+    (used_twice,) = [note for note in notes(BESU, "doubt") if "(line 42)" in note and "line 27" in note]
+    assert "15010" in used_twice
+    assert ("retry_count", (7,)) in list_places("comment")
     comments = notes(BESU, "comment")
-    assert "retry_count (line 7): a setting that is commented out" in comments
     assert any("line 41" in note and "TODO" in note for note in comments)
 
 

@@ -23,7 +23,7 @@ def test_keys_below_the_marker_of_a_list_item_are_read() -> None:
     network, notes = imported(document)
     assert network == imported(besu())[0]
     (note,) = [note for note in notes["changed"] if "`organization:`" in note]
-    assert "network.organizations[0] (line 9)" in note and "one level too deep" in note
+    assert note.startswith("network.organizations[0] (line 9):")
     assert any("`validator:`" in note and "line" in note for note in notes["changed"])
 
 
@@ -106,7 +106,7 @@ def test_validators_of_several_organizations_are_one_obstacle() -> None:
     mill = document["organizations"][0]
     document["organizations"] = [mill, {**mill, "name": "bakery"}]
     (told,) = obstacles(document)
-    assert "List all validators there" in told
+    assert told.startswith("network.organizations[1] (line ") and "validators" in told and "member" in told
 
 
 def test_a_file_for_a_part_of_a_network_is_named_as_such() -> None:
@@ -125,7 +125,7 @@ def test_a_cli_without_a_peer_is_left_out() -> None:
         "services": {"orderers": [{"name": "o"}]},
     }
     document["organizations"].append(carrier)
-    assert any("a CLI needs a peer" in note for note in imported(document)[1]["changed"])
+    assert any(note.startswith("network.organizations[1].cli (line ") for note in imported(document)[1]["changed"])
 
 
 @pytest.mark.parametrize(("value", "kind"), [("enabled", "changed"), ("disabled", "left-out"), (None, "left-out")])

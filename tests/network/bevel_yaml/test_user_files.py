@@ -12,6 +12,7 @@ from bevel_tui.network.bevel_yaml.clusters import registry_host
 from bevel_tui.network.bevel_yaml.read import read_network_yaml
 from bevel_tui.network.bevel_yaml.write import write_network_yaml
 from bevel_tui.network.model import Network
+from bevel_tui.network.validation_messages import PATTERNS
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import Options
 from bevel_tui.platforms.common.versions.supported_node_versions import find_obstacle
 from bevel_tui.platforms.common.versions.version_facts import read_limits
@@ -169,11 +170,9 @@ def test_a_chaincode_that_is_left_out_leaves_one_note() -> None:
     network, notes = imported(fabric({"chaincodes": [{**CODE, "name": "grain_track"}]}))
     assert network.platform.chaincodes == ()  # type: ignore[union-attr]
     assert "secret" not in notes
-    assert [note for note in notes["changed"] if "chaincodes" in note] == [
-        "network.organizations[0].services.peers[0].chaincodes[0] (line 22): is not imported: name can contain only lower-case letters, "
-        "digits and single hyphens, and must start with a letter. Correct the file and import it again, or add the chaincode to the preset "
-        "later"
-    ]
+    (note,) = [note for note in notes["changed"] if "chaincodes" in note]
+    assert note.startswith("network.organizations[0].services.peers[0].chaincodes[0] (line 22):")
+    assert PATTERNS[r"^[a-z]([a-z0-9]|-[a-z0-9])*$"] in note
 
 
 @pytest.mark.parametrize("k8s", [{"context": ""}, {"context": None}, {}, None])
@@ -196,7 +195,8 @@ def test_paths_of_other_machines_are_told() -> None:
     document["organizations"][0]["k8s"]["config_file"] = "/home/jo/config"
     network, notes = imported(document, exists=lambda _: False)
     assert network.clusters[0].kubeconfig == "/home/jo/config"
-    assert "does not exist" in notes["fill-in"][0]
+    (note,) = notes["fill-in"]
+    assert note.startswith("network.organizations[0].k8s.config_file (line ") and "clusters[].kubeconfig" in note
 
 
 def test_clusters_are_told_apart_in_the_words_of_the_file() -> None:
@@ -220,13 +220,13 @@ def test_an_empty_url_of_a_cordapp_means_none_yet() -> None:
     mill["cordapps"] = {"jars": [{"jar": {"url": "a.jar"}}]}
     (told,) = obstacles(document)
     assert "cordapps.jars[0].jar.url" in told
-    assert "must be a URL" in told
+    assert "https://" in told
 
 
 def test_a_preset_is_told_from_a_network_yaml() -> None:
     with pytest.raises(BevelError) as refused:
         read_network_yaml("apiVersion: bevel-tui/v1\nkind: Network\n", source="mine.yaml")
-    assert refused.value.remedy == "It is already a preset: bevel-tui plan --preset mine.yaml"
+    assert refused.value.remedy.endswith("bevel-tui plan --preset mine.yaml")
 
 
 def test_a_part_of_a_fabric_network_is_one_obstacle() -> None:
@@ -240,7 +240,8 @@ def test_a_part_of_a_fabric_network_is_one_obstacle() -> None:
 
 def test_the_removed_transaction_manager_of_old_files_is_named() -> None:
     (obstacle,) = obstacles(besu(config={"consensus": "qbft", "transaction_manager": "orion"}))
-    assert obstacle.endswith("orion is not a transaction manager that Bevel v1.3.0 supports; use tessera or none")
+    assert obstacle.startswith("network.config.transaction_manager (line ")
+    assert "orion" in obstacle and "tessera" in obstacle
 
 
 def test_a_range_with_too_few_ports_names_both_numbers() -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import json
+import re
 import shutil
 import subprocess
 from collections.abc import Callable
@@ -49,7 +50,7 @@ def test_open_organizations_are_reported(make: Callable[..., Network]) -> None:
     network = as_open(make(platform=TESSERA, vault=NO_CA))
     found = judge(network, list_objects(network))
     assert set(found) == {"exposure-admin-port", "exposure-known-password", "exposure-secrets-token"}
-    assert "ws leads to the APIs admin, debug" in found["exposure-admin-port"]
+    assert re.search(r"-ws [\w ]+ admin, debug", found["exposure-admin-port"])
     assert ("unlocked account" in found["exposure-admin-port"]) == (make is quorum)
 
 
