@@ -14,7 +14,7 @@ from bevel_tui.platforms.corda.network_map_documents import (
     read_hashes,
     read_publication_time,
 )
-from bevel_tui.platforms.corda.probes import NetworkMap
+from bevel_tui.platforms.corda.probes import MapReader
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
 from bevel_tui.records.network import Network, Organization
@@ -47,7 +47,7 @@ async def read(
 
 async def read_network_map(network: Network, access: LedgerAccess) -> list[NodeHeight]:
     """The nodes of the preset as the network map lists them. Raises PodUnavailable if no map can be read."""
-    maps = [NetworkMap(n.target, n.trust, n.endpoint.over_tls) for n in await access.nodes("network-map") if n.target]
+    maps = [MapReader(n.target, n.trust, n.endpoint.over_tls) for n in await access.nodes("network-map") if n.target]
     if not maps:
         raise PodUnavailable("no network map is reachable from this machine")
     try:

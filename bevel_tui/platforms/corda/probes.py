@@ -49,7 +49,7 @@ async def probe_administration(endpoint: Endpoint, target: Target, trust: Trust 
 
 
 @dataclass(frozen=True, slots=True)
-class NetworkMap:
+class MapReader:
     """The public documents of a network map. Its methods raise ProbeError."""
 
     target: Target
@@ -74,7 +74,7 @@ async def check_listed_nodes(
 
     If none of the names is in any document, the format is unknown, and no node is reported as missing.
     """
-    documents = NetworkMap(target, trust, over_tls)
+    documents = MapReader(target, trust, over_tls)
     hashes, phases = read_hashes(await documents.read()), documents.phases
     infos = await documents.read_all("node-info", hashes)
     listed = find_documents(nodes, infos)
