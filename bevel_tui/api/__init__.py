@@ -52,20 +52,20 @@ from bevel_tui.api.documents import (
     secret_problem,
 )
 from bevel_tui.api.handoff import hand_over, open_bundle, take_over
-from bevel_tui.api.images import list_charts, list_images
 from bevel_tui.api.ledger import follow_ledger, open_ledger_entry
 from bevel_tui.api.previews import (
     changes,
     dns_forms,
     dns_recipe,
     domains,
+    list_charts,
+    list_images,
     missing_roles,
     preview,
     private_charts,
     published,
 )
-from bevel_tui.api.renewal import due_renewals, renew
-from bevel_tui.api.runs import check, deploy, destroy, prepare
+from bevel_tui.api.runs import check, deploy, destroy, due_renewals, prepare, renew
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions

@@ -53,7 +53,7 @@ def _after(network: Network, past: PermanentFacts | None) -> Plan:
     from bevel_tui.network.permanent_facts import predict_facts
     from bevel_tui.plan.build import build
 
-    return plan(network) if past is None else build(network, predict_facts(past, network))
+    return build(network, None if past is None else predict_facts(past, network))
 
 
 async def take_over(network: Network, bundle: Bundle, options: RunOptions | None = None) -> Taken:

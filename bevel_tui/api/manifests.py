@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from bevel_tui.api.documents import plan
+from bevel_tui.api.previews import open_charts
 from bevel_tui.records.errors import BevelError, Code
 
 if TYPE_CHECKING:
@@ -44,11 +45,9 @@ async def render_manifests(
     """
     from bevel_tui.clusters.helm.choose_driver import choose
     from bevel_tui.clusters.helm.render_release import render_release
-    from bevel_tui.operations.deploy.backends import choose_charts
     from bevel_tui.plan.route_chart import name_listeners
     from bevel_tui.records.masking.object_masking import mask_object
 
     step = name_listeners(step, lambda need: f"{{gateway: listener on port {need.port}}}")
-    charts = choose_charts(network, options, {})
-    charts.report_to(progress)
+    charts = open_charts(network, options, progress)
     return [mask_object(manifest) for manifest in await render_release(step, charts, await choose(options.helm))]

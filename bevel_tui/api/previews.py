@@ -8,13 +8,16 @@ from typing import TYPE_CHECKING
 from bevel_tui.api.documents import plan
 
 if TYPE_CHECKING:
+    from bevel_tui.clusters.helm.release_charts import ReleaseCharts
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.clusters.public_material import Place, Published
     from bevel_tui.network.model import Network
+    from bevel_tui.operations.deploy.needed_images import NeededChart, NeededImage
     from bevel_tui.operations.deploy.plan_diff import Change, Preview
     from bevel_tui.reachability.dns.record_formats import Form
     from bevel_tui.records.dns import DomainState
     from bevel_tui.records.events import DnsWaiting
+    from bevel_tui.records.steps import ReleaseStep
 
 
 async def domains(network: Network, options: RunOptions | None = None) -> list[DomainState]:
@@ -109,12 +112,52 @@ async def private_charts(
     Files that other releases create at run time are not included. Raises BevelError (chart-missing, chart-differs,
     chart-render) like a deployment. `progress` gets sentences about downloads.
     """
+    charts = open_charts(network, options, progress)
+    return {step.id: await charts.tree(step) for step in _list_releases(network)}
+
+
+async def list_images(
+    network: Network, options: RunOptions | None = None, *, progress: Callable[[str], None] | None = None
+) -> tuple[NeededImage, ...]:
+    """Every image that this operator's pods use, also those of checks, backups and renewals. No cluster is read.
+
+    Images that a deployment builds are omitted.
+    The charts are fetched and rendered. Raises BevelError (chart-missing, chart-differs, chart-render, helm-missing).
+    `progress` gets sentences about downloads.
+    """
+    from bevel_tui.clusters.helm.choose_driver import choose
+    from bevel_tui.network.defaults import resolve_defaults
+    from bevel_tui.operations.deploy import needed_images
+    from bevel_tui.platforms.registry import platform
+
+    charts = open_charts(network, options, progress)
+    images = await needed_images.list_images(
+        resolve_defaults(network), _list_releases(network), charts, await choose(options.helm if options else None)
+    )
+    sources = platform(network.platform.type).sources()
+    built = tuple(build.image for build in sources.list_builds(network)) if sources else ()
+    return tuple(image for image in images if not image.source.endswith(built))
+
+
+def list_charts(network: Network) -> tuple[NeededChart, ...]:
+    """Every chart that this operator's releases use, with its source. Pure."""
+    from bevel_tui.operations.deploy import needed_images
+
+    return needed_images.list_charts(network, _list_releases(network))
+
+
+def open_charts(network: Network, options: RunOptions | None, progress: Callable[[str], None] | None) -> ReleaseCharts:
+    """The charts that real clusters would get. `progress` gets sentences about downloads. Raises BevelError(usage)."""
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.operations.deploy.backends import choose_charts
+
+    charts = choose_charts(network, options or RunOptions(), {})
+    if progress is not None:
+        charts.report_to(progress)
+    return charts
+
+
+def _list_releases(network: Network) -> list[ReleaseStep]:
     from bevel_tui.records.steps import ReleaseStep
 
-    located = choose_charts(network, options or RunOptions(), {})
-    if progress is not None:
-        located.report_to(progress)
-    releases = [step for step in plan(network).steps if isinstance(step, ReleaseStep) and step.managed]
-    return {step.id: await located.tree(step) for step in releases}
+    return [step for step in plan(network).steps if isinstance(step, ReleaseStep) and step.managed]

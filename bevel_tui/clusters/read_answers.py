@@ -34,7 +34,7 @@ from bevel_tui.plan.running.running import (
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import HOME, STOPPED
-from bevel_tui.records.objects import WITHOUT_HELM_RECORDS
+from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, JsonView, KubeObject
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_all
 
@@ -123,9 +123,9 @@ async def _ask_kubernetes(question: Question[Any], clusters: Mapping[str, Connec
         case Releases(cluster, namespace):
             return await release_records(clusters[cluster].client, namespace)
         case ReleaseValues(cluster, namespace, secret):
-            record = await clusters[cluster].client.get(ObjectRef("v1", "Secret", secret, namespace))
+            record = KubeObject(await clusters[cluster].client.get(ObjectRef("v1", "Secret", secret, namespace)))
             with contextlib.suppress(ValueError):
-                return dict(unpacked(record or {}).get("config") or {})
+                return dict(JsonView(unpacked(record)).part("config"))
             return {}
         case MissingRights(cluster, needs):
             return await find_missing_rights(clusters[cluster].client, needs)

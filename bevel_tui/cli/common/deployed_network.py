@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 import re
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import NamedTuple
 
 from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.clusters.state.find_networks import FoundNetwork, NetworkSearch, find_networks
@@ -29,8 +29,7 @@ from bevel_tui.records.text.spelling_suggestions import find_nearest
 _CLUSTER = re.compile(r"^[a-z0-9-]+=")
 
 
-@dataclass(frozen=True, slots=True)
-class DeployedNetwork:
+class DeployedNetwork(NamedTuple):
     """A network with its last preset. `unread` are the contexts that may have another network of this name."""
 
     network: Network
@@ -40,7 +39,7 @@ class DeployedNetwork:
     def with_all_operated(self) -> DeployedNetwork:
         """A copy that manages each organization which any deployment to the clusters that were found has managed."""
         names = list_operated(self.found) & {organization.name for organization in self.network.organizations}
-        return replace(self, network=seen_by(self.network, names))
+        return self._replace(network=seen_by(self.network, names))
 
 
 class NotDeployedError(BevelError):

@@ -29,7 +29,8 @@ def onto_path() -> tuple[NextStep, ...]:
 
 
 async def show_run(events: AsyncIterator[AnyEvent], output: str, color: str) -> tuple[int, RunView]:
-    from bevel_tui.cli.output.choose_renderer import choose, render
+    from bevel_tui.cli.output.choose_renderer import choose
+    from bevel_tui.cli.output.renderer import render
     from bevel_tui.views.report.saved_runs import save
     from bevel_tui.views.state import RunView
 

@@ -68,8 +68,7 @@ _BODIES = {"clusters": "cluster", "users": "user", "contexts": "context"}
 _WORDS = {str: "string", bool: "boolean (true or false, without quotation marks)"}
 
 
-@dataclass(frozen=True, slots=True)
-class Context:
+class Context(NamedTuple):
     """One context, with the data to show it and to find duplicates. `server` is the URL of the API server."""
 
     name: str
@@ -96,8 +95,7 @@ class ContextChoice(NamedTuple):
         return cls(context) if kubeconfig_paths() == (path,) else cls(context, str(path))
 
 
-@dataclass(frozen=True, slots=True)
-class ShadowedContext:
+class ShadowedContext(NamedTuple):
     """A context that merging changes or breaks.
 
     `winner`, an earlier file, has an entry of the same name in `section` (``contexts``, ``clusters``, ``users``), so
@@ -142,7 +140,7 @@ class Kubeconfig:
         for context in self.contexts:
             if context.name == name:
                 return context
-        names = sorted(c.name for c in self.contexts)
+        names = sorted(context.name for context in self.contexts)
         close = difflib.get_close_matches(name, names, n=1, cutoff=0.7)
         hint = f"; did you mean {close[0]!r}?" if close else "."
         file_names = ", ".join(str(f) for f in self.files) or "no kubeconfig file was found"

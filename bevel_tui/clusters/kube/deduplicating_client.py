@@ -9,7 +9,6 @@ import asyncio
 import marshal
 from collections import defaultdict
 from collections.abc import AsyncIterator, Awaitable, Callable, Hashable
-from dataclasses import replace
 from functools import cached_property, partial
 from typing import Any, NamedTuple, TypeGuard, TypeVar, cast
 
@@ -87,7 +86,7 @@ class DeduplicatingClient(KubeClient):
 
     async def _find_list(self, selection: Selection) -> _KeptList | None:
         """Return a list that has these objects, of their namespace or of all. One that is on its way is awaited."""
-        for key in dict.fromkeys((selection, replace(selection, namespace=None))):
+        for key in dict.fromkeys((selection, selection._replace(namespace=None))):
             answers = get_remembered_answers()
             if answers is None:
                 break

@@ -120,7 +120,7 @@ class Transport:
             headers.update({"Accept": accept or "application/json", "Content-Type": content_type})
             answer = await self.credentials.http_client.request(  # type: ignore[no-untyped-call]
                 method,
-                self._build_url(path, list((query or {}).items())),
+                self._build_url(path, query),
                 headers=headers,
                 body=body,
                 _request_timeout=timeout or aiohttp.ClientTimeout(total=ANSWER, sock_connect=10),
@@ -171,7 +171,7 @@ class Transport:
         except BevelError as error:
             raise ApiError(401, "Unauthorized", " ".join((error.message, *error.details)), login=error) from None
 
-    def _build_url(self, path: str, query: Sequence[tuple[str, str]]) -> str:
+    def _build_url(self, path: str, query: Mapping[str, str] | Sequence[tuple[str, str]] | None) -> str:
         return f"{self.server}{path}?{urlencode(query)}" if query else f"{self.server}{path}"
 
     def _build_headers(self, credential: Credential) -> CIMultiDict[str]:

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import nullcontext, suppress
-from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
 from bevel_tui.clusters.connect_clusters import SANDBOX_DESCRIPTION, connect_client
@@ -32,8 +31,7 @@ from bevel_tui.tasks import gather_or_stop
 _PATIENCE = 10.0
 
 
-@dataclass(frozen=True, slots=True)
-class RecordCopy:
+class RecordCopy(NamedTuple):
     """The records of a network in one cluster. `cluster` is the network's name for it; empty if no record tells."""
 
     place: ContextChoice
@@ -47,12 +45,11 @@ class RecordCopy:
         return recall_uids({"": self.history})
 
 
-@dataclass(slots=True)
-class FoundNetwork:
+class FoundNetwork(NamedTuple):
     """A network, with its records in each cluster that has some."""
 
     name: str
-    copies: list[RecordCopy] = field(default_factory=list)
+    copies: list[RecordCopy]
 
     @property
     def contexts(self) -> tuple[str, ...]:
@@ -162,7 +159,7 @@ async def _add_other_clusters(network: FoundNetwork, places: Sequence[ContextCho
         return
     with logins.listing():
         copies, _ = await _read_places(places, network.name, kubeconfig)
-    network.copies += [copy for _, copy in copies if copy.uid in recorded_uids.values()]
+    network.copies.extend(copy for _, copy in copies if copy.uid in recorded_uids.values())
 
 
 def _list_names(network: Network) -> frozenset[str]:
